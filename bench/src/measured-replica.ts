@@ -24,7 +24,7 @@ import type { AnyMessage } from "@redoubt/shared";
 import { MASTERS, MEMBERS, REGULATOR } from "./load-maker.ts";
 
 /** As state-replica.ts has it. */
-const KEEP_SEGMENTS = 64;
+const KEEP_SEGMENTS = 4;
 
 export interface MeasuredReplica {
   readonly core: StateReplica;

@@ -112,6 +112,7 @@ export const scripts = {
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
   "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },
   "bench:queries": { prepares: "all", program: ["bench/queries.mjs"], takesScratch: true },
+  "bench:retention": { prepares: "all", program: ["bench/retention.mjs"], takesScratch: true },
   "bench:screening": { prepares: "all", program: ["bench/screening.mjs"], takesScratch: true },
   bench: { prepares: "all", program: ["bench/run.mjs"], takesScratch: true },
   screenshots: {

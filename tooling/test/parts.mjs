@@ -210,6 +210,16 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/external-databases.e2e.mjs", "external-databases"),
   },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
+  {
+    name: "retention",
+    limitMs: 10 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/storage/retention.e2e.ts", "retention"),
+  },
+  {
+    name: "retention-bench",
+    limitMs: 15 * minuteMs,
+    run: clusterProgram("bench/retention.mjs", "retention-bench", ["--requests", "60000"]),
+  },
   { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },
   {

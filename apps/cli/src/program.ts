@@ -1,38 +1,39 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
 import type { Command } from "commander";
 import { RootCommand } from "./arguments/root-command.ts";
-import { registerApp } from "./commands/application/app.ts";
-import { registerAttempts } from "./commands/security/attempts.ts";
-import { registerBackup } from "./commands/cluster/backup.ts";
-import { registerBench } from "./commands/tools/bench.ts";
 import { registerClients } from "./commands/access/clients.ts";
-import { registerCompletion } from "./commands/tools/completion.ts";
-import { registerConvictions } from "./commands/security/convictions.ts";
-import { registerDegree } from "./commands/cluster/degree.ts";
-import { registerDetectors } from "./commands/security/detectors.ts";
+import { registerPeople } from "./commands/access/people.ts";
+import { registerTokens } from "./commands/access/tokens.ts";
+import { registerApp } from "./commands/application/app.ts";
 import { registerDev } from "./commands/application/dev.ts";
-import { registerDrill } from "./commands/tools/drill.ts";
 import { registerEffects } from "./commands/application/effects.ts";
+import { registerNew } from "./commands/application/new.ts";
+import { registerBackup } from "./commands/cluster/backup.ts";
+import { registerDegree } from "./commands/cluster/degree.ts";
 import { registerHeartbeat } from "./commands/cluster/heartbeat.ts";
-import { registerHosts } from "./commands/security/hosts.ts";
-import { registerIsolate } from "./commands/security/isolate.ts";
 import { registerJoin } from "./commands/cluster/join.ts";
 import { registerMaintenance } from "./commands/cluster/maintenance.ts";
 import { registerMasters } from "./commands/cluster/masters.ts";
-import { registerNew } from "./commands/application/new.ts";
 import { registerNode } from "./commands/cluster/node.ts";
-import { registerPeople } from "./commands/access/people.ts";
-import { registerQuarantine } from "./commands/security/quarantine.ts";
-import { registerRecords } from "./commands/records/records.ts";
 import { registerRejuvenate } from "./commands/cluster/rejuvenate.ts";
-import { registerRule } from "./commands/security/rule.ts";
+import { registerRetention } from "./commands/cluster/retention.ts";
 import { registerServer } from "./commands/cluster/server.ts";
-import { registerSignatures } from "./commands/security/signatures.ts";
-import { registerSimulate } from "./commands/tools/simulate.ts";
-import { registerState } from "./commands/records/state.ts";
 import { registerStatus } from "./commands/cluster/status.ts";
-import { registerTokens } from "./commands/access/tokens.ts";
 import { registerUp } from "./commands/cluster/up.ts";
+import { registerRecords } from "./commands/records/records.ts";
+import { registerState } from "./commands/records/state.ts";
+import { registerAttempts } from "./commands/security/attempts.ts";
+import { registerConvictions } from "./commands/security/convictions.ts";
+import { registerDetectors } from "./commands/security/detectors.ts";
+import { registerHosts } from "./commands/security/hosts.ts";
+import { registerIsolate } from "./commands/security/isolate.ts";
+import { registerQuarantine } from "./commands/security/quarantine.ts";
+import { registerRule } from "./commands/security/rule.ts";
+import { registerSignatures } from "./commands/security/signatures.ts";
+import { registerBench } from "./commands/tools/bench.ts";
+import { registerCompletion } from "./commands/tools/completion.ts";
+import { registerDrill } from "./commands/tools/drill.ts";
+import { registerSimulate } from "./commands/tools/simulate.ts";
 import { addRemoteOptions } from "./remote/options.ts";
 import { requestIdText } from "./request-id.ts";
 
@@ -51,6 +52,7 @@ export function buildProgram(): Command {
     registerJoin,
     registerNode,
     registerBackup,
+    registerRetention,
     registerStatus,
     registerAttempts,
     registerApp,

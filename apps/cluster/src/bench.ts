@@ -1,6 +1,7 @@
 /** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
 export { ConfidentialTexts } from "./acceptance-test-server/confidential-texts.ts";
-export { type Journal, openJournal } from "./adapters/journal/index.ts";
+export { type Journal, locateRecord, openJournal } from "./adapters/journal/index.ts";
+export { decodeSegmentHeader } from "./adapters/journal/segments/segment-format.ts";
 export { type PostgresSettings, startPostgres } from "./adapters/postgres/index.ts";
 export { createApplicationPort } from "./applications/application-port.ts";
 export { bundleApplication, bundleProblemText } from "./applications/bundle-application.ts";

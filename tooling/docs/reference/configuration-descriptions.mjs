@@ -23,8 +23,7 @@ export const SETTINGS = {
   keepSegments: {
     unit: "segments",
     fallback: /keepSegments: z\..*\.default\((\w+)\)/,
-    meaning:
-      "How many closed journal segments of 8 MiB a replica keeps uncompressed. Older ones are compressed, never deleted.",
+    meaning: "How many closed journal segments of 8 MiB a replica keeps uncompressed. Older ones are compressed.",
   },
   retentionMs: {
     unit: "milliseconds",
@@ -60,6 +59,12 @@ export const SETTINGS = {
     unit: "0 or 1",
     fallback: /exactSignaturesOnly \?\? (\d+)/,
     meaning: "With 1, the regulator keeps only the exact input of an attack, and learns no patterns.",
+  },
+  idempotencyWindowMs: {
+    unit: "milliseconds",
+    fallback: /const WINDOW_DEFAULT_MS = (.*);/,
+    meaning:
+      "Shortens the idempotency window, so that [retention](RETENTION.md) can drop younger history. At least 10 seconds. Request quotas count per window, and a hold for review lasts at most half of it.",
   },
 };
 

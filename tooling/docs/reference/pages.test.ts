@@ -56,7 +56,7 @@ test.each([
     "| Brewing. | 3 min |",
   ],
   ["value", "  inputBytesMax: 256 * 1024", "  inputBytesMax: 3 * 1024", "| 3 KiB | `bodyBytesMax` |"],
-  ["default", ".min(0).default(64)", ".min(0).default(65)", "| `keepSegments` | `65` |"],
+  ["default", ".min(0).default(4)", ".min(0).default(65)", "| `keepSegments` | `65` |"],
 ])("a changed %s reaches its page", (_what, before, after, expected) => {
   expect(staleAfter(before, after)).toEqual([expect.objectContaining({ text: expect.stringContaining(expected) })]);
 });

@@ -31,6 +31,7 @@ import { Manager } from "./manager.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
 import { serveRemote } from "./remote/serve-remote.ts";
+import { addRetentionMetrics } from "./retention/retention-metrics.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { ManagerSeat } from "./storage/leader-lock.ts";
@@ -239,6 +240,7 @@ async function servePeople(manager: Manager, authority: CertificateAuthority): P
   server.onStop(() => manager.traffic.history.save(Date.now()));
   const series = clusterMetrics(manager);
   addBackupMetrics(series, port.backups);
+  addRetentionMetrics(series, port.retention);
   const metrics = await serveMetrics(series, ports.metrics);
   server.onStop(() => metrics.close());
   if (cluster.remote) {

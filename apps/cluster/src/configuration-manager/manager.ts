@@ -49,13 +49,13 @@ import { EndedCertificates } from "./membership/expired-certificates.ts";
 import { Membership } from "./membership/membership.ts";
 import { ProcessControl } from "./membership/process-control.ts";
 import { Monitoring } from "./monitoring/monitoring.ts";
-import { silentMachineOf } from "./placement/layout.ts";
 import { takeAgentMessage } from "./nodes/agent-messages.ts";
 import { Agents } from "./nodes/agents.ts";
 import { Joining } from "./nodes/joining.ts";
 import { NodeRecords } from "./nodes/node-records.ts";
-import { ArchiveIndex } from "./quarantine/archive-index.ts";
 import { supplyAgents } from "./nodes/supplies.ts";
+import { silentMachineOf } from "./placement/layout.ts";
+import { ArchiveIndex } from "./quarantine/archive-index.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
@@ -265,7 +265,7 @@ export class Manager {
     for (const part of [this.consoleAddress, this.detectors, this.isolation, this.convictions]) part.open(opening);
     await this.alerts.open(opening);
     await this.monitoring.open();
-    this.storedData.open();
+    await this.storedData.open();
     // A drill may kill a manager and then report to the next one.
     void this.drills.resume();
     // Only the state explorer uses these marks, so nothing waits for them.

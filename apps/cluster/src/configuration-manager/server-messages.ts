@@ -41,6 +41,9 @@ export function takeServerMessage(manager: Manager, from: { readonly server: Ser
       manager.storage.take(received.server, received.events);
       manager.marks.take(received.server, received.events);
       return;
+    case "retentionStatus":
+      manager.storedData.retention.mover.take(received);
+      return;
     case "stream":
       return;
     default:

@@ -18,6 +18,7 @@ const CHANGES = [
   "the manager's database gets reviews, audit outcomes, API tokens and traffic history (20261225000003_review_and_audit, 20261225000004_api_tokens_and_traffic)",
   "the regulator's checkpoints keep idempotency keys, and the folder records its PostgreSQL major version",
   "replicas and masters store requests in batches, and the regulator and the manager keep screening rules and learned signatures (20261227000011_screening_rules)",
+  "journals may continue from a snapshot (20261228000038_horizon), and managers on several hosts share a lease (20261228000040_manager_lease)",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;

@@ -3,9 +3,10 @@
  * its value comes from the data folder (recorded.ts), and defaults apply only at the first start.
  */
 
-import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
+import { LIMITS, SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { UsageError } from "../runtime/command-errors.ts";
+import { idempotencyWindowOf, WINDOW_MS_MIN } from "../runtime/configuration/idempotency-window.ts";
 import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
 import { remoteOptionsSchema } from "../runtime/configuration/remote-file.ts";
 import { serversMax } from "../runtime/ports.ts";
@@ -24,6 +25,7 @@ const SETTINGS = [
   "rejuvenationMs",
   "blockMs",
   "exactSignaturesOnly",
+  "idempotencyWindowMs",
 ] as const;
 /** Masters' clocks may differ by this much, so slot times are no more accurate than this. */
 const METADATA_RETENTION_MS_MIN = 60_000;
@@ -121,6 +123,9 @@ export function checkOptions(given: unknown): LaunchOptions {
   const rejuvenationMs = Number(settings.rejuvenationMs ?? 0);
   if (rejuvenationMs > 0 && rejuvenationMs < REJUVENATION_MS_MIN)
     throw new UsageError(`--setting rejuvenationMs: 0 (never) or at least ${REJUVENATION_MS_MIN} expected`);
+  const windowMs = idempotencyWindowOf(settings);
+  if (windowMs < WINDOW_MS_MIN || windowMs > LIMITS.idempotencyWindowMs)
+    throw new UsageError(`--setting idempotencyWindowMs: ${WINDOW_MS_MIN} to ${LIMITS.idempotencyWindowMs} expected`);
   if (Number(settings.auditPercent ?? 0) > 100) throw new UsageError("--setting auditPercent: 0 to 100 expected");
   return { ...options, settings };
 }

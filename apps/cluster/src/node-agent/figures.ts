@@ -38,7 +38,7 @@ export class FiguresReader {
     return {
       busyMs,
       idleMs,
-      diskUsedBytes: this.#diskUsedBytes(),
+      ...this.#disk(),
       lagMs,
       servers: servers.flatMap(({ server, pid }) => {
         const use = pid === null ? undefined : this.#processors.useOf(pid);
@@ -47,8 +47,8 @@ export class FiguresReader {
     };
   }
 
-  #diskUsedBytes(): number {
-    const { blocks, bfree, bsize } = statfsSync(this.#folder);
-    return (blocks - bfree) * bsize;
+  #disk(): Pick<NodeFigures, "diskUsedBytes" | "diskFreeBytes"> {
+    const { blocks, bfree, bavail, bsize } = statfsSync(this.#folder);
+    return { diskUsedBytes: (blocks - bfree) * bsize, diskFreeBytes: bavail * bsize };
   }
 }

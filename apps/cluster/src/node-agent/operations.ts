@@ -2,6 +2,7 @@
 import type { Calls } from "../runtime/calls/calls.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import { answerRemoteRequests } from "./requests/answer.ts";
+import { archiveSegments, checkArchiveFolder, SegmentArchiver } from "./requests/archive-segments.ts";
 import { serveFiles } from "./served-files.ts";
 import type { ServerRunner } from "./server-runner.ts";
 
@@ -14,4 +15,7 @@ export interface AgentParts {
 export function answerOperations(calls: Calls, agent: AgentParts): void {
   serveFiles(calls, agent.server.environment.data);
   answerRemoteRequests(calls, agent.server);
+  const archiver = new SegmentArchiver(agent.server.environment);
+  calls.answer(checkArchiveFolder, (folder) => archiver.check(folder));
+  calls.answer(archiveSegments, (order) => archiver.order(order));
 }

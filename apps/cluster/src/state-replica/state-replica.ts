@@ -51,7 +51,7 @@ const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
 
 const retentionSettings = z.object({
   /** Closed segments of 8 MiB that stay uncompressed. */
-  keepSegments: z.coerce.number().int().min(0).default(64),
+  keepSegments: z.coerce.number().int().min(0).default(4),
   /** How long a closed segment stays uncompressed, milliseconds; by default only their number counts. */
   retentionMs: z.coerce.number().min(0).optional(),
 });

@@ -7,6 +7,7 @@ import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol
 import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
 import { compileExpression } from "../adapters/rule-language/index.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { idempotencyWindowOf } from "../runtime/configuration/idempotency-window.ts";
 import { userIssuersSchema } from "../runtime/configuration/user-issuers.ts";
 import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
@@ -41,7 +42,8 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const dependencies = dependenciesOf(basis.hasher);
   const createCore = (): TrafficRegulator => {
     const { masters } = settings;
-    return createTrafficRegulator(dependencies, { self: environment.server, masters, ...versions.forCore });
+    const windowMs = idempotencyWindowOf(environment.settings);
+    return createTrafficRegulator(dependencies, { self: environment.server, masters, windowMs, ...versions.forCore });
   };
   let turn: Turn | undefined;
   const peers = new RegulatorPeers({

@@ -1,5 +1,5 @@
 /** Formats numbers, durations and times. Pure; server and client give the same result for the same time zone. */
-import { formatDuration } from "@redoubt/shared";
+import { formatBytes, formatDuration } from "@redoubt/shared";
 
 const plain = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
@@ -15,19 +15,7 @@ export function formatRate(ratePerSecond: number): string {
   return ratePerSecond < 100 ? oneDigit.format(ratePerSecond) : plain.format(ratePerSecond);
 }
 
-export { formatDuration };
-
-/** 1536 → "1.5 KiB". */
-export function formatBytes(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit += 1;
-  }
-  return `${unit === 0 ? plain.format(value) : oneDigit.format(value)} ${units[unit]}`;
-}
+export { formatBytes, formatDuration };
 
 /** "1 fault", "2 faults", "no faults". */
 export function plural(count: number, singular: string, many = `${singular}s`): string {

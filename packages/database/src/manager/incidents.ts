@@ -5,6 +5,7 @@ import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
 /** The maximum number of timeline entries; further reports are still counted. */
 const timelineMax = 200;
+const openReadMax = 2_000;
 
 export interface IncidentReport {
   /** Used if this report opens an incident. */
@@ -70,6 +71,16 @@ export class IncidentRepository {
              "updatedAt" = to_timestamp(${at.getTime()} / 1000.0)
        WHERE "id" = ${id} AND "state" = 'open'`);
     return count === 1;
+  }
+
+  /** The oldest open incidents of these kinds. */
+  openOfKinds(kinds: readonly string[]): Promise<Pick<Incident, "id" | "kind" | "title" | "openedAt">[]> {
+    return this.#client.incident.findMany({
+      where: { openKey: { not: null }, kind: { in: [...kinds] } },
+      select: { id: true, kind: true, title: true, openedAt: true },
+      orderBy: { openedAt: "asc" },
+      take: openReadMax,
+    });
   }
 
   /** Newest first. */

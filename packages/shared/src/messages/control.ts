@@ -2,9 +2,10 @@
  * Control messages between node agents, servers and the configuration manager. They use the same mutual-TLS links as
  * requests, but never reach a core on the request path.
  */
-import type { AttemptReport } from "../events/attempts.ts";
-import { canonicalJson } from "../encoding/canonical-json.ts";
+
 import type { Component } from "../components.ts";
+import { canonicalJson } from "../encoding/canonical-json.ts";
+import type { AttemptReport } from "../events/attempts.ts";
 import type { DetectorFeed, DetectorReport } from "../events/detectors.ts";
 import type { Epoch, ServerName } from "../ids.ts";
 import type { LimitWarning } from "../output-limits.ts";
@@ -143,6 +144,8 @@ export interface NodeFigures {
   readonly idleMs: number;
   /** Of the file system that holds the data folder. */
   readonly diskUsedBytes: number;
+  /** Absent in the reports of earlier releases. */
+  readonly diskFreeBytes?: number;
   /** The agent's largest timer lag since the previous reading. */
   readonly lagMs: number;
   /** Includes their child processes, except Postgres. */

@@ -1,7 +1,7 @@
 /** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
 import { type Command, Option } from "commander";
-import { readEndTime, readTime } from "../../arguments/times.ts";
 import { type Administration, administer } from "../../administration.ts";
+import { readEndTime, readTime } from "../../arguments/times.ts";
 import { CommandFailure } from "../../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
 import { requestIdText, wholeRequestId } from "../../request-id.ts";
@@ -61,7 +61,9 @@ function registerShow(state: Command): void {
         version.replicas.map((replica) => describeCopy(replica, version.c1)).join(" ") || "–",
       ]),
     );
-    if (history.isCut && history.keptFrom)
+    if (history.droppedBefore)
+      print(`retention has dropped the versions that were replaced before ${history.droppedBefore}`);
+    else if (history.isCut && history.keptFrom)
       print(
         `versions before ${history.keptFrom} are outside the retention window: the masters keep only each object's newest one, and the rest come from the replicas`,
       );

@@ -82,6 +82,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     monitor: manager.monitoring,
     heartbeat: manager.monitoring.heartbeat,
     backups: manager.storedData.backups,
+    retention: manager.storedData.retention,
     people,
     singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),
     drills,

@@ -21,6 +21,7 @@ export type * from "./data/quarantine.ts";
 export type * from "./data/records.ts";
 export type * from "./data/replay.ts";
 export type * from "./data/request.ts";
+export type * from "./data/retention.ts";
 export type * from "./data/rules.ts";
 export { RULE_FILE_FORMAT, RULES_MAX } from "./data/rules.ts";
 export type * from "./data/senders.ts";

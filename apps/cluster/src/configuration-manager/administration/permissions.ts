@@ -63,6 +63,8 @@ export const permissions = {
   /** Corrupt a replica's disk to test detection and repair. */
   "state.corrupt": admin,
   "backup.schedule": admin,
+  /** A limit deletes history for good. */
+  "retention.manage": admin,
   "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
   /** Console users and their sessions. */

@@ -18,6 +18,7 @@ import { nodeProcedures } from "./procedures/nodes.ts";
 import { peopleProcedures } from "./procedures/people.ts";
 import { quarantineProcedures } from "./procedures/quarantine.ts";
 import { requestProcedures } from "./procedures/records.ts";
+import { retentionProcedures } from "./procedures/retention.ts";
 import { backtestProcedures, ruleProcedures } from "./procedures/rules.ts";
 import { senderProcedures } from "./procedures/senders.ts";
 import { serverProcedures } from "./procedures/servers.ts";
@@ -53,6 +54,7 @@ export const administrationRouter = router({
   senders: senderProcedures,
   monitoring: monitoringProcedures,
   backups: backupProcedures,
+  retention: retentionProcedures,
   detectors: detectorProcedures,
   people: peopleProcedures,
   audit: auditProcedures,

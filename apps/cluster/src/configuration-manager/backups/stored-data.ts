@@ -1,8 +1,9 @@
-/** Connects backups, journal reports and the removal of spare data to the rest of the manager. */
+/** Connects backups, retention, journal reports and the removal of spare data to the rest of the manager. */
 import { existsSync } from "node:fs";
 import { messageOf } from "../../archive/file-errors.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { Manager } from "../manager.ts";
+import { Retention } from "../retention/retention.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Backups } from "./backups.ts";
 import { JournalReports } from "./journal-reports.ts";
@@ -10,11 +11,13 @@ import { SpareData, type StoringComponent } from "./spare-data.ts";
 
 const REFRESH_MS = 1_000;
 const SWEEP_MS = 5_000;
+const GROWTH_MS = 60_000;
 /** A cluster that does not serve after this long is backed up anyway. */
 const START_SECONDS = 120;
 
 export class StoredData {
   readonly backups: Backups;
+  readonly retention: Retention;
   readonly #manager: Manager;
   readonly #reports: JournalReports;
   readonly #spares: SpareData;
@@ -29,6 +32,7 @@ export class StoredData {
     const mayStart = (): boolean =>
       !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
     this.backups = new Backups({ data, cluster, incidents, log, mayStart });
+    this.retention = new Retention(manager);
     this.#spares = new SpareData({
       data,
       log,
@@ -39,7 +43,13 @@ export class StoredData {
   }
 
   /** To be called once the degrees have been read from the database. */
-  open(): void {
+  async open(): Promise<void> {
+    const { retention } = this;
+    await retention.open();
+    this.#repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
+    this.#repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
+    this.#repeat("the growth of the disks could not be read", GROWTH_MS, () => retention.measureGrowth());
+    retention.measureGrowth().catch(() => undefined);
     this.#repeat("journal reports could not be saved", REFRESH_MS, () => this.#reports.refresh(performance.now()));
     this.#repeat("the data of a removed server could not be deleted", SWEEP_MS, () => this.#spares.sweep());
   }

@@ -54,6 +54,8 @@ export class Dispatcher {
   counts: OutboxCounts | null = null;
   /** Why the outbox could not be read or written; null when it could. */
   problem: string | null = null;
+  /** No delivery that is still in the outbox was attempted before this time; 0 if that is unknown. */
+  attemptedFrom = 0;
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -99,6 +101,8 @@ export class Dispatcher {
     this.#unrecorded = undefined;
     const page = await outbox("$outbox-list", { name, state: "pending" });
     this.noteCounts(page);
+    const times = page.entries.map(({ error, emittedAt, due }) => (error === null ? due : emittedAt));
+    this.attemptedFrom = page.failed > 0 ? 0 : Math.min(...times);
     const now = Date.now();
     const ids = page.entries.filter(({ due }) => due <= now).map(({ id }) => id);
     if (ids.length > 0) {

@@ -101,6 +101,14 @@ export class Effects {
     this.#wake(message.names);
   }
 
+  /** Scheduled operations that were admitted from this time on may be retried, so retention must keep their keys. */
+  get keysNeededFrom(): number | null {
+    this.#followVersions();
+    const scheduled = [...this.#known.values()].filter(({ contract }) => contract.operation !== undefined);
+    const from = Math.min(...scheduled.map(({ dispatcher }) => dispatcher.attemptedFrom));
+    return this.#declared.size > 0 && Number.isFinite(from) ? from : null;
+  }
+
   show(): EffectStatus[] {
     this.#followVersions();
     return [...this.#known.values()]

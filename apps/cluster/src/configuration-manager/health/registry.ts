@@ -46,6 +46,8 @@ export interface NodeView {
   /** How far its clock was ahead of the manager's at that report. */
   clockOffsetMs?: number;
   host: HealthReportMessage["host"] | undefined;
+  /** The file system of its data folder, as last measured. */
+  disk?: { readonly usedBytes: number; readonly freeBytes: number | null };
   processes: HealthReportMessage["processes"];
   readonly heartbeats: Heartbeats;
   /** On the observer's clock. */
@@ -216,6 +218,8 @@ export class Registry {
     node.startedAt = message.startedAt ?? null;
     node.membershipVersion = message.membershipVersion;
     node.host = message.host;
+    const { figures } = message;
+    if (figures) node.disk = { usedBytes: figures.diskUsedBytes, freeBytes: figures.diskFreeBytes ?? null };
     node.processes = message.processes;
     if (isNewAgent) this.#listener?.onNewProcess(from);
     this.#enterNode(node, "up", "its agent is reporting");

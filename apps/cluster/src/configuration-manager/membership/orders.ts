@@ -64,6 +64,7 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
     return {
       ...common,
       strictPaper: String(cluster.strictPaper),
+      ...(cluster.settings.idempotencyWindowMs && { idempotencyWindowMs: cluster.settings.idempotencyWindowMs }),
       ...doorSettings(cluster.door),
       ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
       clientApiPort: String(ports.clientApi),

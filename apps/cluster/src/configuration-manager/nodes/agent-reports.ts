@@ -67,6 +67,7 @@ const report = z.object({
       busyMs: amount,
       idleMs: amount,
       diskUsedBytes: amount,
+      diskFreeBytes: amount.optional(),
       lagMs: amount,
       servers: z.array(z.object({ server: name, atMs: amount, usedMs: amount, memoryBytes: amount })).max(SERVERS_MAX),
     })

@@ -11,6 +11,7 @@ import {
   Boxes,
   DatabaseBackup,
   FingerprintPattern,
+  HardDrive,
   KeyRound,
   Landmark,
   Layers,
@@ -34,6 +35,7 @@ const groups = [
       { href: "/masters", title: "Masters", Icon: Landmark },
       { href: "/applications", title: "Applications", Icon: Package },
       { href: "/backups", title: "Backups", Icon: DatabaseBackup },
+      { href: "/retention", title: "Retention", Icon: HardDrive },
     ],
   },
   {

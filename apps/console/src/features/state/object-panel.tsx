@@ -82,8 +82,24 @@ interface HistoryProps {
   place: ReturnType<typeof readPlace>;
 }
 
+function OlderVersions({ history: { isCut, keptFrom, droppedBefore } }: Pick<HistoryProps, "history">) {
+  if (droppedBefore)
+    return (
+      <Banner tone="idle" title="Older versions were dropped">
+        Retention has dropped the versions that were replaced before <Time iso={droppedBefore} />.
+      </Banner>
+    );
+  if (!isCut || keptFrom === null) return null;
+  return (
+    <Banner tone="idle" title="Older than the retention window">
+      The masters keep every version since <Time iso={keptFrom} />. Older ones are read from the replicas, without
+      testers, C2 or decision time.
+    </Banner>
+  );
+}
+
 function History({ history, place }: HistoryProps) {
-  const { object, versions, older, placement, isCut, keptFrom } = history;
+  const { object, versions, older, placement, isCut, droppedBefore } = history;
   const select = useCallback((version: string) => {
     window.history.replaceState(null, "", withQuery({ version }));
   }, []);
@@ -99,7 +115,9 @@ function History({ history, place }: HistoryProps) {
   const parentPage =
     isParentShown || older === null ? null : `${addressOfObject(object)}?before=${older}&version=${keyOf(parent)}`;
   if (chosen === undefined || first === undefined)
-    return isCut ? (
+    return droppedBefore ? (
+      <OlderVersions history={history} />
+    ) : isCut ? (
       <Empty title="Older than the retention window">No reachable master or replica has older versions.</Empty>
     ) : (
       <Empty title="Nothing older">This is the beginning of the object's history.</Empty>
@@ -107,12 +125,7 @@ function History({ history, place }: HistoryProps) {
   return (
     <div className="flex flex-col gap-6">
       <Figures history={history} names={names} />
-      {isCut && keptFrom !== null && (
-        <Banner tone="idle" title="Older than the retention window">
-          The masters keep every version since <Time iso={keptFrom} />. Older ones are read from the replicas, without
-          testers, C2 or decision time.
-        </Banner>
-      )}
+      <OlderVersions history={history} />
       {wrong.length > 0 && (
         <Banner tone="bad" title={`Copies of ${plural(wrong.length, "version")} differ between replicas`}>
           The value that t+1 replicas agree on is served. The next scrub repairs the copy marked below.

@@ -108,6 +108,11 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     path: "/backups",
   },
   "backup-overdue": { did: "", asks: "Run redoubt backup status, and check the backup folder.", path: "/backups" },
+  "retention-failed": {
+    did: "The history stays on the replica's disk, and the step is retried.",
+    asks: "Fix the cause before the disk is full; redoubt retention shows it.",
+    path: "/retention",
+  },
   "heartbeat-failed": {
     did: "The outside monitor may report this cluster as down.",
     asks: "Check the heartbeat URL and the network.",

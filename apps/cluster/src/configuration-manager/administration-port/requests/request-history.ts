@@ -17,6 +17,7 @@ import {
 } from "../../administration/index.ts";
 import type { StoredRequestStep } from "../../links/state-link.ts";
 import type { PortParts } from "../parts.ts";
+import { droppedNote } from "../state/horizon.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
 import { answersOf, attemptOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
@@ -40,8 +41,9 @@ export class Requests {
     ]);
     const steps = decided?.steps;
     const keptFrom = decided?.kept.at == null ? null : new Date(decided.kept.at).toISOString();
+    const dropped = droppedNote(this.#parts.storedData.retention.horizon);
     if (found.entry === undefined && !steps?.length && recorded.isEmpty)
-      throw new AdministrationError("not-found", notFound(keptFrom), "requestId");
+      throw new AdministrationError("not-found", notFound(keptFrom) + dropped, "requestId");
     const log = found.log ?? (recorded.quarantined ? "L1" : "L2");
     const entry = found.entry ?? {};
     const shown = toLogEntry(log, entry, 1);

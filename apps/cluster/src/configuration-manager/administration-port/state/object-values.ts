@@ -5,6 +5,7 @@ import { AdministrationError, type ObjectValue } from "../../administration/inde
 import type { ApplicationVersions } from "../../applications/application-versions.ts";
 import type { Degrees } from "../../degrees/degrees.ts";
 import type { StateLink } from "../../links/state-link.ts";
+import { droppedNote, type HorizonMark } from "./horizon.ts";
 
 const MASK = "••••••";
 
@@ -16,6 +17,7 @@ export interface ObjectValuesParts {
   readonly state: Pick<StateLink, "describe">;
   readonly degrees: Pick<Degrees, "statusOf">;
   readonly applications: Pick<ApplicationVersions, "overview">;
+  readonly storedData: { readonly retention: { readonly horizon: HorizonMark | undefined } };
 }
 
 export interface ValueRequest {
@@ -43,7 +45,7 @@ export class ObjectValues {
   }
 
   async #read(object: string, number: number, c1: Digest): Promise<{ bytes: string; servers: string[] }> {
-    const { state, degrees } = this.#parts;
+    const { state, degrees, storedData } = this.#parts;
     const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
     const answers = await state.describe(object, { from: number, to: number }, c1);
     const holders = new Map<string, string[]>();
@@ -53,7 +55,10 @@ export class ObjectValues {
     }
     for (const [bytes, servers] of holders) if (servers.length >= needed) return { bytes, servers };
     if (holders.size === 0 && answers.length >= needed)
-      throw new AdministrationError("not-found", `No replica that answers can read version ${number} of ${object}.`);
+      throw new AdministrationError(
+        "not-found",
+        `No replica that answers can read version ${number} of ${object}.${droppedNote(storedData.retention.horizon)}`,
+      );
     const message = `Fewer than ${needed} replicas returned the same value, so it cannot be trusted.`;
     throw new AdministrationError("unavailable", message);
   }

@@ -14,6 +14,7 @@ import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../
 import type { PortParts } from "../parts.ts";
 import { whyInvalid } from "../requests/why-invalid.ts";
 import { isoOf } from "./found-versions.ts";
+import { droppedBeforeOf, throughSnapshot } from "./horizon.ts";
 import { mergeVersions } from "./object-versions.ts";
 import { NO_MASTER, toKeptFrom } from "./version-search.ts";
 
@@ -44,7 +45,9 @@ export class StateExplorer {
       state.objectVersions(object, limit, before === undefined ? undefined : { slot, number }),
       this.#placementOf(object),
     ]);
-    const stored = answer?.versions;
+    const { horizon } = this.#parts.storedData.retention;
+    const kept = answer && throughSnapshot(answer.versions, horizon);
+    const stored = kept?.versions;
     const oldest = stored?.at(-1);
     const to = before === undefined ? Number.MAX_SAFE_INTEGER : number - 1;
     // Without a master, only the replicas' newest versions can be shown.
@@ -70,6 +73,8 @@ export class StateExplorer {
       placement,
       versions: stored === undefined ? versions.slice(-limit) : versions,
       ...endOf(answer, versions),
+      ...(kept?.endsAtSnapshot && { older: null, isCut: false }),
+      droppedBefore: (kept?.endsAtSnapshot ? oldest?.number !== 1 : answer?.isCut) ? droppedBeforeOf(horizon) : null,
     };
   }
 

@@ -52,6 +52,8 @@ export interface StateObjectHistory {
    * without testers, C2 or decision time.
    */
   isCut: boolean;
+  /** Retention has dropped the versions that were replaced before this time. Null unless the page reaches that far. */
+  droppedBefore: string | null;
 }
 
 export interface ObjectPlacement {

@@ -12,6 +12,7 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "certificate-expiring": "the certificate was replaced",
   "certificate-invalid": "a valid certificate is in use",
   "certificate-files": "the files hold a valid certificate and its key",
+  "retention-failed": "retention works again",
   "restart-unsafe": "the process can be restarted again",
 };
 /** A warning stays open while the failure that it warned of lasts. */

@@ -38,6 +38,7 @@ export class Resources {
       ...this.disks.findings,
       ...this.certificates.findings,
       ...this.databases.findings,
+      ...this.#manager.storedData.retention.findings,
       ...this.#manager.rejuvenation.blocked.map(restartFinding),
       ...detectorFindings(this.#manager.detectors.reported),
     ];

@@ -1,0 +1,59 @@
+/** Plain data about retention (docs/RETENTION.md). Times are ISO 8601 UTC. */
+
+/** With neither limit, nothing is dropped. */
+export interface RetentionPolicy {
+  maxAgeMs: number | null;
+  /** Of one replica's uncompressed history. */
+  maxBytes: number | null;
+  /** Dropped segments are moved to this folder, on each replica's host. */
+  archiveFolder: string | null;
+}
+
+/** Why history that exceeds a limit is kept. */
+export interface RetentionHold {
+  reason: "incident" | "scheduled-operation" | "idempotency-window";
+  text: string;
+  /** The console page about the cause. */
+  path: string | null;
+}
+
+/** The figures are null while the replica is not reporting. */
+export interface ReplicaRetention {
+  server: string;
+  node: string;
+  horizonSlot: number | null;
+  historyBytes: number | null;
+  snapshotBytes: number | null;
+  /** Dropped segments that are still in the journal's folder. */
+  unarchivedSegments: number | null;
+  problem: string | null;
+}
+
+/** The file system of one machine's data folder. */
+export interface DiskGrowth {
+  nodes: string[];
+  usedBytes: number;
+  /** Null if the node's agent does not report it. */
+  freeBytes: number | null;
+  /** Null until there are enough measurements. Negative if the use shrinks. */
+  bytesPerDay: number | null;
+  /** The period that the growth was measured over. */
+  measuredMs: number;
+  /** Null if the use does not grow. */
+  daysUntilFull: number | null;
+}
+
+export interface RetentionOverview {
+  asOf: string;
+  policy: RetentionPolicy;
+  idempotencyWindowMs: number;
+  /** History up to here has been dropped; null if none has, or if no master has answered yet. */
+  horizon: { slot: number; at: string } | null;
+  /** The horizon is on its way to this slot. */
+  movingTo: number | null;
+  hold: RetentionHold | null;
+  /** Why retention cannot work at present. */
+  problem: string | null;
+  replicas: ReplicaRetention[];
+  disks: DiskGrowth[];
+}

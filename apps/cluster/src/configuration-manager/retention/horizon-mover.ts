@@ -1,0 +1,91 @@
+/** Has the masters set marks and move the horizon as the policy demands (docs/PROTOCOL.md §11). */
+import { type HistorySize, planRetention, type RetentionPlan } from "@redoubt/protocol";
+import { formatDuration, type RetentionMessage, type RetentionStatus } from "@redoubt/shared";
+import type { RetentionHold, RetentionPolicy } from "../administration/index.ts";
+import type { Evidence } from "./evidence.ts";
+
+/** After this many unanswered rounds the masters' status is too old to act on. */
+const UNANSWERED_MAX = 10;
+
+export interface MoverParts {
+  readonly windowMs: number;
+  readonly sendToMasters: (message: RetentionMessage) => void;
+  readonly sizes: () => readonly HistorySize[];
+  /** Rejects if the incidents cannot be read. */
+  readonly evidence: () => Promise<Evidence | undefined>;
+  /** Scheduled operations that were admitted from this time on may still be retried with their keys. */
+  readonly keysNeededFrom: () => number | null;
+}
+
+export class HorizonMover {
+  status: RetentionStatus | undefined;
+  movingTo: number | null = null;
+  hold: RetentionHold | null = null;
+  problem: string | null = null;
+  readonly #parts: MoverParts;
+  #unanswered = 0;
+
+  constructor(parts: MoverParts) {
+    this.#parts = parts;
+  }
+
+  take(status: RetentionStatus): void {
+    // A deposed primary may still answer.
+    if ((status.horizon?.slot ?? 0) < (this.status?.horizon?.slot ?? 0)) return;
+    this.status = status;
+    this.#unanswered = 0;
+  }
+
+  /** One round. `policy` is read after the wait for the database, so that a change takes effect at once. */
+  async step(policy: () => RetentionPolicy): Promise<void> {
+    const isHeard = ++this.#unanswered <= UNANSWERED_MAX;
+    const isDue = isHeard && this.#isDue(this.#plan(policy(), null));
+    const evidence = isDue ? await this.#parts.evidence().catch(() => "unknown" as const) : undefined;
+    const holds = evidence === "unknown" ? [] : this.#holds(evidence);
+    const keepFrom = !isDue || evidence === "unknown" ? 0 : (holds[0]?.from ?? null);
+    const { markAfter, horizon, heldBy } = isHeard ? this.#plan(policy(), keepFrom) : ({} as RetentionPlan);
+    const { windowMs } = this.#parts;
+    this.movingTo = horizon ?? null;
+    this.hold = !isDue || !heldBy ? null : heldBy === "evidence" ? (holds[0]?.hold ?? null) : windowHold(windowMs);
+    if (!isHeard) this.problem = "The state masters do not answer.";
+    else this.problem = evidence === "unknown" ? "Open incidents cannot be read, so nothing is dropped." : null;
+    this.#parts.sendToMasters({
+      kind: "retention",
+      windowMs,
+      ...(markAfter !== undefined && { markAfter }),
+      ...(horizon !== undefined && { horizon }),
+      ...(policy().archiveFolder !== null && { archives: true }),
+    });
+  }
+
+  #isDue({ horizon, heldBy }: RetentionPlan): boolean {
+    return horizon !== undefined || heldBy !== undefined;
+  }
+
+  #plan(policy: RetentionPolicy, keepFrom: number | null): RetentionPlan {
+    const { status } = this;
+    const { windowMs, sizes } = this.#parts;
+    return status ? planRetention(policy, { status, wall: Date.now(), windowMs, keepFrom, sizes: sizes() }) : {};
+  }
+
+  /** Oldest first. */
+  #holds(evidence: Evidence | undefined): { from: number; hold: RetentionHold }[] {
+    const holds: { from: number; hold: RetentionHold }[] = [];
+    if (evidence) {
+      const { openedAt, title, path } = evidence;
+      // What led to the incident happened before it opened.
+      const from = openedAt - this.#parts.windowMs;
+      holds.push({ from, hold: { reason: "incident", text: `An open incident needs it: ${title}`, path } });
+    }
+    const from = this.#parts.keysNeededFrom();
+    const text = "A scheduled operation may still be retried, and must not run twice.";
+    if (from !== null) holds.push({ from, hold: { reason: "scheduled-operation", text, path: "/effects" } });
+    return holds.sort((one, other) => one.from - other.from);
+  }
+}
+
+const windowHold = (windowMs: number): RetentionHold => ({
+  reason: "idempotency-window",
+  text: `It is within the idempotency window, the ${formatDuration(windowMs)} before the newest write.`,
+  path: null,
+});

@@ -1,0 +1,199 @@
+/** The manager's part of retention: it stores the policy, acts on it once a second, and reports the state (docs/RETENTION.md). */
+import type { HistorySize } from "@redoubt/protocol";
+import type { Horizon } from "@redoubt/shared";
+import { messageOf } from "../../archive/file-errors.ts";
+import { archiveSegments, checkArchiveFolder } from "../../node-agent/requests/archive-segments.ts";
+import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type DiskGrowth,
+  type ReplicaRetention,
+  type RetentionOverview,
+  type RetentionPolicy,
+} from "../administration/index.ts";
+import type { ServerView } from "../health/registry.ts";
+import type { Manager } from "../manager.ts";
+import type { Finding } from "../monitoring/resources/finding.ts";
+import { oldestEvidence } from "./evidence.ts";
+import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
+import { HorizonMover } from "./horizon-mover.ts";
+import { changedPolicy, isOn, type PolicyChange, policySchema, RETENTION_OFF } from "./policy.ts";
+
+const SETTING = "retention";
+const AGENT_TIMEOUT_MS = 5_000;
+
+export type RetentionParts = Pick<
+  Manager,
+  "server" | "cluster" | "database" | "registry" | "nodes" | "agents" | "state" | "effects"
+>;
+
+const countersOf = ({ state, health }: ServerView): Readonly<Record<string, number>> | undefined =>
+  state === "up" || state === "starting" ? health?.counters : undefined;
+
+export class Retention {
+  readonly mover: HorizonMover;
+  readonly #parts: RetentionParts;
+  readonly #windowMs: number;
+  /** By replica. */
+  #archiveProblems = new Map<string, string | null>();
+  #policy: RetentionPolicy = RETENTION_OFF;
+  #samples: DiskSamples = new Map();
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: RetentionParts) {
+    this.#parts = parts;
+    this.#windowMs = idempotencyWindowOf(parts.cluster.settings);
+    this.mover = new HorizonMover({
+      windowMs: this.#windowMs,
+      sendToMasters: (message) => {
+        for (const master of parts.state.masters) parts.server.send(master, message);
+      },
+      sizes: () => this.#sizes(),
+      evidence: () => parts.database.answering(oldestEvidence),
+      keysNeededFrom: () => parts.effects.keysNeededFrom,
+    });
+  }
+
+  async open(): Promise<void> {
+    const { settings } = await this.#parts.database.opening;
+    this.#policy = policySchema.safeParse(settings.get(SETTING)).data ?? RETENTION_OFF;
+  }
+
+  /** Changes are applied one after the other, because each may leave out fields. */
+  change(change: PolicyChange, actor: Actor): Promise<RetentionOverview> {
+    const changed = this.#lastChange.then(async () => {
+      const policy = changedPolicy(this.#policy, change, actor, this.#windowMs);
+      if (typeof change.archiveFolder === "string") await this.#checkFolder(change.archiveFolder);
+      await this.#parts.database.answering((store) => store.settings.set(SETTING, policy, actor.name, new Date()));
+      this.#policy = policy;
+      this.#archiveProblems = new Map();
+      // This also withdraws a move that is under way.
+      await this.mover.step(() => this.#policy);
+      return this.show();
+    });
+    this.#lastChange = changed.catch(() => undefined);
+    return changed;
+  }
+
+  async #checkFolder(folder: string): Promise<void> {
+    for (const node of new Set(this.#replicas.map((view) => view.node)))
+      await this.#parts.agents
+        .ask(node, checkArchiveFolder, folder, { timeoutMs: AGENT_TIMEOUT_MS })
+        .catch((error: unknown) => {
+          throw new AdministrationError("refused", `${messageOf(error)}. Nothing was changed.`, "archiveFolder");
+        });
+  }
+
+  /** A cluster that never used retention sends nothing, so its masters may be of an earlier release. */
+  async moveHorizon(): Promise<void> {
+    const isUnknown = this.#sizes().some(({ horizon }) => horizon > (this.horizon?.slot ?? 0));
+    const { movingTo, problem } = this.mover;
+    if (isOn(this.#policy) || isUnknown || movingTo !== null || problem !== null)
+      await this.mover.step(() => this.#policy);
+  }
+
+  /** Agents are asked whatever their replicas report: a replica may lie, and a broken folder should be found early. */
+  async archive(): Promise<void> {
+    const { cluster, agents, registry } = this.#parts;
+    const policy = this.#policy;
+    const folder = policy.archiveFolder;
+    if (folder === null) return;
+    const asked = this.#replicas
+      .filter(({ node }) => registry.node(node)?.state === "up")
+      .filter((view) => isOn(policy) || countersOf(view)?.unarchivedSegments !== 0)
+      .map(async ({ server, node }): Promise<[string, string | null]> => {
+        const order = { server, cluster: cluster.name, folder };
+        return [
+          server,
+          await agents.ask(node, archiveSegments, order, { timeoutMs: AGENT_TIMEOUT_MS }).catch(messageOf),
+        ];
+      });
+    const problems = new Map(await Promise.all(asked));
+    if (policy === this.#policy) this.#archiveProblems = problems;
+  }
+
+  async measureGrowth(): Promise<void> {
+    const figures = this.#parts.database.store?.healthFigures;
+    if (figures) this.#samples = await readDiskSamples(figures, Date.now());
+  }
+
+  /** Undefined if nothing was dropped, or no master has said so yet. */
+  get horizon(): Horizon | undefined {
+    return this.mover.status?.horizon ?? undefined;
+  }
+
+  show(): RetentionOverview {
+    const { movingTo, hold, problem } = this.mover;
+    const { horizon } = this;
+    return {
+      asOf: new Date().toISOString(),
+      policy: this.#policy,
+      idempotencyWindowMs: this.#windowMs,
+      horizon: horizon ? { slot: horizon.slot, at: new Date(horizon.at).toISOString() } : null,
+      movingTo,
+      hold,
+      problem,
+      replicas: this.#replicas.map((view) => this.#describe(view)),
+      disks: this.#disks(),
+    };
+  }
+
+  get findings(): Finding[] {
+    const failed = this.#replicas.flatMap((view): Finding[] => {
+      const { server: subject, problem: detail } = this.#describe(view);
+      const title = `Retention fails on ${subject}`;
+      return detail
+        ? [{ kind: "retention-failed", subject, level: "warning", severity: "warning", title, detail }]
+        : [];
+    });
+    const { hold } = this.mover;
+    if (hold === null || hold.reason === "idempotency-window") return failed;
+    const title = "History is kept beyond its limit";
+    return [
+      ...failed,
+      { kind: "retention-held", subject: "history", level: "warning", severity: null, title, detail: hold.text },
+    ];
+  }
+
+  get #replicas(): ServerView[] {
+    const views = [...this.#parts.registry.of("state-replica")];
+    return views.sort((one, other) => one.server.localeCompare(other.server, "en", { numeric: true }));
+  }
+
+  #sizes(): HistorySize[] {
+    return this.#replicas.flatMap((view): HistorySize[] => {
+      const { horizonSlot, historyBytes = 0, markSlot = 0, bytesSinceMark = 0 } = countersOf(view) ?? {};
+      if (horizonSlot === undefined || view.health?.role !== "member") return [];
+      return [{ horizon: horizonSlot, bytes: historyBytes, mark: markSlot, bytesSinceMark }];
+    });
+  }
+
+  #describe(view: ServerView): ReplicaRetention {
+    const { server, node } = view;
+    const counters = countersOf(view) ?? {};
+    const ofArchive = this.#archiveProblems.get(server);
+    const ofSnapshot =
+      counters.snapshotFailed === 1 ? "it could not write a snapshot or drop history; see its log" : null;
+    return {
+      server,
+      node,
+      horizonSlot: counters.horizonSlot ?? null,
+      historyBytes: counters.historyBytes ?? null,
+      snapshotBytes: counters.snapshotBytes ?? null,
+      unarchivedSegments: counters.unarchivedSegments ?? null,
+      problem: ofArchive ? `dropped segments cannot be archived: ${ofArchive}` : ofSnapshot,
+    };
+  }
+
+  /** The nodes of the first host share a data folder. */
+  #disks(): DiskGrowth[] {
+    const { registry, nodes } = this.#parts;
+    const local = registry.nodes.filter(({ name }) => nodes.isLocal(name));
+    const joined = registry.nodes.filter(({ name }) => !nodes.isLocal(name));
+    return [local, ...joined.map((node) => [node])].flatMap((machine) => {
+      const disk = machine.find((node) => node.state === "up" && node.disk)?.disk;
+      return disk ? [growthOf({ nodes: machine.map(({ name }) => name), ...disk }, this.#samples)] : [];
+    });
+  }
+}

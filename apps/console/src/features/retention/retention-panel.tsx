@@ -1,0 +1,185 @@
+"use client";
+/** How fast the disks fill, and the limits on the history that the cluster keeps. */
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { beatMs } from "@/live/freshness";
+import { useTRPC } from "@/live/trpc";
+import type { Answers } from "@/live/types";
+import { formatBytes, formatCount, formatDuration } from "@/text/format";
+import { inert } from "@/text/inert";
+import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
+import { type Fact, Facts } from "@/ui/facts";
+import { NameLink } from "@/ui/link";
+import { PageHeader, Section } from "@/ui/page";
+import { Status } from "@/ui/status";
+import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Time } from "@/ui/time";
+import { Unavailable } from "@/ui/unavailable";
+import { usePermission } from "../shell/use-permission";
+import { PolicyDialog } from "./policy-dialog";
+
+type Retention = Answers["retention"]["show"];
+type Disk = Retention["disks"][number];
+
+const URGENT_DAYS = 7;
+const SOON_DAYS = 30;
+
+export function RetentionPanel() {
+  const { data, error } = useQuery({ ...useTRPC().retention.show.queryOptions(), refetchInterval: beatMs });
+  const mayChange = usePermission("retention.manage");
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <PageHeader
+        title="Retention"
+        sentence="Every write adds to the history. With a limit, a snapshot replaces the history that exceeds it."
+      />
+      {data === undefined ? (
+        <Unavailable error={error} what="the retention policy" />
+      ) : (
+        <div className="flex flex-col gap-6">
+          <Problems retention={data} />
+          <Section id="policy" title="Policy">
+            <div className="flex flex-wrap items-start justify-between gap-3">
+              <Facts facts={policyFacts(data)} />
+              {mayChange && (
+                <Button size="sm" onClick={() => setOpen(true)}>
+                  Change limits…
+                </Button>
+              )}
+            </div>
+            {isOpen && <PolicyDialog retention={data} onClose={() => setOpen(false)} />}
+          </Section>
+          <Section
+            id="disks"
+            title="Disks"
+            aside="the file system of each data folder, including other programs' files"
+          >
+            <Disks disks={data.disks} />
+          </Section>
+          <Section id="replicas" title="Replicas" aside="history before compression">
+            <Replicas replicas={data.replicas} />
+          </Section>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Problems({ retention: { problem, hold, replicas } }: { retention: Retention }) {
+  return (
+    <>
+      {problem !== null && <Banner tone="bad" title={problem} />}
+      {replicas.map(
+        ({ server, problem }) =>
+          problem !== null && (
+            <Banner key={server} tone="bad" title={`Retention fails on ${server}`}>
+              <span className="block break-words first-letter:uppercase">{inert(problem)}</span>
+            </Banner>
+          ),
+      )}
+      {hold !== null && (
+        <Banner tone={hold.reason === "idempotency-window" ? "idle" : "warn"} title="History is kept beyond its limit">
+          <span className="break-words">{inert(hold.text)}</span>{" "}
+          {hold.path !== null && <NameLink href={hold.path}>Review</NameLink>}
+        </Banner>
+      )}
+    </>
+  );
+}
+
+function policyFacts({ policy, horizon, movingTo, replicas }: Retention): Fact[] {
+  const { maxAgeMs, maxBytes, archiveFolder } = policy;
+  const withoutHorizon = replicas.some(({ horizonSlot }) => horizonSlot) ? "Not known yet" : "All of it";
+  return [
+    ["Age limit", maxAgeMs === null ? "None" : formatDuration(maxAgeMs)],
+    ["Size limit", maxBytes === null ? "None" : `${formatBytes(maxBytes)} per replica`],
+    ["Archive folder", archiveFolder === null ? "None" : inert(archiveFolder)],
+    [
+      "History kept",
+      <span key="horizon">
+        {horizon === null ? (
+          withoutHorizon
+        ) : (
+          <>
+            Since <Time iso={horizon.at} />
+          </>
+        )}
+        {movingTo !== null && <span className="text-ink-soft">; the next snapshot is being written</span>}
+      </span>,
+    ],
+  ];
+}
+
+const size = (bytes: number | null): string => (bytes === null ? "–" : formatBytes(bytes));
+
+function Disks({ disks }: { disks: readonly Disk[] }) {
+  return (
+    <Table label="Disks">
+      <Head
+        titles={[
+          "Nodes",
+          { figures: "Used" },
+          { figures: "Free" },
+          { figures: "Growth per day" },
+          { figures: "Measured over" },
+          "Days until full",
+        ]}
+      />
+      <tbody>
+        {disks.map((disk) => (
+          <Row key={disk.nodes.join()}>
+            <RowHeader>{disk.nodes.join(", ")}</RowHeader>
+            <Cell numeric>{size(disk.usedBytes)}</Cell>
+            <Cell numeric>{size(disk.freeBytes)}</Cell>
+            <Cell numeric>{size(disk.bytesPerDay === null ? null : Math.max(0, disk.bytesPerDay))}</Cell>
+            <Cell numeric>{disk.bytesPerDay === null ? "–" : formatDuration(disk.measuredMs)}</Cell>
+            <Cell>
+              <DaysUntilFull disk={disk} />
+            </Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}
+
+function DaysUntilFull({ disk: { bytesPerDay, daysUntilFull: days } }: { disk: Disk }) {
+  if (bytesPerDay !== null && bytesPerDay <= 0) return <Status tone="good">Not growing</Status>;
+  if (days === null) return <Status tone="idle">Not measured yet</Status>;
+  return (
+    <Status tone={days < URGENT_DAYS ? "bad" : days < SOON_DAYS ? "warn" : "good"}>
+      {days < 1 ? "Less than 1" : formatCount(Math.floor(days))}
+    </Status>
+  );
+}
+
+function Replicas({ replicas }: { replicas: Retention["replicas"] }) {
+  return (
+    <Table label="Replicas">
+      <Head
+        titles={[
+          "Replica",
+          "Node",
+          { figures: "History" },
+          { figures: "Snapshot" },
+          { figures: "Segments to archive" },
+        ]}
+      />
+      <tbody>
+        {replicas.map(({ server, node, historyBytes, snapshotBytes, unarchivedSegments }) => (
+          <Row key={server}>
+            <RowHeader>
+              <NameLink href={`/servers/${server}`}>{server}</NameLink>
+            </RowHeader>
+            <Cell>{node}</Cell>
+            <Cell numeric>{size(historyBytes)}</Cell>
+            <Cell numeric>{size(snapshotBytes || null)}</Cell>
+            <Cell numeric>{unarchivedSegments === null ? "–" : formatCount(unarchivedSegments)}</Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}
