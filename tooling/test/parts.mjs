@@ -184,6 +184,7 @@ export const furtherParts = [
   { name: "unit-more", limitMs: 20 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "remote", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/access/remote.e2e.ts", "remote") },
   { name: "join", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/join.e2e.ts", "join") },
+  { name: "moves", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/moves.e2e.ts", "moves") },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/basic.e2e.mjs", "basic") },
   {

@@ -251,6 +251,7 @@ async function servePeople(manager: Manager, authority: CertificateAuthority): P
   await opened;
   logInAudit.start();
   manager.joining.start(port.audit);
+  manager.moves.open(port.audit);
   port.backups.start(port.audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }

@@ -55,6 +55,7 @@ import { Joining } from "./nodes/joining.ts";
 import { NodeRecords } from "./nodes/node-records.ts";
 import { supplyAgents } from "./nodes/supplies.ts";
 import { silentMachineOf } from "./placement/layout.ts";
+import { Moves } from "./placement/moves.ts";
 import { ArchiveIndex } from "./quarantine/archive-index.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
@@ -88,6 +89,7 @@ export class Manager {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
   readonly joining: Joining;
+  readonly moves: Moves;
   readonly membership: Membership;
   readonly registry: Registry;
   readonly regulator: RegulatorLink;
@@ -171,7 +173,8 @@ export class Manager {
     this.holders = new LeaseHolders(this.state);
     this.traffic = new TrafficView(feed, database);
     this.seating = new Seating({ server, membership, registry, regulator, state: this.state });
-    this.degrees = new Degrees({ cluster, database, membership, registry, seating: this.seating, feed, incidents });
+    this.moves = new Moves(this, memory);
+    this.degrees = new Degrees({ ...common, seating: this.seating, isMoving: () => this.moves.isRunning });
     const { degrees, seating } = this;
     this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
     this.failures = new Failures({

@@ -1,4 +1,4 @@
-/** Empties a convicted replica's journal, so that its next process copies all data from the other replicas. */
+/** Empties the journal of a convicted or moved server, so that its next process copies all data from the others. */
 import { existsSync, lstatSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join, sep } from "node:path";
@@ -22,7 +22,7 @@ export async function emptyJournal({ environment, log }: Agent, server: string, 
     if (existsSync(marker) && readFileSync(marker, "utf8") === rebuild) return true;
     await removeContents(layout.journal(node, server), data);
     writeFileSync(marker, rebuild, { flush: true });
-    log.warn({ server, rebuild }, "emptied the journal of a convicted replica");
+    log.warn({ server, rebuild }, "emptied the journal; the server copies its data from the others");
     return true;
   } catch (error) {
     log.error({ server, error: error instanceof Error ? error.message : error }, "a journal could not be emptied");

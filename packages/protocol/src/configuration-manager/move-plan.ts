@@ -69,6 +69,10 @@ const inMoveOrder = (placement: readonly Placement[]): Placement[] =>
       serverNumber(right.server) - serverNumber(left.server),
   );
 
+/** The server's node has been revoked. */
+const isStranded = (nodes: readonly PlaceableNode[], { node }: Placement): boolean =>
+  nodes.every(({ name }) => name !== node);
+
 const without = (placement: readonly Placement[], server: ServerName): Placement[] =>
   placement.filter((each) => each.server !== server);
 
@@ -129,6 +133,8 @@ function planningOf(situation: MoveSituation, moves: Move[], unplaced: readonly 
     copying.length > 0 && "While a replica or master copies its state, its group tolerates one fault less.",
     moves.some(({ component }) => component === "traffic-regulator") &&
       "A traffic regulator changes its address. Update your load balancer.",
+    moves.some(({ component }) => component === "configuration-manager") &&
+      "A configuration manager moves, and its console with it. The old host may keep a copy of the cluster's secrets.",
     ...after.risks.map(({ sentence }) => `Afterwards: ${sentence}`),
   ].filter((warning) => warning !== false);
   const distinct = new Map(blockers.map((blocker) => [blocker.sentence, blocker]));
@@ -175,17 +181,57 @@ function noRoomFor(placed: Omit<Placement, "node">, nodes: readonly PlaceableNod
   );
 }
 
-/** Moves as few servers as it takes to put each on a node with its role, and to spread each group evenly. */
-export function planRebalance(situation: MoveSituation): MovePlanning {
+/** Places each server of a revoked node on the best node, unless `accepts` refuses that move. */
+function placeStranded(
+  { nodes, placement: before }: MoveSituation,
+  accepts: (move: Move, target: PlaceableNode, others: readonly Placement[]) => boolean,
+): Move[] {
   const moves: Move[] = [];
-  let { placement } = situation;
-  for (;;) {
-    const unmoved = inMoveOrder(placement).filter(({ server }) => moves.every((move) => move.server !== server));
-    const [move] = unmoved.flatMap((placed) => improvementOf(placed, situation.nodes, placement) ?? []);
-    if (move === undefined) return planningOf(situation, moves, []);
+  let placement = before;
+  for (const { server, component, node } of inMoveOrder(before.filter((placed) => isStranded(nodes, placed)))) {
+    const others = without(placement, server);
+    const target = chooseNode(nodes, others, { server, component });
+    const move = target && { server, component, from: node, to: target.name };
+    if (!target || !move || !accepts(move, target, others)) continue;
     moves.push(move);
     placement = moved(placement, move);
   }
+  return moves;
+}
+
+/**
+ * The moves off revoked nodes that need nobody's consent: they are safe, crowd no failure domain more than the old one was,
+ * and keep execution servers on hosts of their own. The other servers wait for a replacement host.
+ * @param revoked the records of revoked nodes, oldest first
+ */
+export function planRecovery(situation: MoveSituation, revoked: readonly PlaceableNode[]): Move[] {
+  const domains = new Map([...revoked, ...situation.nodes].map((node) => [node.name, domainOf(node)]));
+  const peersIn = (domain: string | undefined, { component }: Move, others: readonly Placement[]): number =>
+    others.filter((each) => each.component === component && domains.get(each.node) === domain).length;
+  return placeStranded(situation, (move, target, others) => {
+    const home = revoked.findLast(({ name }) => name === move.from);
+    if (home === undefined || moveObstacle(move, situation) !== undefined) return false;
+    if (move.component === "execution-server" && isForExecutionOnly(home) && !isForExecutionOnly(target)) return false;
+    const peersBefore = peersIn(domainOf(home), move, without(situation.placement, move.server));
+    return peersIn(domainOf(target), move, others) <= peersBefore;
+  });
+}
+
+/** Moves as few servers as it takes to put each on a node with its role, and to spread each group evenly. */
+export function planRebalance(situation: MoveSituation): MovePlanning {
+  const moves = placeStranded(situation, () => true);
+  let placement = moves.reduce(moved, situation.placement);
+  for (;;) {
+    const unmoved = inMoveOrder(placement).filter(({ server }) => moves.every((move) => move.server !== server));
+    const [move] = unmoved.flatMap((placed) => improvementOf(placed, situation.nodes, placement) ?? []);
+    if (move === undefined) break;
+    moves.push(move);
+    placement = moved(placement, move);
+  }
+  const planning = planningOf(situation, moves, []);
+  for (const placed of placement.filter((each) => isStranded(situation.nodes, each)))
+    planning.warnings.push(`${placed.server} stays down. ${noRoomFor(placed, situation.nodes, undefined).sentence}`);
+  return planning;
 }
 
 /** A server on a node that is down stays: only an administrator knows whether that node will be back. */

@@ -5,6 +5,7 @@ import { administer } from "../../administration.ts";
 import { note, print, printJson, printTable, state } from "../../output.ts";
 import { type CommonOptions, duration, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { type RoleOptions, withRoleOptions } from "./host-options.ts";
+import { registerNodeMoves } from "./node-moves.ts";
 
 interface InviteOptions extends CommonOptions, RoleOptions {
   readonly slots?: number;
@@ -36,6 +37,14 @@ async function list({ data, json }: CommonOptions): Promise<void> {
         node.domain,
         `${node.servers.length}/${node.slots}`,
       ]),
+      ...listed.revoked.map(({ name, roles, domain, slots, servers }) => [
+        name,
+        "–",
+        "revoked",
+        shortRoles(roles).join(","),
+        domain,
+        `${servers.length}/${slots}`,
+      ]),
       ...listed.invitations.map(({ name, roles, domain, slots, expiresAt }) => [
         name,
         "–",
@@ -52,7 +61,10 @@ async function revoke(name: string, { data, json, force }: CommonOptions & { rea
   const result = await administer(data, ({ nodes }) => nodes.revoke.mutate({ name, force }));
   if (json) return printJson(result);
   print(result.revoked === "node" ? `${name} is revoked` : `the invitation for ${name} is withdrawn`);
-  if (result.servers.length > 0) note(`${result.servers.join(", ")} stay down until they are moved to other nodes`);
+  if (result.servers.length > 0)
+    note(
+      `${result.servers.join(", ")} start again on a replacement host; to use the other nodes, run: redoubt node remove ${name}`,
+    );
 }
 
 export function registerNode(program: Command): void {
@@ -67,6 +79,7 @@ export function registerNode(program: Command): void {
   withCommonOptions(
     node.command("list").description("list nodes and open invitations, with their roles and failure domains"),
   ).action(list);
+  registerNodeMoves(node);
   withCommonOptions(
     node
       .command("revoke")

@@ -50,6 +50,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     audit: new AuditLog(manager, auditHead),
     cluster: new ClusterView(manager),
     joining: manager.joining,
+    moves: manager.moves,
     traffic,
     servers: new Servers(manager),
     rejuvenation,

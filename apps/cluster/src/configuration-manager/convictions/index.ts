@@ -36,7 +36,7 @@ export function convictionsOf(manager: Manager, memory: MemoryFile): Convictions
     now: Date.now,
     hasArchive: (id) => manager.isolation.hasArchive(id),
     otherWork() {
-      if (degrees.isChanging) return "the number of servers is being changed";
+      if (degrees.isChanging) return "servers are being added, removed or moved";
       if (manager.rejuvenation.isReplacing) return "a server is being rejuvenated";
       return manager.storedData.backups.isRunning ? "a backup is running" : undefined;
     },

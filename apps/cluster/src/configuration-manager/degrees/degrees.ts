@@ -51,6 +51,7 @@ export interface DegreesParts {
   readonly seating: Seating;
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
+  readonly isMoving?: () => boolean;
 }
 
 const decisionOf = (actor: Actor, wanted: number, faults: number | null, at: Date) => ({
@@ -273,10 +274,11 @@ export class Degrees {
   }
 
   get isChanging(): boolean {
-    return [...this.#running.values()].some(({ isRunning }) => isRunning);
+    return this.#parts.isMoving?.() || [...this.#running.values()].some(({ isRunning }) => isRunning);
   }
 
   #refuseBeside(component: ServerComponent): void {
+    if (this.#parts.isMoving?.()) throw new AdministrationError("conflict", "Servers are being moved between nodes.");
     for (const [other, { isRunning }] of this.#running) {
       if (!isRunning) continue;
       if (other === component)

@@ -7,6 +7,7 @@ export const policies = {
   standIn: policy("rejuvenation"),
   standDown: policy("end of rejuvenation"),
   failures: policy("failure statistics"),
+  recovery: policy("automatic placement"),
 } as const;
 
 export const isPolicy = (actor: Actor): boolean => Object.values(policies).includes(actor);

@@ -239,7 +239,7 @@ export class Rejuvenation {
   #next(): RenewalStep {
     const { self, degrees, periodMs } = this.#parts;
     if (degrees.isChanging) {
-      this.#postponed = "the number of servers is being changed";
+      this.#postponed = "servers are being added, removed or moved";
       return { kind: "nothing" };
     }
     this.#postponed = undefined;

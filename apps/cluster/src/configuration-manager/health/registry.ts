@@ -291,7 +291,9 @@ export class Registry {
     const remembered = waiting && view.state === "up" && this.#isRemembered(view);
     if (remembered && now - view.runningSinceMs < 6 * REPORT_PERIOD_MS) return;
     const isUnheard = report === undefined && health === undefined && view.state !== "unknown";
-    if (isUnheard && this.#nodes.get(view.node)?.state === "down") this.#enterServer(view, "down", "its node is down");
+    if (!this.#nodes.has(view.node)) this.#enterServer(view, "down", "its node was revoked");
+    else if (isUnheard && this.#nodes.get(view.node)?.state === "down")
+      this.#enterServer(view, "down", "its node is down");
     else if (this.hasLostData(view.server) && (verdict.state === "up" || verdict.state === "suspect"))
       this.#enterServer(view, "starting", "it has lost its data and must copy it from the other servers");
     else this.#enterServer(view, verdict.state, verdict.cause);

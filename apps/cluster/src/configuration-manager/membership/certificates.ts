@@ -97,6 +97,12 @@ export class CertificateDesk {
     this.#revoke(given.map(({ serial }) => serial));
   }
 
+  /** Revokes what a node was given for a server that has moved away. */
+  revokeServer(node: string, server: ServerName): void {
+    const given = this.#memory.value.nodeCertificates?.[node] ?? [];
+    this.#revoke(given.filter((each) => each.server === server).map(({ serial }) => serial));
+  }
+
   #revoke(serials: readonly string[]): boolean {
     const { revoked } = this.#memory.value;
     const fresh = serials.filter((serial) => !Object.hasOwn(revoked, serial));

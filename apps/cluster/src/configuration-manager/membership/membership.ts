@@ -4,7 +4,13 @@
  * unchanged entries are left alone.
  */
 import { createHash } from "node:crypto";
-import { type PlacementFailure, placeServers, type ServerComponent, type WantedCounts } from "@redoubt/protocol";
+import {
+  type PlaceableNode,
+  type PlacementFailure,
+  placeServers,
+  type ServerComponent,
+  type WantedCounts,
+} from "@redoubt/protocol";
 import {
   type DetectorFeed,
   type DirectoryMessage,
@@ -73,9 +79,13 @@ export class Membership {
   }
 
   /** A joined node is a machine of its own. */
-  get nodes(): (NodeRecord & { readonly machine?: string })[] {
-    const nodes = nodesOf(this.#cluster, this.#memory.value);
-    return nodes.map((node) => (node.joinedAt === null ? node : { ...node, machine: node.name }));
+  get nodes(): (NodeRecord & Pick<PlaceableNode, "machine" | "isClosed">)[] {
+    const { value } = this.#memory;
+    return nodesOf(this.#cluster, value).map((node) => ({
+      ...node,
+      ...(node.joinedAt !== null && { machine: node.name }),
+      ...((node.state === "leaving" || value.nodes[node.name]?.state === "down") && { isClosed: true }),
+    }));
   }
 
   find(server: ServerName): PlacedServer | undefined {
@@ -115,6 +125,23 @@ export class Membership {
     else delete placed.entryLasts;
     this.#issue();
     return true;
+  }
+
+  /**
+   * Places a server on another node, where it starts without its files. Its old process must have exited or been cut off.
+   * @param rebuild has any journal of that name on the new node emptied first
+   */
+  relocate(server: ServerName, node: string, rebuild: string | undefined): void {
+    const { value } = this.#memory;
+    const from = this.nodeOf(server);
+    const incarnation = nextVersion(0).toString(36);
+    value.placement = value.placement.map((placed) =>
+      placed.server === server
+        ? { server, component: placed.component, node, incarnation, ...(rebuild && { rebuild }) }
+        : placed,
+    );
+    this.#certificates.revokeServer(from, server);
+    this.#issue();
   }
 
   /** Stops a server and keeps it stopped, or restarts it (undefined). It keeps its slot. False if it is unknown. */

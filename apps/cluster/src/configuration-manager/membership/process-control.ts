@@ -45,8 +45,9 @@ export class ProcessControl {
       const { certificatePem, serial } = await certificates.issue(message);
       // The node may have been removed meanwhile.
       if (!this.#mayHaveCertificate(node, message)) return;
-      const isJoined = membership.nodes.some((each) => each.name === node && each.joinedAt !== null);
-      if (isJoined && certificates.giveTo(node, server, serial)) membership.publishDirectory();
+      // The first host can be lost too, and a manager on another host has then never seen its reports.
+      const hasSeveralHosts = membership.nodes.some(({ joinedAt }) => joinedAt !== null);
+      if (hasSeveralHosts && certificates.giveTo(node, server, serial)) membership.publishDirectory();
       links.send(node, { kind: "certificate", server, incarnation, certificatePem, serial });
     } catch (error) {
       links.log.warn(

@@ -5,7 +5,7 @@ import { inStep } from "../../runtime/in-step.ts";
 import type { ClusterHealth, HealthFinding, ServiceCheck } from "../administration/index.ts";
 import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
 import type { Manager } from "../manager.ts";
-import { domainFindings } from "../placement/layout.ts";
+import { domainFindings, strandedFindings } from "../placement/layout.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { withFindings } from "./resources/finding.ts";
@@ -77,7 +77,8 @@ export class Monitoring {
   }
 
   get #findings(): HealthFinding[] {
-    return [...this.#resources.findings, ...this.#manager.convictions.findings, ...domainFindings(this.#manager)];
+    const ofLayout = [...strandedFindings(this.#manager), ...domainFindings(this.#manager)];
+    return [...this.#resources.findings, ...this.#manager.convictions.findings, ...ofLayout];
   }
 
   get health(): ClusterHealth {

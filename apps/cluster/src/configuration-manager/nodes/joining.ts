@@ -64,6 +64,8 @@ export interface NodeList {
     readonly joinedAt: string | null;
     readonly servers: string[];
   })[];
+  /** Revoked nodes whose servers have not been placed elsewhere yet. */
+  readonly revoked: (Placeable & { readonly servers: string[] })[];
   readonly invitations: (Placeable & { readonly invitedBy: string; readonly expiresAt: string })[];
 }
 
@@ -134,6 +136,9 @@ export class Joining {
   list(): NodeList {
     const { nodes, registry, membership } = this.#parts;
     const placeable = ({ name, roles, domain, slots }: Placeable): Placeable => ({ name, roles, domain, slots });
+    const serversOf = (name: string): string[] =>
+      membership.placement.filter(({ node }) => node === name).map(({ server }) => server);
+    const lastRevoked = new Map(nodes.removed.map((node) => [node.name, node]));
     return {
       joinAddress: this.#joinAddress,
       nodes: nodes.all.map((node) => ({
@@ -142,8 +147,11 @@ export class Joining {
         state: node.state,
         status: registry.node(node.name)?.state ?? "unknown",
         joinedAt: node.joinedAt === null ? null : new Date(node.joinedAt).toISOString(),
-        servers: membership.placement.filter((placed) => placed.node === node.name).map(({ server }) => server),
+        servers: serversOf(node.name),
       })),
+      revoked: [...lastRevoked.values()]
+        .map((node) => ({ ...placeable(node), servers: serversOf(node.name) }))
+        .filter(({ name, servers }) => servers.length > 0 && !nodes.get(name)),
       invitations: this.#invitations.open.map((invitation) => ({
         ...placeable(invitation),
         invitedBy: invitation.invitedBy,
@@ -187,7 +195,7 @@ export class Joining {
 
   /**
    * Cuts off a node and its servers for good, or withdraws its invitation. The placement is not changed: servers that are
-   * still placed there stay down until they are moved.
+   * still placed there stay down until `Moves` places them elsewhere.
    */
   async revoke(name: string): Promise<"node" | "invitation"> {
     const { nodes, server, incidents } = this.#parts;

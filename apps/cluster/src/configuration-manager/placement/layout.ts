@@ -1,5 +1,5 @@
 /** The cluster's machines and failure domains, and where its servers are among them. */
-import { domainTolerance, type Layout, machineOf, type PlaceableNode } from "@redoubt/protocol";
+import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
 import type { HealthFinding } from "../administration/index.ts";
 import { isLive, type Registry } from "../health/registry.ts";
 import type { Membership } from "../membership/membership.ts";
@@ -25,6 +25,19 @@ export function silentMachineOf({ membership, registry }: LayoutParts, name: str
   const neighbours = nodes.filter(({ machine }) => machine === node.machine);
   if (neighbours.length === 1 || neighbours.some((each) => registry.node(each.name)?.state === "up")) return undefined;
   return node.machine ?? registry.node(name)?.address;
+}
+
+/** The servers that are still placed on a revoked node. */
+export const strandedServers = ({ placement, nodes }: LayoutParts["membership"]): Placement[] =>
+  placement.filter(({ node }) => nodes.every(({ name }) => name !== node));
+
+export function strandedFindings({ membership }: LayoutParts): HealthFinding[] {
+  const stranded = strandedServers(membership);
+  return [...new Set(stranded.map(({ node }) => node))].map((name) => {
+    const servers = stranded.filter(({ node }) => node === name).map(({ server }) => server);
+    const detail = `add a host for ${servers.join(", ")}, or use the other nodes with redoubt node remove ${name}`;
+    return { level: "warning", title: `Servers of the revoked node ${name} have no node`, detail };
+  });
 }
 
 /** On a single machine this is no news, and there is nothing to do about it. */

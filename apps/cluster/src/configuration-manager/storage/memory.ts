@@ -12,8 +12,9 @@ import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from
 import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { convictionBookSchema } from "./conviction-records.ts";
-import { storedNodesShape } from "./stored-nodes.ts";
 import { drillLeftSchema } from "./drill-record.ts";
+import { moveJobSchema } from "./stored-moves.ts";
+import { storedNodesShape } from "./stored-nodes.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
@@ -47,7 +48,7 @@ const memorySchema = z.object({
       entryLasts: z.boolean().optional(),
       /** Stopped by an administrator, until it is started again. */
       ended: z.enum(["stopped", "killed"]).optional(),
-      /** The conviction for which its journal is to be emptied. */
+      /** The conviction or move for which its journal is to be emptied. */
       rebuild: z.string().optional(),
     }),
   ),
@@ -99,6 +100,7 @@ const memorySchema = z.object({
     })
     .optional(),
   ...storedNodesShape,
+  moveJob: moveJobSchema.optional(),
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),
   /** Present from the start of a drill until it has been cleaned up. */

@@ -38,6 +38,11 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the log of the server that failed.",
     path: "/nodes",
   },
+  "move-failed": {
+    did: "Servers that had not moved yet stay on their nodes.",
+    asks: "Remove the cause, then start the removal or the rebalancing again.",
+    path: "/nodes",
+  },
   "disk-full": {
     did: "The server acknowledges no writes until there is free space, then resumes automatically.",
     asks: "Free disk space.",

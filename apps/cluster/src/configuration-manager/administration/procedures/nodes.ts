@@ -1,4 +1,4 @@
-/** Nodes and their invitations. A token is returned once, by `invite`. */
+/** Nodes, their invitations, and moves of servers between them. A token is returned once, by `invite`. */
 import { FAILURE_DOMAIN, FAILURE_DOMAIN_EXPECTED, nodeNameProblem, SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { INVITATION_LIFETIME_MS } from "../../nodes/invitations.ts";
@@ -22,7 +22,16 @@ const inviteInput = z.object({
   lifetimeMs: z.int().min(1_000).max(INVITATION_LIFETIME_MS, "expected at most 15 minutes").optional(),
 });
 
-const revokeInput = z.object({ name, force: z.boolean().default(false) });
+const force = z.boolean().default(false);
+const revokeInput = z.object({ name, force });
+const planInput = z
+  .object({ name: name.optional(), to: name.optional(), force })
+  .refine((input) => input.to === undefined || input.name !== undefined, {
+    path: ["to"],
+    error: "expected only with name",
+  });
+const rebalanceInput = z.object({ force, previewId: z.string().max(64).optional() });
+const removeInput = rebalanceInput.extend({ name, to: name.optional() });
 
 export const nodeProcedures = router({
   list: read("metadata.read").query(({ ctx }) => ctx.port.joining.list()),
@@ -39,4 +48,19 @@ export const nodeProcedures = router({
       );
     return { name: input.name, revoked: await joining.revoke(input.name), servers };
   }),
+  /** The preview of `remove`, or without a name of `rebalance`. */
+  plan: read("metadata.read")
+    .input(planInput)
+    .query(({ ctx, input }) => ctx.port.moves.plan(input)),
+  remove: change("node.manage", removeInput, (input) => ({ subject: input.name })).mutation(({ ctx, input }) =>
+    ctx.port.moves.start(input, ctx.actor),
+  ),
+  rebalance: change("node.manage", rebalanceInput, () => ({ subject: "the servers" })).mutation(({ ctx, input }) =>
+    ctx.port.moves.start(input, ctx.actor),
+  ),
+  /** The running or last job. */
+  moves: read("metadata.read").query(({ ctx }) => ctx.port.moves.job),
+  stopMoves: change("node.manage", z.object({}), () => ({ subject: "the servers" })).mutation(({ ctx }) =>
+    ctx.port.moves.stop(ctx.actor),
+  ),
 });

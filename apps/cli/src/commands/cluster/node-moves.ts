@@ -1,0 +1,112 @@
+/** `redoubt node remove`, `rebalance` and `moves`: they show the plan, start it, and follow it to its end. */
+import { setTimeout } from "node:timers/promises";
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+
+/** How long to wait for an unresponsive manager. */
+const SILENCE_LIMIT_MS = 60_000;
+const POLL_MS = 500;
+
+type Preview = Awaited<ReturnType<Administration["nodes"]["plan"]["query"]>>;
+type Job = Awaited<ReturnType<Administration["nodes"]["remove"]["mutate"]>>;
+
+interface MoveOptions extends CommonOptions {
+  readonly to?: string;
+  readonly force: boolean;
+  readonly dryRun: boolean;
+  readonly wait: boolean;
+}
+
+function printPreview({ moves, warnings }: Preview): void {
+  if (moves.length === 0) print("No server needs to move.");
+  else
+    printTable(
+      ["server", "from", "to"],
+      moves.map(({ server, from, to }) => [server, from, to]),
+    );
+  for (const warning of warnings) note(`warning: ${warning}`);
+}
+
+/** Waits through a manager failover. */
+async function awaitJob({ nodes }: Administration, { id }: Job): Promise<Job> {
+  let shown = "";
+  for (let heardAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
+    const job = await nodes.moves.query().catch(() => undefined);
+    if (job === undefined) {
+      if (performance.now() - heardAtMs < SILENCE_LIMIT_MS) continue;
+      throw new CommandFailure(
+        "no manager answers here any more. The active manager continues the moves; on its host, run: redoubt node moves",
+      );
+    }
+    heardAtMs = performance.now();
+    if (job?.id !== id) throw new CommandFailure("other moves have started meanwhile; see: redoubt node moves");
+    if (job.state === "done") return job;
+    const done = `${job.moves.filter(({ state }) => state === "done").length} of ${job.moves.length} moved`;
+    if (job.state !== "running") throw new CommandFailure(`${job.state} with ${done}: ${job.detail}`);
+    if (job.detail !== shown) note(`${done}: ${job.detail}`);
+    shown = job.detail;
+  }
+}
+
+/** @param name the node to remove; undefined: rebalance */
+function move(name: string | undefined, { data, json, to, force, dryRun, wait }: MoveOptions): Promise<void> {
+  return administer(data, async (administration) => {
+    const { nodes } = administration;
+    const preview = await nodes.plan.query({ name, to, force });
+    const { previewId, blockers } = preview;
+    if (json && dryRun) printJson(preview);
+    if (blockers.length > 0)
+      throw new CommandFailure(blockers.map(({ sentence, remedy }) => `${sentence} ${remedy}`).join("\n"));
+    if (!json) printPreview(preview);
+    if (dryRun) return;
+    const started = await (name === undefined
+      ? nodes.rebalance.mutate({ force, previewId })
+      : nodes.remove.mutate({ name, to, force, previewId }));
+    const job = wait ? await awaitJob(administration, started) : started;
+    if (json) printJson(job);
+    else if (!wait) print("The manager is moving the servers. Follow it with: redoubt node moves");
+    else if (name !== undefined || job.moves.length > 0) print(job.detail);
+  });
+}
+
+async function showMoves({ data, json, stop }: CommonOptions & { readonly stop: boolean }): Promise<void> {
+  const job = await administer(data, ({ nodes }) => (stop ? nodes.stopMoves.mutate({}) : nodes.moves.query()));
+  if (json) return printJson(job);
+  if (job === null) return print("No servers have been moved.");
+  print(`${job.kind}${job.node === null ? "" : ` ${job.node}`}, started by ${job.startedBy} at ${job.startedAt}`);
+  printTable(
+    ["server", "from", "to", "state"],
+    job.moves.map(({ server, from, to, state }) => [server, from, to, state]),
+  );
+  print(`${job.state}: ${job.detail}`);
+}
+
+const withMoveOptions = (command: Command): Command =>
+  withCommonOptions(
+    command
+      .option("--dry-run", "show the plan and change nothing", false)
+      .option("--no-wait", "return once the moves have started")
+      .option("--force", "replace a lost regulator even if no other has its request logs", false),
+  );
+
+export function registerNodeMoves(node: Command): void {
+  withMoveOptions(
+    node
+      .command("remove")
+      .description("move a node's servers to other nodes and revoke it; also for a host that is lost for good")
+      .argument("<name>", "name of the node")
+      .option("--to <node>", "move all its servers to this node (default: the best node for each)"),
+  ).action(move);
+  withMoveOptions(
+    node.command("rebalance").description("move servers so that each group is spread over the failure domains"),
+  ).action((options: MoveOptions) => move(undefined, options));
+  withCommonOptions(
+    node
+      .command("moves")
+      .description("show the progress of the running or last removal or rebalancing")
+      .option("--stop", "stop it; servers that have moved stay where they are", false),
+  ).action(showMoves);
+}
