@@ -61,7 +61,7 @@ const runSchema = z.object({
   startedAt: z.iso.datetime(),
 });
 
-const recordSchema = runSchema.extend({
+export const runRecordSchema = runSchema.extend({
   process: z.object({ pid: z.int(), startTicks: z.number(), bootId: z.string() }),
   result: resultSchema.optional(),
   /** Earlier scheduled backups that this run deleted, or found to be gone. */
@@ -86,7 +86,7 @@ const stateSchema = z.object({
 
 export type BackupSchedule = z.infer<typeof scheduleSchema>;
 export type RunResult = z.infer<typeof resultSchema>;
-export type RunRecord = z.infer<typeof recordSchema>;
+export type RunRecord = z.infer<typeof runRecordSchema>;
 export type FinishedRun = z.infer<typeof finishedSchema>;
 export type BackupState = z.infer<typeof stateSchema>;
 
@@ -96,7 +96,7 @@ export const runFile = (data: string, id: string): string => join(dataLayout(dat
 
 export function parseRunRecord(text: string): RunRecord | undefined {
   try {
-    return recordSchema.parse(JSON.parse(text));
+    return runRecordSchema.parse(JSON.parse(text));
   } catch {
     return undefined;
   }

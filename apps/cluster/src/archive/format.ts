@@ -31,6 +31,8 @@ const aboutSchema = z.object({
   files: z.array(z.string()).optional(),
   /** Servers whose journals were left out with `--allow-degraded`. */
   omitted: z.array(z.string()).optional(),
+  /** Of a cluster on several hosts: digests of the URLs of its external databases, which a restore must not reuse. */
+  externalAccess: z.array(z.string()).optional(),
 });
 
 export type About = z.infer<typeof aboutSchema>;

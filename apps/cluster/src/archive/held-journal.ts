@@ -89,9 +89,11 @@ function holdFile(path: string, isInMemory: boolean, mayBeDropped: boolean): Hel
 export async function* piecesOf(
   path: string,
   { size, bytes, descriptor: held }: HeldFile,
+  offset = 0,
+  pieceBytes = PIECE_BYTES,
 ): AsyncGenerator<Buffer, void> {
   if (bytes !== undefined) {
-    yield bytes;
+    yield bytes.subarray(offset);
     return;
   }
   let opened: number | undefined;
@@ -102,8 +104,8 @@ export async function* piecesOf(
     // A snapshot that was being written is copied as far as it was.
     if (now < size || (now > size && !path.endsWith(".snapshot")))
       throw new RefusedError(`${path} changed during the backup; try again`);
-    for (let position = 0; position < size; ) {
-      const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, size - position));
+    for (let position = offset; position < size; ) {
+      const piece = Buffer.allocUnsafe(Math.min(pieceBytes, size - position));
       const { bytesRead } = await readAt(descriptor, piece, 0, piece.length, position);
       if (bytesRead === 0) return;
       position += bytesRead;

@@ -7,7 +7,7 @@ export const BLOCK_BYTES = 512;
 const NAME_BYTES = 100;
 const PREFIX_BYTES = 155;
 const NAME = /^(?!\.)[A-Za-z0-9._-]+(\/(?!\.)[A-Za-z0-9._-]+)*$/;
-const SIZE_MAX = 0o77777777777;
+export const ENTRY_BYTES_MAX = 0o77777777777;
 
 export interface TarEntry {
   readonly name: string;
@@ -30,7 +30,7 @@ export function encodeTarHeader({ name, size }: TarEntry, modifiedAtMs: number):
   const slash = name.length > NAME_BYTES ? name.indexOf("/", name.length - NAME_BYTES - 1) : -1;
   const prefix = name.slice(0, Math.max(slash, 0));
   const rest = name.slice(slash + 1);
-  if (!NAME.test(name) || rest.length > NAME_BYTES || prefix.length > PREFIX_BYTES || !(size <= SIZE_MAX))
+  if (!NAME.test(name) || rest.length > NAME_BYTES || prefix.length > PREFIX_BYTES || !(size <= ENTRY_BYTES_MAX))
     throw new RangeError(`${JSON.stringify(name)}, ${size} bytes, does not fit into a tar archive`);
   const header = Buffer.alloc(BLOCK_BYTES);
   const octal = (value: number, at: number, digits: number): void =>

@@ -1,6 +1,6 @@
 /** The launcher's `backup`, `verify` and `restore` commands: progress, the record for the audit log, and pruning. */
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { userInfo } from "node:os";
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -14,6 +14,7 @@ import { checkPortBase } from "../launch/options.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { handOver, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import { keepers } from "./one-moment.ts";
 import { withProgress } from "./progress.ts";
 import { prune } from "./prune.ts";
@@ -63,6 +64,8 @@ export async function backup(request: BackupRequest, say: Say, interrupted: Abor
   const { keyFile, allowsDegraded = false, scheduled } = request;
   const data = resolve(request.data);
   const layout = dataLayout(data);
+  if (existsSync(layout.nodeFile) && !existsSync(layout.authority))
+    throw new RefusedError(`${data} belongs to a host without a manager; run redoubt backup on a manager's host`);
   if (!readClusterFile(data))
     throw new RefusedError(
       brokenLink(layout.clusterFile) ?? `there is no cluster in ${data}; pass its folder with --data`,
@@ -71,7 +74,9 @@ export async function backup(request: BackupRequest, say: Say, interrupted: Abor
   const { file } = record;
   const finish = async (result: Omit<NonNullable<RunRecord["result"]>, "endedAt">, forgotten: string[] = []) => {
     try {
-      writeRunRecord(data, { ...record, forgotten, result: { ...result, endedAt: new Date().toISOString() } });
+      const finished = { ...record, forgotten, result: { ...result, endedAt: new Date().toISOString() } };
+      writeRunRecord(data, finished);
+      if (spansHosts(data) && (await handOver(data, finished))) rmSync(runFile(data, record.id), { force: true });
       if (!scheduled && !interrupted.aborted) await untilAudited(data, record.id);
     } catch (error) {
       say(`warning: the outcome could not be recorded: ${messageOf(error)}`);

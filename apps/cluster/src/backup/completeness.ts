@@ -93,9 +93,7 @@ const coveredByCheckpoint = (entries: readonly string[]): number =>
 function coveredByHorizon(folder: string, files: SavedFiles): number | string {
   const saved = files.get(`${folder}/${HORIZON_FILE}`);
   if (!saved) return 0;
-  // Another host holds the file. It is checked when the finished backup is read.
-  if (!saved.bytes) return Number.POSITIVE_INFINITY;
-  const base = decodeHorizonFile(saved.bytes);
+  const base = saved.bytes && decodeHorizonFile(saved.bytes);
   if (!base) return `${folder}/${HORIZON_FILE} is damaged`;
   const name = `${folder}/${snapshotFileName(base.horizon.slot)}`;
   const size = files.get(name)?.size;

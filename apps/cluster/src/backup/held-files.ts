@@ -15,9 +15,11 @@ import { type Inventory, names, readInventory } from "./inventory.ts";
 
 const FIRST_START = "first-start";
 const SMALL_FOLDERS = [names.authority, names.secrets, FIRST_START];
+/** Two clusters must not share external databases, so their URLs stay behind. So does a joined host's copy of `--tls-cert`. */
+const NOT_SAVED = [names.databases, ...Object.values(names.clientTls)];
 const BUNDLE = /^[0-9a-f]{64}$/;
 
-interface SourceFile extends HeldFile {
+export interface SourceFile extends HeldFile {
   /** Fetches a file of another host. */
   readonly read?: () => AsyncIterable<Buffer>;
 }
@@ -115,8 +117,7 @@ export class HeldFiles {
     if (!existsSync(path) && brokenLink(path) === undefined) return;
     for (const entry of readdirSync(path)) {
       const name = join(folder, entry);
-      // Two clusters must not share external databases, so their URLs stay behind.
-      if (entry.includes(".tmp") || name === names.databases) continue;
+      if (entry.includes(".tmp") || NOT_SAVED.includes(name)) continue;
       if (fitsInArchive(name) && statSync(join(path, entry)).isFile()) this.#holdInMemory(name);
       else this.warnings.push(`${join(path, entry)} is left out: it is not one of Redoubt's files`);
     }

@@ -5,8 +5,8 @@
  */
 import { z } from "zod";
 import { journalReportsSchema } from "../configuration-manager/storage/memory.ts";
-import { type ClusterFile, clusterFileSchema } from "../runtime/configuration/cluster-file.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
+import { type ClusterFile, clusterFileSchema } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 /** Paths relative to the data folder, which are also the names in a backup. */
@@ -18,6 +18,7 @@ const memorySchema = z.object({
   placement: z.array(z.object({ server: z.string(), component: z.string(), node: z.string() })).min(1),
   applications: z.object({ known: z.array(z.string()) }).optional(),
   journals: journalReportsSchema.optional(),
+  joinedNodes: z.array(z.object({ state: z.string() })).optional(),
 });
 
 export interface ExpectedJournal {
@@ -36,6 +37,8 @@ export interface Inventory {
   readonly memory: string;
   readonly journals: readonly ExpectedJournal[];
   readonly applications: readonly string[];
+  /** A joined host is a member, or a removed one still has servers. */
+  readonly hasOtherHosts: boolean;
 }
 
 /**
@@ -54,7 +57,7 @@ export function readInventory(read: (name: string) => Buffer | undefined): Inven
   const cluster = parse(names.clusterFile, clusterFileSchema);
   const memoryFile = `${names.managerMemory(cluster.nodes[0]?.name ?? "")}/memory.json`;
   const memory = read(memoryFile);
-  const { placement, applications, journals: reports } = parse(memoryFile, memorySchema, memory);
+  const { placement, applications, journals: reports, joinedNodes = [] } = parse(memoryFile, memorySchema, memory);
   const journals = WITH_JOURNAL.flatMap((component) =>
     placement
       .filter((placed) => placed.component === component)
@@ -72,5 +75,8 @@ export function readInventory(read: (name: string) => Buffer | undefined): Inven
     memory: String(memory),
     journals,
     applications: [...new Set([cluster.application, ...(applications?.known ?? [])])],
+    hasOtherHosts:
+      joinedNodes.some(({ state }) => state !== "removed") ||
+      placement.some(({ node }) => !cluster.nodes.some(({ name }) => name === node)),
   };
 }

@@ -1,7 +1,8 @@
 /** Creates a data folder from a backup. The backup is verified before anything is written, and a failed restore is undone. */
-import { chmodSync, mkdirSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { chmodSync, existsSync, mkdirSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { createCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import { readArchive } from "../archive/archive-reader.ts";
 import { newFile } from "../archive/archive-writer.ts";
 import { type RunRecord, writeRunRecord } from "../archive/backup-records.ts";
@@ -9,15 +10,21 @@ import { collect } from "../archive/byte-reader.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 import { ROWS_FOLDER } from "../archive/format.ts";
 import { checkAnswers, checkNames, recordDatabases } from "../launch/external-databases.ts";
-import { nodesHere } from "../launch/prepare.ts";
+import { nodesHere, writeSecret } from "../launch/prepare.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
-import { writeClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases } from "../runtime/databases.ts";
+import { GATHERED_NODES, type Gathered, gather, refuseFormerDatabases } from "./hosts/one-machine.ts";
 import { names } from "./inventory.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
 import { RestoredDatabases } from "./restored-databases.ts";
 import { type Inspection, inspectBackup, type Reading, rebuiltAfterRestore } from "./verify.ts";
+
+/** The restored cluster gets an authority of its own, so that it and the original's hosts refuse each other's certificates. */
+const AUTHORITY_FILES = ["key.pem", "certificate.pem"].map((name) => join(names.authority, name));
+/** The terms and the last state of the original's managers. The backup has their memory as a file. */
+const LEASE_TABLES = ["ManagerLease", "ManagerWrite", "ManagerState"];
 
 export interface Restored {
   readonly data: string;
@@ -50,6 +57,7 @@ export async function restoreBackup(record: RunRecord, place: Place, reading: Re
       place.databases,
       databasesOf(inventory.cluster).map(({ name }) => name),
     );
+    refuseFormerDatabases(about, place.databases);
     await checkAnswers(place.databases, "new");
     return await restoreInto(new RestoreTarget(place.data), record, place, inspection, reading);
   } catch (error) {
@@ -70,18 +78,23 @@ async function restoreInto(
   const databases = new RestoredDatabases(data, about.databases, place.databases, progress.say);
   try {
     const portBase = place.portBase ?? inventory.cluster.portBase;
-    const nodes = await nodesHere(inventory.cluster.nodes.length, portBase);
-    const folders = await extract(record.file, data, databases, inspection, reading);
+    const { host, nodes: savedNodes } = inventory.cluster;
+    const nodes = await nodesHere(host ? GATHERED_NODES : savedNodes.length, portBase);
+    const gathered = host && gather(inventory, nodes);
+    const folders = await extract({ file: record.file, data, databases, gathered }, inspection, reading);
     await databases.finish();
+    await createCertificateAuthority(dataLayout(data).authority, inventory.cluster.name);
+    if (gathered) noteAdministratorShown(data);
     // They may have been prepared with a wider mode.
     for (const folder of [dataLayout(data).secrets, dataLayout(data).authority]) chmodSync(folder, 0o700);
     recordDatabases(data, place.databases);
     const warnings = [...inspection.warnings, ...gaps.map(rebuiltAfterRestore), ...ownerWarning(data)];
+    warnings.push(...(gathered?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
     const result = { endedAt: new Date().toISOString(), error: null, moment: about.moment, bytes, warnings };
     writeRunRecord(data, { ...record, result });
-    writeClusterFile(data, { ...inventory.cluster, portBase, nodes });
+    writeClusterFile(data, { ...(gathered?.cluster ?? inventory.cluster), portBase, nodes });
     interrupted.throwIfAborted();
-    await target.commit([...folders, ...databases.folders]);
+    await target.commit([...folders, dataLayout(data).authority, ...databases.folders]);
     return { data, portBase, cluster: about.cluster, moment: about.moment, warnings };
   } catch (error) {
     const cause = fileError(error, "write", data);
@@ -97,31 +110,39 @@ async function restoreInto(
   }
 }
 
+interface Extraction {
+  readonly file: string;
+  readonly data: string;
+  readonly databases: RestoredDatabases;
+  /** For a cluster that other hosts could join. */
+  readonly gathered: Gathered | undefined;
+}
+
 /** @returns the folders in which files were created */
 async function extract(
-  file: string,
-  data: string,
-  databases: RestoredDatabases,
-  { about, gaps, bytes }: Inspection,
+  { file, data, databases, gathered }: Extraction,
+  { about, inventory, gaps, bytes }: Inspection,
   { key, progress, interrupted }: Reading,
 ): Promise<Set<string>> {
   const folders = new Set<string>();
   const restoreEntry = async (name: string, pieces: AsyncIterable<Buffer>): Promise<void> => {
     interrupted.throwIfAborted();
     const [top, database = "", table = ""] = name.split("/");
-    if (top === ROWS_FOLDER)
+    if (top === ROWS_FOLDER && !LEASE_TABLES.includes(table))
       return databases.add(database, table, (await collect(pieces)).toString().trimEnd().split("\n"));
     // The cluster file is written last. A server refuses to start with an incomplete journal, but rebuilds an absent one.
-    if (name === names.clusterFile || gaps.some(({ journal }) => name.startsWith(`${journal.folder}/`))) {
+    const isGap = gaps.some(({ journal }) => name.startsWith(`${journal.folder}/`));
+    if (top === ROWS_FOLDER || isGap || [names.clusterFile, ...AUTHORITY_FILES].includes(name)) {
       for await (const _piece of pieces);
       return;
     }
-    const path = join(data, name);
+    const path = join(data, gathered?.folders.get(dirname(name)) ?? dirname(name), basename(name));
     const isCode = top === names.applications;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: isCode ? 0o755 : 0o700 });
       folders.add(dirname(path));
       await pipeline(pieces, newFile(path, isCode ? 0o644 : 0o600));
+      if (gathered && name === inventory.memoryFile) writeSecret(path, gathered.memory);
     } catch (error) {
       throw fileError(error, "write", path);
     }
@@ -133,6 +154,19 @@ async function extract(
   const onBytes = (count: number): void => progress.add(count);
   await readArchive(file, { about: checkSame, file: restoreEntry }, { key, signal: interrupted, onBytes });
   return folders;
+}
+
+/** Only the first host has these files. Without them, `redoubt up` would print a password that no user has. */
+function noteAdministratorShown(data: string): void {
+  const { secrets, firstAdministrator } = dataLayout(data);
+  const shown = join(secrets, "console-admin-shown");
+  if (!existsSync(shown) && !existsSync(firstAdministrator)) writeSecret(shown, "admin@redoubt.local\n");
+}
+
+function authorityWarning(data: string, { remote }: ClusterFile): string[] {
+  if (!remote || remote.tls) return [];
+  const certificate = join(dataLayout(data).authority, "certificate.pem");
+  return [`the cluster has a new certificate authority; give ${certificate} to its remote administrators`];
 }
 
 function ownerWarning(data: string): string[] {

@@ -9,8 +9,11 @@ import { fileError } from "../archive/file-errors.ts";
 import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { externalDatabases } from "../runtime/databases.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
 import type { HeldFiles } from "./held-files.ts";
+import { accessDigest } from "./hosts/one-machine.ts";
+import { snapshotOfHosts, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import type { Progress } from "./progress.ts";
 import { type BackupOrder, type Snapshot, type SnapshotTask, snapshotOfMachine } from "./snapshot.ts";
 import { listProblems, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
@@ -28,7 +31,14 @@ export interface Backup {
 }
 
 /** @throws RefusedError unless a complete backup was written and read back */
-export async function takeBackup(order: BackupOrder, progress: Progress, interrupted: AbortSignal): Promise<Backup> {
+export async function takeBackup(
+  order: BackupOrder,
+  progress: Progress,
+  interrupted: AbortSignal,
+  takeSnapshot: (task: SnapshotTask) => Promise<Snapshot> = spansHosts(order.data)
+    ? snapshotOfHosts
+    : snapshotOfMachine,
+): Promise<Backup> {
   const { data, file, keyFile } = order;
   const placeWarning = checkTarget(data, file);
   const key = keyFile === undefined ? undefined : readKeyOutside(data, keyFile);
@@ -40,7 +50,7 @@ export async function takeBackup(order: BackupOrder, progress: Progress, interru
   try {
     // Earlier versions left this copy behind when they were killed.
     rmSync(join(data, "backup-held"), { recursive: true, force: true });
-    const snapshot = await snapshotOfMachine({ order, cleanUps, progress, interrupted });
+    const snapshot = await takeSnapshot({ order, cleanUps, progress, interrupted });
     const { held, databases, moment, stillMs } = snapshot;
     const { omitted, warnings } = checkSnapshot(order, held, key);
     const cluster = held.inventory.cluster.name;
@@ -52,6 +62,9 @@ export async function takeBackup(order: BackupOrder, progress: Progress, interru
       databases: await databases.describe(),
       files: [...held.files.keys()].sort(),
       omitted,
+      ...(held.inventory.hasOtherHosts && {
+        externalAccess: Object.values(externalDatabases(data)).map((url) => accessDigest(cluster, url)),
+      }),
     };
     const bytes = await writeArchive(file, contents(about, snapshot, progress), interrupted, {
       key,
@@ -84,8 +97,9 @@ function checkSnapshot(
   const { fatal, gaps, warnings } = checkCompleteness(held.inventory, held.files, held.unreadable);
   if (fatal.length > 0 || (gaps.length > 0 && !allowsDegraded)) {
     const remedy = fatal.length > 0 ? "" : "\nRepair this, or pass --allow-degraded to back up the remaining copies.";
+    const source = held.inventory.hasOtherHosts ? "the cluster's hosts" : data;
     throw new RefusedError(
-      `no backup was written, because data is missing from ${data}:${listProblems([...fatal, ...gaps.map(describeGap)])}${remedy}`,
+      `no backup was written, because data is missing from ${source}:${listProblems([...fatal, ...gaps.map(describeGap)])}${remedy}`,
     );
   }
   for (const { journal } of gaps) held.release(journal.folder);

@@ -84,6 +84,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     heartbeat: manager.monitoring.heartbeat,
     backups: manager.storedData.backups,
     retention: manager.storedData.retention,
+    backupRelay: manager.storedData.relay,
     people,
     singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),
     drills,

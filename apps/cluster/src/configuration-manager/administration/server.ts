@@ -6,7 +6,9 @@ import { createServer, type IncomingMessage, type RequestListener, type ServerRe
 import type { AddressInfo } from "node:net";
 import { TRPCError } from "@trpc/server";
 import { createHTTPHandler } from "@trpc/server/adapters/standalone";
+import { BACKUP_CALLS_PATH } from "../../archive/host-operations.ts";
 import type { AdministrationPort } from "../administration-port/port.ts";
+import { relayBackupCall } from "../backups/backup-relay.ts";
 import { ARCHIVES_PATH, sendArchive } from "./archive-download.ts";
 import { apiTokenIn, createAuthentication, type JwksProvider, withApiTokens } from "./authentication.ts";
 import { AdministrationError } from "./data/actor.ts";
@@ -138,6 +140,10 @@ function answer(
     response.setHeader("content-type", "application/json");
     response.setHeader("cache-control", "no-store");
     if (path === "/healthz") return response.writeHead(isOpen() ? 200 : 503).end(`{"ok":${isOpen()}}`);
+    if (path === BACKUP_CALLS_PATH) {
+      const asked = authenticate(request.headers.authorization).catch(() => null);
+      return void asked.then((session) => relayBackupCall(session?.actor ?? null, request, response, port.backupRelay));
+    }
     if (path.startsWith(ARCHIVES_PATH)) {
       const asked = authenticate(request.headers.authorization);
       return void asked.then(

@@ -22,6 +22,7 @@ import {
   readBackupState,
   runFile,
   writeBackupState,
+  writeRunRecord,
 } from "../../archive/backup-records.ts";
 import { fileError, messageOf } from "../../archive/file-errors.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
@@ -155,6 +156,14 @@ export class Backups {
     if (keyFile !== null) readKeyOutside(data, keyFile);
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await access(folder, constants.W_OK);
+  }
+
+  /** Takes the record of a backup that was taken on another manager's host. False if it is this host's own. */
+  takeRun(record: RunRecord): boolean {
+    const { data } = this.#parts;
+    if (existsSync(runFile(data, record.id)) || this.#state.history.some(({ id }) => id === record.id)) return false;
+    writeRunRecord(data, record);
+    return true;
   }
 
   /** Called every second. */

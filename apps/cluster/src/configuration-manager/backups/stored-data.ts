@@ -5,6 +5,7 @@ import { inStep } from "../../runtime/in-step.ts";
 import type { Manager } from "../manager.ts";
 import { Retention } from "../retention/retention.ts";
 import type { MemoryFile } from "../storage/memory.ts";
+import type { BackupRelay } from "./backup-relay.ts";
 import { Backups } from "./backups.ts";
 import { JournalReports } from "./journal-reports.ts";
 import { SpareData, type StoringComponent } from "./spare-data.ts";
@@ -18,6 +19,7 @@ const START_SECONDS = 120;
 export class StoredData {
   readonly backups: Backups;
   readonly retention: Retention;
+  readonly relay: BackupRelay;
   readonly #manager: Manager;
   readonly #reports: JournalReports;
   readonly #spares: SpareData;
@@ -33,6 +35,11 @@ export class StoredData {
       !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
     this.backups = new Backups({ data, cluster, incidents, log, mayStart });
     this.retention = new Retention(manager);
+    this.relay = {
+      agents: manager.agents,
+      memoryText: () => JSON.stringify(memory.value),
+      takeRun: (record) => this.backups.takeRun(record),
+    };
     this.#spares = new SpareData({
       data,
       log,
@@ -52,6 +59,15 @@ export class StoredData {
     retention.measureGrowth().catch(() => undefined);
     this.#repeat("journal reports could not be saved", REFRESH_MS, () => this.#reports.refresh(performance.now()));
     this.#repeat("the data of a removed server could not be deleted", SWEEP_MS, () => this.#spares.sweep());
+    void this.#closeIncidentsOfFormerNodes().catch(() => undefined);
+  }
+
+  /** A cluster that was restored onto one machine has the incidents of the original's hosts, which never come up again. */
+  async #closeIncidentsOfFormerNodes(): Promise<void> {
+    const { incidents, nodes } = this.#manager;
+    for (const { key, subject } of await incidents.openOfKind("node-down"))
+      if (key === `node-down:${subject}` && !nodes.get(subject))
+        await incidents.close(key, `${subject} is no longer a node of this cluster`);
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /**
- * The files that the active manager changes and its successor needs: settings with passwords, generated keys and
- * the console's address. The active manager saves them in the database, and backups copy them from there.
+ * The files that the active manager changes and its successor needs: settings with passwords, generated keys, the backup
+ * schedule and the console's address. The active manager saves them in the database, and backups copy them from there.
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -11,6 +11,7 @@ const PATHS: readonly string[] = [
   ...["smtp", "sms", "xmpp", "heartbeat", "effects", "single-sign-on"].map((name) => `secrets/${name}.json`),
   "secrets/webhook-key",
   "secrets/client-key",
+  "backups.json",
   "run/console-url",
   "run/console-proxies",
 ];

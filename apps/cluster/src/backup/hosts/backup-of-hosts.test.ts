@@ -1,0 +1,220 @@
+import { randomUUID } from "node:crypto";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseLoader, DatabaseMoment } from "@redoubt/database/dump";
+import { migrateDeploy, migrationsDirectory } from "@redoubt/database/migrate";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { openCertificateAuthority } from "../../adapters/certificates/certificate-authority.ts";
+import { type RunningPostgres, startPostgres } from "../../adapters/postgres/index.ts";
+import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
+import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import * as operations from "../../archive/host-operations.ts";
+import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
+import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { readInventory } from "../inventory.ts";
+import { restoreBackup } from "../restore.ts";
+import { MEMORY, put, silently, writeJournal } from "../stored-cluster.test-support.ts";
+import { takeBackup } from "../take.ts";
+import { verifyBackup } from "../verify.ts";
+import { startHosts } from "./hosts.test-support.ts";
+import { NODE_TIMEOUTS } from "./remote-node.ts";
+import { snapshotOfHosts, spansHosts } from "./snapshot-of-hosts.ts";
+
+
+const SCHEMAS = { "master-1": "master", manager: "manager", auth: "auth" } as const;
+const TIMEOUTS = { ...NODE_TIMEOUTS, answerMs: 2_000, pieceMs: 2_000, restMs: 0 };
+/** Larger than two pieces, with characters of several bytes. */
+const NOTE = "größer ".repeat(PIECE_BYTES / 3);
+
+let shared: TemporaryDirectory;
+let postgres: RunningPostgres;
+let scratch: TemporaryDirectory;
+let hosts: Awaited<ReturnType<typeof startHosts>>;
+let file: string;
+
+const nameOf = (database: string, use: string): string => `${use}_${SCHEMAS[database as keyof typeof SCHEMAS]}`;
+const urlsOf = (use: string): Record<string, string> =>
+  Object.fromEntries(Object.keys(SCHEMAS).map((name) => [name, postgres.url(nameOf(name, use))]));
+
+async function rowsOf(url: string, table: string): Promise<string[]> {
+  const moment = await DatabaseMoment.open(url);
+  const rows: string[] = [];
+  for await (const batch of moment.rows(table)) rows.push(...batch);
+  await moment.close();
+  return rows;
+}
+
+async function addRow(database: keyof typeof SCHEMAS, table: string, row: string): Promise<void> {
+  const url = postgres.url(nameOf(database, "source"));
+  const migrations = readdirSync(migrationsDirectory(SCHEMAS[database])).filter((name) => /^\d/.test(name));
+  const loader = await DatabaseLoader.open(url, migrationsDirectory(SCHEMAS[database]), migrations);
+  await loader.add(table, [JSON.stringify(row)]);
+  await loader.commit();
+  await loader.close();
+}
+
+beforeAll(async () => {
+  shared = temporaryDirectory();
+  const databases = ["source", "target"].flatMap((use) => Object.keys(SCHEMAS).map((name) => nameOf(name, use)));
+  postgres = await startPostgres({ dataDirectory: join(shared.path, "postgres"), port: 0, databases });
+  for (const [name, schema] of Object.entries(SCHEMAS))
+    await migrateDeploy(postgres.url(nameOf(name, "source")), migrationsDirectory(schema));
+  await addRow("manager", "ManagerState", "(memory,1,1,sealed)");
+  await addRow("master-1", "PrimaryLease", `(component,"${NOTE}",1,1)`);
+});
+afterAll(async () => {
+  await postgres.stop();
+  shared.remove();
+});
+beforeEach(async () => {
+  scratch = temporaryDirectory();
+  hosts = await startHosts(scratch.path, urlsOf("source"));
+  file = join(scratch.path, "saved.backup");
+});
+afterEach(async () => {
+  await hosts.close();
+  scratch.remove();
+});
+
+function backUp(allowsDegraded = false) {
+  const { progress, interrupted } = silently();
+  const order = { id: randomUUID(), data: hosts.data, file, keyFile: undefined, allowsDegraded };
+  return takeBackup(order, progress, interrupted, (task) => snapshotOfHosts(task, TIMEOUTS));
+}
+
+function restore(data: string, databases: Record<string, string>) {
+  const record = { id: randomUUID(), action: "backup.restore", file, isScheduled: false, isEncrypted: false } as const;
+  const run = { ...record, user: "", startedAt: new Date().toISOString(), process: ownProcessIdentity() };
+  return restoreBackup(run, { data, portBase: 7400, databases }, silently());
+}
+
+async function expectRefusal(text: RegExp): Promise<void> {
+  await expect(backUp()).rejects.toThrow(text);
+  expect(readdirSync(scratch.path).filter((name) => name.startsWith("saved"))).toEqual([]);
+  await expect.poll(hosts.paused, { timeout: 5_000 }).toEqual([]);
+}
+
+test("a backup has the journals as they were while all servers stood still, and is restored onto one machine", async () => {
+  const segment = "nodes/host-c/state-replica-3/journal/0000000003.segment";
+  const { data } = hosts.agents["host-c"];
+  const held = readFileSync(join(data, segment));
+  const { memoryText } = hosts.relay;
+  const pausedAtEachRead: number[] = [];
+  hosts.relay.memoryText = () => {
+    pausedAtEachRead.push(hosts.paused().length);
+    return memoryText();
+  };
+  hosts.agents["host-c"].intercept(operations.listJournal, async (honest) => {
+    await writeJournal(join(data, segment, ".."));
+    return honest();
+  });
+  expect(spansHosts(hosts.data)).toBe(true);
+  expect((await backUp()).warnings).toEqual([]);
+  expect([pausedAtEachRead[0], pausedAtEachRead.at(-1), hosts.paused()]).toEqual([0, 5, []]);
+  expect(readFileSync(join(data, segment))).not.toEqual(held);
+
+  const restored = join(scratch.path, "restored");
+  await expect(restore(restored, urlsOf("source"))).rejects.toThrow("the hosts of the original cluster have this URL");
+  await restore(restored, urlsOf("target"));
+  const inventory = readInventory((name) => readFileSync(join(restored, name)));
+  expect([inventory.hasOtherHosts, readClusterFile(restored)?.host]).toEqual([false, undefined]);
+  const third = inventory.journals.find(({ server }) => server === "state-replica-3")?.folder ?? "";
+  expect(readFileSync(join(restored, third, "0000000003.segment"))).toEqual(held);
+  expect(inventory.journals.filter(({ folder }) => !existsSync(join(restored, folder)))).toEqual([]);
+  const memory = JSON.parse(readFileSync(join(restored, MEMORY), "utf8"));
+  expect(memory.placement[0]).toMatchObject({ server: "configuration-manager-1", node: "node-1" });
+  expect([memory.joinedNodes, memory.isCopy]).toEqual([undefined, undefined]);
+  expect((await openCertificateAuthority(join(restored, "ca"))).clusterName).toBe("redoubt-1");
+  expect(await rowsOf(postgres.url("target_manager"), "ManagerState")).toEqual([]);
+  const [row] = await rowsOf(postgres.url("target_master"), "PrimaryLease");
+  expect(row?.includes(NOTE)).toBe(true);
+});
+
+describe("the snapshot is repeated", () => {
+  test("after a host has paused too late", async () => {
+    const rounds: number[] = [];
+    hosts.agents["host-c"].intercept(operations.pauseServers, (honest, { round }) => {
+      rounds.push(round);
+      return round === 1 ? new Promise(() => undefined) : honest();
+    });
+    await backUp();
+    expect(rounds.slice(0, 2)).toEqual([1, 2]);
+  });
+
+  test("and given up if a server never stays paused, unless its host may be left out", async () => {
+    hosts.agents["host-c"].intercept(operations.resumeServers, (honest) => {
+      process.kill(hosts.pidOf("state-replica-3"), "SIGCONT");
+      return honest();
+    });
+    await expectRefusal(/did not stand still together in 5 attempts.*host-c: its pause ended early/s);
+    expect((await backUp(true)).warnings.join()).toContain("the journal of state-replica-3 is not in the backup");
+  });
+});
+
+test("a dead host is named, and is left out only on request and if a majority remains", async () => {
+  hosts.agents["host-c"].isDead = true;
+  await expectRefusal(/state-replica-3: host-c did not answer.*--allow-degraded/s);
+  await backUp(true);
+  expect((await verifyBackup(file, silently())).journals).not.toContain("state-replica-3");
+  file += "2";
+  hosts.agents["host-b"].isDead = true;
+  await expect(backUp(true)).rejects.toThrow("only 1 of 3 state-replica journals are complete");
+});
+
+test("a host that dies during the copy leaves no file", async () => {
+  const agent = hosts.agents["host-c"];
+  agent.intercept(operations.readJournal, (honest, { name }) => {
+    agent.isDead = name === "0000000002.segment";
+    return honest();
+  });
+  await expectRefusal(/cannot copy 0000000002.segment of state-replica-3: host-c did not answer/);
+});
+
+test("servers resume although the manager dies while they are paused", async () => {
+  hosts.agents["host-c"].intercept(operations.pauseServers, (honest) => honest().finally(hosts.stopManager));
+  await expectRefusal(/the configuration manager does not answer/);
+  await expectRefusal(/can be backed up only while it runs/);
+});
+
+test("the relay serves no API token", async () => {
+  put(hosts.data, "secrets/admin-token", "rat_of_an_administrator");
+  await expectRefusal(/403: a backup needs the administration token/);
+});
+
+describe("an agent is not believed", () => {
+  const listed = (name: string, size = 1) => ({ name, size, firstRecord: null });
+  const archives = (from: number, size: number) =>
+    Array.from({ length: operations.FILES_PER_PAGE }, (_, at) =>
+      listed(`${String(from + at).padStart(10, "0")}.archive`, size),
+    );
+
+  test.each<[string, (from: number) => ReturnType<typeof listed>[], RegExp]>([
+    ["a path", () => [listed("../../../../ca/key.pem")], /expected a file of a journal/],
+    ["files without end", (from) => archives(from, 1), /limit of 100000 files/],
+    ["too many bytes", (from) => (from === 0 ? archives(0, 2 ** 32) : []), /bytes for one node/],
+    ["a huge open segment", () => [listed("0000000001.segment", 2 ** 30)], /exceeds the limit/],
+    ["a wrong size", () => [listed("0000000001.segment", 5)], /does not have the size that was listed/],
+  ])("that lists %s", async (_what, list, text) => {
+    hosts.agents["host-c"].intercept(operations.listJournal, (_honest, { from }) => list(from));
+    await expectRefusal(text);
+  });
+
+  test.each<[string, Buffer, RegExp]>([
+    ["rows without end", Buffer.alloc(PIECE_BYTES, '"(1)"\n'), /node-1: .* more rows than were counted/],
+    ["too few rows", Buffer.alloc(0), /node-1: .* fewer rows than were counted/],
+    ["a row that is not text", Buffer.from('"a","b"\n'), /node-1: .* a malformed row/],
+  ])("that sends %s", async (_what, piece, text) => {
+    hosts.agents["node-1"].intercept(operations.readRows, (honest, { table }) =>
+      table === "PrimaryLease" ? piece : honest(),
+    );
+    await expectRefusal(text);
+  });
+
+  test("that names a table with a path", async () => {
+    hosts.agents["node-1"].intercept(operations.describeDatabase, () => ({
+      migrations: [],
+      tables: [{ name: "../manager/Client", rows: 1 }],
+    }));
+    await expectRefusal(/expected the name of a table/);
+  });
+});
