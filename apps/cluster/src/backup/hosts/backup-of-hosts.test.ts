@@ -13,13 +13,12 @@ import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { readInventory } from "../inventory.ts";
 import { restoreBackup } from "../restore.ts";
-import { MEMORY, put, silently, writeJournal } from "../stored-cluster.test-support.ts";
+import { MEMORY, put, silently, writeJournal, writeStoredCluster } from "../stored-cluster.test-support.ts";
 import { takeBackup } from "../take.ts";
 import { verifyBackup } from "../verify.ts";
 import { startHosts } from "./hosts.test-support.ts";
 import { NODE_TIMEOUTS } from "./remote-node.ts";
 import { snapshotOfHosts, spansHosts } from "./snapshot-of-hosts.ts";
-
 
 const SCHEMAS = { "master-1": "master", manager: "manager", auth: "auth" } as const;
 const TIMEOUTS = { ...NODE_TIMEOUTS, answerMs: 2_000, pieceMs: 2_000, restMs: 0 };
@@ -55,7 +54,9 @@ async function addRow(database: keyof typeof SCHEMAS, table: string, row: string
 
 beforeAll(async () => {
   shared = temporaryDirectory();
-  const databases = ["source", "target"].flatMap((use) => Object.keys(SCHEMAS).map((name) => nameOf(name, use)));
+  const databases = ["source", "target", "single"].flatMap((use) =>
+    Object.keys(SCHEMAS).map((name) => nameOf(name, use)),
+  );
   postgres = await startPostgres({ dataDirectory: join(shared.path, "postgres"), port: 0, databases });
   for (const [name, schema] of Object.entries(SCHEMAS))
     await migrateDeploy(postgres.url(nameOf(name, "source")), migrationsDirectory(schema));
@@ -128,6 +129,18 @@ test("a backup has the journals as they were while all servers stood still, and 
   expect(await rowsOf(postgres.url("target_manager"), "ManagerState")).toEqual([]);
   const [row] = await rowsOf(postgres.url("target_master"), "PrimaryLease");
   expect(row?.includes(NOTE)).toBe(true);
+});
+
+test("a cluster on one machine keeps its nodes and secrets, and also gets a new authority", async () => {
+  const [data, restored] = [join(scratch.path, "single"), join(scratch.path, "restored")];
+  await writeStoredCluster(data);
+  put(data, "secrets/databases.json", JSON.stringify(urlsOf("source")));
+  const { progress, interrupted } = silently();
+  await takeBackup({ id: randomUUID(), data, file, keyFile: undefined, allowsDegraded: false }, progress, interrupted);
+  await restore(restored, urlsOf("single"));
+  const isSame = (name: string): boolean => readFileSync(join(data, name)).equals(readFileSync(join(restored, name)));
+  const names = [MEMORY, "nodes/node-3/state-replica-3/journal/0000000003.segment", "ca/membership-key.pem"];
+  expect([...names, "ca/key.pem"].map(isSame)).toEqual([true, true, true, false]);
 });
 
 describe("the snapshot is repeated", () => {
