@@ -49,6 +49,15 @@ function placeAnew(before: readonly PlacedServer[], { nodes, slotsPerNode }: Clu
   return placed;
 }
 
+/** The moves end with the restore, so a server that was stopped for one must start again. */
+function withoutMoves({ placement, moveJob }: ManagerMemory): PlacedServer[] {
+  const moves = moveJob?.state === "running" ? moveJob.moves : [];
+  const stopped = moves.filter(({ state, wasStopped }) => state === "stopping" && !wasStopped);
+  return placement.map((placed) =>
+    stopped.some(({ server }) => server === placed.server) ? { ...placed, ended: undefined } : placed,
+  );
+}
+
 function addressWarnings({ door, remote }: ClusterFile): string[] {
   return Object.entries({ "--client-address": door?.address, "--admin-address": remote?.address }).flatMap(
     ([flag, address]) =>
@@ -63,7 +72,7 @@ export function gather(inventory: Inventory, nodes: ClusterFile["nodes"]): Gathe
   const { host: _host, ...rest } = inventory.cluster;
   const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const saved = JSON.parse(inventory.memory) as ManagerMemory;
-  const placement = placeAnew(saved.placement, cluster);
+  const placement = placeAnew(withoutMoves(saved), cluster);
   const ofHosts = [...Object.keys(storedNodesShape), "isCopy", "detectors", "moveJob"];
   const memory = {
     ...Object.fromEntries(Object.entries(saved).filter(([key]) => !ofHosts.includes(key))),
