@@ -87,7 +87,9 @@ export const describeGap = ({ journal, problem }: Gap): string => `${journal.ser
 
 /** A master or regulator starts from its newest checkpoint. Returns the first record that it needs. */
 const coveredByCheckpoint = (entries: readonly string[]): number =>
-  Math.max(0, ...entries.filter((name) => CHECKPOINT_FILE.test(name)).map((name) => Number.parseInt(name, 10)));
+  entries
+    .filter((name) => CHECKPOINT_FILE.test(name))
+    .reduce((most, name) => Math.max(most, Number.parseInt(name, 10)), 0);
 
 /** A replica needs its snapshot and every record after it. Returns the first of them, or a problem. */
 function coveredByHorizon(folder: string, files: SavedFiles): number | string {
@@ -129,7 +131,7 @@ function journalProblem({ component, folder, report }: ExpectedJournal, files: S
     (name) =>
       name.endsWith(".archive") &&
       files.get(`${folder}/${name}`)?.size === 0 &&
-      !entries.includes(name.replace(".archive", ".segment")),
+      !files.has(`${folder}/${name.replace(".archive", ".segment")}`),
   );
   if (empty !== undefined) return `${folder}/${empty} is empty`;
   const reported = report?.records ?? 0;
