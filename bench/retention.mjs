@@ -30,8 +30,6 @@ const MIB = 1024 * 1024;
 const LIMIT_BYTES_PER_REQUEST = 100;
 const TOLD_EVERY = 50_000;
 const SAMPLE_MS = 3_000;
-/** With the default window of a day nothing would be dropped, and with the default period nothing scrubbed. */
-const LEVEL_SETTINGS = ["idempotencyWindowMs=10000", "scrubPeriodMs=60000", "scrubBytesPerSecond=16000000"];
 
 const { flags, refuse } = readFlags("bench:retention", USAGE, {
   requests: { type: "string", default: "1000000" },
@@ -45,6 +43,9 @@ if (!/^\d+$/.test(flags.requests) || requests < 40_000 || requests > 15_000_000)
   refuse("--requests: a whole number from 40000 to 15000000 expected");
 if (!["", "growth", "level"].includes(flags.only)) refuse("--only: growth or level expected");
 const first = Math.round(requests * FIRST_SHARE);
+const limitMib = Math.max(16, Math.round((requests * LIMIT_BYTES_PER_REQUEST) / MIB));
+const scrubPeriodMs = limitMib * 1_000;
+const recoveryLimitMs = 60_000 + 3 * scrubPeriodMs;
 const session = new Session(flags.data, Number(flags["port-base"]));
 
 /** @typedef {Record<string, number>} Sizes bytes by item */
@@ -136,8 +137,8 @@ async function pointAt(data, from, to) {
 }
 
 async function measureLevel() {
-  const data = await start("limited", LEVEL_SETTINGS);
-  const limitMib = Math.max(16, Math.round((requests * LIMIT_BYTES_PER_REQUEST) / MIB));
+  // With the default window of a day nothing would be dropped, and with the default period nothing scrubbed.
+  const data = await start("limited", ["idempotencyWindowMs=10000", `scrubPeriodMs=${scrubPeriodMs}`]);
   await redoubtOn(data)("retention", "set", "--max-size", `${limitMib}MiB`);
   const money = (await load("limited", "money")).outcome;
   const early = await pointAt(data, 0, first);
@@ -191,7 +192,7 @@ async function growthPart() {
 async function levelPart() {
   await session.stopSystems();
   const { data, money, level } = await measureLevel();
-  const { limitMib, early, late, ratios } = level;
+  const { early, late, ratios } = level;
   report.level = level;
   for (const of of /** @type {const} */ (["disk", "memory"]))
     printSizes(
@@ -203,14 +204,14 @@ async function levelPart() {
     `Disk ×${ratios.disk}, memory ×${ratios.memory}. Target of at most ×${1 + GROWTH_MAX}: ${verdict(level.isMet)}`,
   );
   await attempt("rebuild", async () => {
-    const rebuild = await wipeReplica(data, "state-replica-2");
+    const rebuild = await wipeReplica(data, "state-replica-2", recoveryLimitMs);
     report.rebuild = rebuild;
     print(
       `A wiped replica was a member again after ${rebuild.ms} ms, from the snapshot of slot ${rebuild.horizonSlot}.`,
     );
   });
   await attempt("repair", async () => {
-    const repairs = await flipBits(data, "state-replica-3");
+    const repairs = await flipBits(data, "state-replica-3", recoveryLimitMs);
     report.repairs = repairs;
     print(
       `Flipped bits were repaired after ${repairs.snapshotMs} ms (snapshot) and ${repairs.journalMs} ms (journal).`,

@@ -5,14 +5,13 @@ import { setTimeout } from "node:timers/promises";
 import { decodeSegmentHeader, locateRecord } from "@redoubt/cluster/bench";
 import { redoubtOn } from "../processes.mjs";
 
-const RECOVERY_LIMIT_MS = 180_000;
 const POLL_MS = 1_000;
 
-/** @param {string} what @param {() => Promise<boolean> | boolean} isDone @returns {Promise<number>} milliseconds */
-async function until(what, isDone) {
+/** @param {string} what @param {number} limitMs @param {() => Promise<boolean> | boolean} isDone @returns {Promise<number>} milliseconds */
+async function until(what, limitMs, isDone) {
   const startedAt = performance.now();
   while (!(await isDone())) {
-    if (performance.now() - startedAt > RECOVERY_LIMIT_MS) throw new Error(`${what} within ${RECOVERY_LIMIT_MS} ms`);
+    if (performance.now() - startedAt > limitMs) throw new Error(`${what} within ${limitMs} ms`);
     await setTimeout(POLL_MS);
   }
   return Math.round(performance.now() - startedAt);
@@ -29,15 +28,15 @@ function journalOf(data, server) {
 /** @param {string} journal @returns {{ identity: string, through: number, horizon: { slot: number } }} */
 const baseOf = (journal) => JSON.parse(readFileSync(join(journal, "horizon.json"), "utf8")).base;
 
-/** @param {string} data @param {string} server */
-export async function wipeReplica(data, server) {
+/** @param {string} data @param {string} server @param {number} limitMs */
+export async function wipeReplica(data, server, limitMs) {
   const redoubt = redoubtOn(data);
   const journal = journalOf(data, server);
   const before = baseOf(journal).identity;
   await redoubt("server", "stop", server, "--kill");
   rmSync(journal, { recursive: true });
   await redoubt("server", "start", server);
-  const ms = await until(`${server} was not a member again`, async () => {
+  const ms = await until(`${server} was not a member again`, limitMs, async () => {
     if (!existsSync(join(journal, "horizon.json"))) return false;
     /** @type {{ nodes: { servers: { name: string, state: string, role: string, transfer?: object }[] }[] }} */
     const { nodes } = await redoubt("status");
@@ -51,31 +50,35 @@ export async function wipeReplica(data, server) {
 
 /**
  * Nothing tells the replica, and no request reads the place, so only its scrub can find the damage.
- * @param {string} path @param {number} position
+ * @param {string} path @param {number} position @param {number} limitMs
  */
-function flipAndAwaitRepair(path, position) {
+function flipAndAwaitRepair(path, position, limitMs) {
   const original = readFileSync(path).readUInt8(position);
   const file = openSync(path, "r+");
   writeSync(file, Uint8Array.of(original ^ 0x10), 0, 1, position);
   closeSync(file);
-  return until(`byte ${position} of ${path} was not repaired`, () => readFileSync(path)[position] === original);
+  return until(
+    `byte ${position} of ${path} was not repaired`,
+    limitMs,
+    () => readFileSync(path)[position] === original,
+  );
 }
 
-/** @param {string} data @param {string} server */
-export async function flipBits(data, server) {
+/** @param {string} data @param {string} server @param {number} limitMs */
+export async function flipBits(data, server, limitMs) {
   const redoubt = redoubtOn(data);
   const journal = journalOf(data, server);
   // A move of the horizon would remove the damage without a repair.
   await redoubt("retention", "off");
-  await until("the horizon did not come to rest", async () => {
+  await until("the horizon did not come to rest", limitMs, async () => {
     const { horizon, movingTo } = await redoubt("retention", "show");
     return movingTo === null && horizon.slot === baseOf(journal).horizon.slot;
   });
   const { horizon, through } = baseOf(journal);
   const snapshot = join(journal, `${String(horizon.slot).padStart(16, "0")}.snapshot`);
-  const snapshotMs = await flipAndAwaitRepair(snapshot, Math.floor(readFileSync(snapshot).length / 2));
+  const snapshotMs = await flipAndAwaitRepair(snapshot, Math.floor(readFileSync(snapshot).length / 2), limitMs);
   const { path, offset, bytes } = await recentBatch(journal, through);
-  return { snapshotMs, journalMs: await flipAndAwaitRepair(path, offset + Math.floor(bytes / 2)) };
+  return { snapshotMs, journalMs: await flipAndAwaitRepair(path, offset + Math.floor(bytes / 2), limitMs) };
 }
 
 /**

@@ -90,6 +90,20 @@ groups:
           description: Review them on the Quarantine page of the console.
   - name: redoubt-backups
     rules:
+      - alert: RedoubtRetentionFails
+        expr: redoubt_retention_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} cannot drop or archive its history"
+          description: Run `redoubt retention` for the cause.
+      - alert: RedoubtDiskFillsUp
+        expr: redoubt_disk_days_until_full < 7
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.node }} will be full within a week"
+          description: Add space, or limit history with `redoubt retention set`.
       - alert: RedoubtBackupFailed
         expr: redoubt_backup_failed == 1
         labels: { severity: warning }

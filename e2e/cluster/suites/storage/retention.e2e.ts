@@ -172,8 +172,8 @@ check("a backup with a horizon is verified and restored, and retention continues
   const { policy, horizon } = await show();
   closeConnections();
   await stop(place);
-  await redoubtJson(restored, ["restore", file], { limitMs: 3 * LIMIT_MS });
-  await start(restored);
+  await redoubtJson(restored, ["restore", file, "--port-base", String(restored.portBase)], { limitMs: 3 * LIMIT_MS });
+  Object.assign(caller, (await start(restored)).started.client);
   expect(await sumOfBalances(caller, 401, 420)).toBe(balances);
   await soon("the horizon moves in the restored cluster", LIMIT_MS, async () => {
     expect((await transfer(100)).status).toBe(200);
