@@ -12,6 +12,7 @@ const programs = [
   "apps/cli/dist/simulation-worker.js",
   "apps/cluster/dist/launch.js",
   "apps/cluster/dist/node-keeper.js",
+  "apps/cluster/dist/pod.js",
   "apps/cluster/dist/bundle-command.js",
   "apps/cluster/dist/console-host.js",
   "apps/cluster/dist/console-proxy.js",

@@ -204,6 +204,7 @@ export const furtherParts = [
   },
   { name: "test-hosts", limitMs: 3 * minuteMs, run: clusterTests("e2e/hosts/network.e2e.ts", "test-hosts") },
   { name: "hosts", limitMs: 60 * minuteMs, run: runHostTests },
+  { name: "kubernetes", limitMs: 45 * minuteMs, run: clusterTests("e2e/kubernetes/kubernetes.e2e.ts", "kubernetes") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
     name: "external-databases",

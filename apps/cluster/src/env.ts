@@ -93,6 +93,9 @@ export const readAdministratorEnvironment = (): { email?: string | undefined; pa
 /** The token of `redoubt join`, which is not passed as an argument either. */
 export const readJoinToken = (): string | undefined => process.env.REDOUBT_JOIN_TOKEN;
 
+/** The variables of a container in Kubernetes; launch/pod/pod-settings.ts validates them. */
+export const readPodEnvironment = (): unknown => ({ ...process.env });
+
 /** For a process that passes its environment on unchanged. */
 export const wholeEnvironment = (): Record<string, string> => ({ ...process.env }) as Record<string, string>;
 
@@ -181,6 +184,9 @@ export function readProxyEnvironment(): { http: string; https: string; noProxy: 
   return { http: read("HTTP_PROXY"), https: read("HTTPS_PROXY"), noProxy: read("NO_PROXY") };
 }
 
+/** Where the Kubernetes client library finds the API server. */
+const API_SERVER_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"];
+
 /** PATH and the like for child processes; never our own variables or secrets. */
 export function inheritedEnvironment(component = ""): Record<string, string> {
   const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT };
@@ -191,7 +197,7 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
     "TZ",
     ...(INSIDE_ALONE.includes(component)
       ? []
-      : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES]),
+      : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES, ...API_SERVER_VARIABLES]),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

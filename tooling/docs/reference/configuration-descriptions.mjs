@@ -129,4 +129,10 @@ export const INTERNAL_VARIABLES = {
   REDOUBT_SETTINGS: "The component's settings as a JSON object.",
   REDOUBT_LOG_LEVEL: "`info`, or `debug` with `redoubt up --debug`.",
   REDOUBT_ENDPOINTS: "Path of the file from which the console learns the manager's address.",
+  REDOUBT_RELEASE: "In Kubernetes: the namespace, name prefix and DNS domain of the Helm release, as JSON.",
+  REDOUBT_POD: "In Kubernetes: the name of the pod.",
+  REDOUBT_KUBERNETES_NODE: "In Kubernetes: the node that runs the pod.",
+  REDOUBT_JOIN_TOKEN_FILE: "In Kubernetes: path of the service account token with which the pod joins.",
+  REDOUBT_AUTHORITY_PIN: "In Kubernetes: the fingerprint of the certificate authority.",
+  REDOUBT_OPTIONS: "In Kubernetes: the options of `redoubt up` for a manager, as JSON.",
 };

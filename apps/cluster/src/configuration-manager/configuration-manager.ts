@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { openCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import type { CertificateAuthority } from "../adapters/certificates/index.ts";
+import { openKubernetesApi } from "../adapters/kubernetes/index.ts";
 import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { loadApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
@@ -46,6 +47,8 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   handleSignals(server);
   const cluster = readClusterFile(environment.data);
   if (!cluster) throw new Error(`${server.layout.clusterFile} is missing: there is no cluster to manage`);
+  // Loading the client library would delay a takeover.
+  if (cluster.kubernetes) openKubernetesApi(cluster.kubernetes.namespace);
   let manager: Manager | undefined;
   const reach = new HostReach();
   const openLinks = (): Promise<void> =>

@@ -41,6 +41,8 @@ import { Registry } from "./health/registry.ts";
 import { StorageEvents } from "./health/storage-events.ts";
 import { restoreMarks, StorageMarks } from "./health/storage-marks.ts";
 import { TrafficView } from "./health/traffic.ts";
+import type { Pods } from "./kubernetes/pods.ts";
+import { podsOf } from "./kubernetes/pods-wiring.ts";
 import { LeaseHolders } from "./links/lease-holders.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
@@ -87,6 +89,7 @@ export class Manager {
   readonly incidents: Incidents;
   readonly #endedCertificates: EndedCertificates;
   readonly nodes: NodeRecords;
+  readonly pods: Pods | undefined;
   readonly agents: Agents;
   readonly joining: Joining;
   readonly moves: Moves;
@@ -163,8 +166,9 @@ export class Manager {
       onPlaced: (placement) => this.registry.expect(placement),
     });
     const { membership, registry, feed, incidents } = this;
-    const common = { cluster, database, memory, membership, registry, feed, incidents, log };
     this.joining = new Joining(this, memory);
+    this.pods = podsOf(this);
+    const common = { cluster, database, memory, membership, registry, feed, incidents, log, pods: this.pods };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator, certificates } = this;
@@ -255,6 +259,7 @@ export class Manager {
     const opening = await this.database.opening;
     this.#twoPersons = twoPersonReasons(opening.settings);
     await this.degrees.open(opening);
+    if (this.pods) this.server.regularly(() => void this.pods?.sync(performance.now()), OWN_BEAT_MS);
     await fetchMissingBundles(bundleSourcesOf(this), this.#memory.value.applications);
     this.nodes.onChange(() => void this.degrees.place());
     this.applications.open(opening);
@@ -298,6 +303,7 @@ export class Manager {
         this.failures.judged(view);
       },
       onNodeState: (node, from, cause) => {
+        if (this.pods?.isAwaited(node.name)) return;
         tellNodeState({ feed, incidents }, node, from, cause, silentMachineOf(this, node.name));
         if (!this.rejuvenation.isRenewing(node.name)) this.failures.nodeJudged(node);
       },

@@ -46,10 +46,12 @@ export const MEMBERSHIP_KEY = "membership-key.pem";
 /**
  * Creates what is missing and returns the cluster as it shall start now. The caller holds the folder's lock.
  * @param check rejects when this cluster cannot run on this machine; what it is has not been written then
+ * @param adapt changes the configuration before it is checked
  */
 export async function prepareCluster(
   given: LaunchOptions,
   check: (cluster: ClusterFile, isNew: boolean) => Promise<void>,
+  adapt = (cluster: ClusterFile): ClusterFile => cluster,
 ): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
@@ -60,7 +62,7 @@ export async function prepareCluster(
     remote: _remote,
     ...rest
   } = previous ? await startAgain(previous, given) : await newCluster(given);
-  const cluster = withHost({ ...rest, ...(door && { door }), ...(remote && { remote }) }, given.host);
+  const cluster = adapt(withHost({ ...rest, ...(door && { door }), ...(remote && { remote }) }, given.host));
   await check(cluster, previous === undefined);
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });

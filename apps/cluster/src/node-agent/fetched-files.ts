@@ -4,9 +4,12 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
 import { type Piece, piecesOf } from "../runtime/calls/file-operations.ts";
+import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 const BUNDLE_FILE_BYTES_MAX = 128 * 1024 * 1024;
+/** A manager's pod updates these from the chart's values. During an upgrade, the active manager has older ones. */
+const FROM_CHART = [dataLayout("").clusterFile, dataLayout("").databases];
 
 export function writePrivate(file: string, text: string): void {
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
@@ -52,6 +55,7 @@ export function keepHostFiles(data: string, files: Readonly<Record<string, strin
   const list = dataLayout(data).fetchedFiles;
   const before = existsSync(list) ? (JSON.parse(readFileSync(list, "utf8")) as string[]) : [];
   const paths = Object.keys(files);
+  const own = readClusterFile(data)?.kubernetes ? FROM_CHART : [];
   const unneeded = before.filter((path) => !paths.includes(path));
   for (const path of unneeded) rmSync(join(data, path), { force: true });
   // Listed before they are written, so that a crash leaves no secret that would never be removed.
@@ -59,6 +63,7 @@ export function keepHostFiles(data: string, files: Readonly<Record<string, strin
   // A manager starts without waiting once cluster.json exists, so that is written last.
   for (const path of paths.sort((a, b) => Number(a === "cluster.json") - Number(b === "cluster.json"))) {
     const [file, text] = [join(data, path), files[path]];
+    if (own.includes(path)) continue;
     if (typeof text === "string" && !(existsSync(file) && readFileSync(file, "utf8") === text))
       writePrivate(file, text);
   }

@@ -32,6 +32,8 @@ export const portsOf = (base: number) => ({
   managerPostgres: (number: number): number => base + 85 + number,
   /** Open on a regulator's host during a drill, in a cluster of several hosts; see drills/hosts/tunnel.ts. */
   drillTunnel: base + 98,
+  /** In Kubernetes, where a pod answers the kubelet. */
+  podProbes: base + 99,
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
   managerSeat: base + 96,

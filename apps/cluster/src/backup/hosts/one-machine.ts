@@ -69,7 +69,7 @@ function addressWarnings({ door, remote }: ClusterFile): string[] {
 
 /** @param nodes of the restored cluster */
 export function gather(inventory: Inventory, nodes: ClusterFile["nodes"]): Gathered {
-  const { host: _host, ...rest } = inventory.cluster;
+  const { host: _host, kubernetes: _kubernetes, ...rest } = inventory.cluster;
   const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const saved = JSON.parse(inventory.memory) as ManagerMemory;
   const placement = placeAnew(withoutMoves(saved), cluster);

@@ -31,6 +31,7 @@ import {
 } from "../administration/index.ts";
 import type { Incidents } from "../alerts/incidents.ts";
 import type { Registry } from "../health/registry.ts";
+import type { Pods } from "../kubernetes/pods.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
@@ -38,7 +39,7 @@ import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree
 import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { Seating } from "./member-admission.ts";
 import { tellMissingSlots } from "./missing-slots.ts";
-import { isPolicy } from "./policies.ts";
+import { decisionOf } from "./policies.ts";
 import { StandIns } from "./surge-servers.ts";
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
@@ -48,19 +49,12 @@ export interface DegreesParts {
   readonly database: ManagerDatabase;
   readonly membership: Membership;
   readonly registry: Registry;
+  readonly pods?: Pick<Pods, "expect" | "plan"> | undefined;
   readonly seating: Seating;
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
   readonly isMoving?: () => boolean;
 }
-
-const decisionOf = (actor: Actor, wanted: number, faults: number | null, at: Date) => ({
-  wanted,
-  faults,
-  deciderKind: isPolicy(actor) ? ("policy" as const) : ("person" as const),
-  decidedBy: actor.name,
-  at,
-});
 
 const byNumber = <Server extends { readonly server: string }>(servers: readonly Server[]): Server[] =>
   [...servers].sort((left, right) => serverNumber(left.server) - serverNumber(right.server));
@@ -125,6 +119,7 @@ export class Degrees {
       SERVER_COMPONENTS.every((name) => (membership.wanted[name] ?? 0) === (wanted[name] ?? 0))
     )
       return;
+    this.#parts.pods?.expect(wanted);
     // A first host may start before the hosts for its servers have joined. Until then, only its manager runs.
     const { host } = this.#parts.cluster;
     const isBeginning = host !== undefined && membership.of("state-master").length === 0;
@@ -336,8 +331,8 @@ export class Degrees {
 
   /** Plans a change without recording it. */
   planningFor(component: ServerComponent, target: number): DegreePlanning {
-    const { membership, registry } = this.#parts;
-    return planDegreeChange({
+    const { membership, registry, pods } = this.#parts;
+    const question = {
       component,
       target,
       nodes: membership.nodes,
@@ -349,7 +344,8 @@ export class Degrees {
         .filter(({ state }) => state !== "up")
         .map(({ server }) => server),
       collocated: this.#isCollocated,
-    });
+    };
+    return pods?.plan(question) ?? planDegreeChange(question);
   }
 
   #watch(row: PlanRow): DegreeRun {

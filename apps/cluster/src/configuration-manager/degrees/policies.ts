@@ -11,3 +11,11 @@ export const policies = {
 } as const;
 
 export const isPolicy = (actor: Actor): boolean => Object.values(policies).includes(actor);
+
+export const decisionOf = (actor: Actor, wanted: number, faults: number | null, at: Date) => ({
+  wanted,
+  faults,
+  deciderKind: isPolicy(actor) ? ("policy" as const) : ("person" as const),
+  decidedBy: actor.name,
+  at,
+});

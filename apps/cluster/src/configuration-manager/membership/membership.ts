@@ -78,12 +78,12 @@ export class Membership {
     return this.placement.length > 0;
   }
 
-  /** A joined node is a machine of its own. */
+  /** A joined node is a machine of its own. A pod's machine is its Kubernetes node. */
   get nodes(): (NodeRecord & Pick<PlaceableNode, "machine" | "isClosed">)[] {
     const { value } = this.#memory;
     return nodesOf(this.#cluster, value).map((node) => ({
       ...node,
-      ...(node.joinedAt !== null && { machine: node.name }),
+      ...(node.joinedAt !== null && { machine: this.#cluster.kubernetes ? node.domain : node.name }),
       ...((node.state === "leaving" || value.nodes[node.name]?.state === "down") && { isClosed: true }),
     }));
   }

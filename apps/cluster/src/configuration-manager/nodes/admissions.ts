@@ -132,7 +132,8 @@ export class Admissions {
     }
     if (before && before.key !== key) revokeCertificates(name);
     invitations.close(name, "used");
-    nodes.put({ ...record, state: nodes.get(name)?.state ?? "active" });
+    if (nodes.isLocal(name)) nodes.update(name, { key, domain });
+    else nodes.put({ ...record, state: nodes.get(name)?.state ?? "active" });
     await entry.finish({ outcome: "succeeded" });
     return record;
   }
@@ -143,7 +144,7 @@ export class Admissions {
     const key = request.nodeKey;
     const before = nodes.get(name);
     if (nodeNameProblem(name) !== undefined) throw new JoinRefusal(`name: ${nodeNameProblem(name)}`);
-    if (nodes.isLocal(name) || (before && before.key !== key && !admission.replacesKey))
+    if (!admission.replacesKey && (nodes.isLocal(name) || (before && before.key !== key)))
       throw new JoinRefusal(`the cluster already has a node ${name}`);
     if (!admission.replacesKey) this.#byKey(key);
     if (!before && nodes.all.length >= NODES_MAX) throw new JoinRefusal(`a cluster has at most ${NODES_MAX} nodes`);

@@ -14,6 +14,7 @@ import { readLinkIdentity, type ServerProcess } from "../../runtime/server-proce
 import { type Actor, AdministrationError } from "../administration/data/actor.ts";
 import type { Incidents } from "../alerts/incidents.ts";
 import type { Registry } from "../health/registry.ts";
+import { refuseInKubernetes } from "../kubernetes/refusal.ts";
 import { type CertificateDesk, readMembershipKey } from "../membership/certificates.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -70,6 +71,8 @@ export interface NodeList {
 }
 
 export class Joining {
+  /** Set in Kubernetes, where a pod asks whether its server is ready. */
+  readyProcessOf: ((node: string) => Promise<string | undefined>) | undefined;
   readonly #parts: JoiningParts;
   readonly #memory: MemoryFile;
   readonly #invitations: Invitations;
@@ -162,6 +165,7 @@ export class Joining {
 
   invite(request: InviteRequest, actor: Actor): Invited {
     const { name, roles = DEFAULT_NODE_ROLES, domain = name, slots = DEFAULT_NODE_SLOTS } = request;
+    refuseInKubernetes(this.#parts.cluster);
     const joinAddress = this.#joinAddress;
     if (joinAddress === null)
       throw new AdministrationError(
@@ -198,7 +202,8 @@ export class Joining {
    * still placed there stay down until `Moves` places them elsewhere.
    */
   async revoke(name: string): Promise<"node" | "invitation"> {
-    const { nodes, server, incidents } = this.#parts;
+    const { nodes, server, cluster } = this.#parts;
+    refuseInKubernetes(cluster);
     if (this.#invitations.close(name, "withdrawn")) {
       this.#memory.write();
       return "invitation";
@@ -207,10 +212,16 @@ export class Joining {
       throw new AdministrationError("not-found", `There is no node or open invitation named ${name}.`, "name");
     if (name === server.environment.node)
       throw new AdministrationError("refused", `${name} runs the active configuration manager.`, "name");
+    await this.cutOff(name);
+    return "node";
+  }
+
+  /** Revokes a node's key and certificates, without any check. */
+  async cutOff(name: string): Promise<void> {
+    const { nodes, incidents } = this.#parts;
     this.#revokeCertificates(name);
     nodes.update(name, { state: "removed" });
     await incidents.close(`node-down:${name}`, `${name} was removed`);
-    return "node";
   }
 
   /** The change of the node's record that follows publishes the revocations. */
@@ -243,6 +254,7 @@ export class Joining {
       certificatePem,
       membership: membership.isPlaced ? membership.membershipOf(name) : null,
       isLinked: registry.node(name)?.state === "up" && server.isConnected(name),
+      readyProcess: await this.readyProcessOf?.(name),
     };
   }
 

@@ -33,9 +33,9 @@ export function supplyAgents({ server, cluster, nodes, membership, agents }: Sup
     if (!["manifest.json", ...BUNDLE_FILES].includes(file)) throw new Error("no bundle has such a file");
     return pieceOf(join(layout.applications, hash, file), offset);
   });
-  agents.answer(hostFiles, (_input, node) =>
-    filesFor({ data: environment.data, cluster, isJoined: !nodes.isLocal(environment.node) }, serversOf(node)),
-  );
+  // In Kubernetes, every manager mounts the files that cluster.json names.
+  const isJoined = !nodes.isLocal(environment.node) && !cluster.kubernetes;
+  agents.answer(hostFiles, (_input, node) => filesFor({ data: environment.data, cluster, isJoined }, serversOf(node)));
   agents.answer(claimFirstStart, ({ server: master, claim }, node) => {
     if (!membership.placement.some((placed) => placed.server === master && placed.node === node))
       throw new Error(`${master} is not placed on ${node}`);

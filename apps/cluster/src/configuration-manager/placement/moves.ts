@@ -9,12 +9,14 @@ import {
   planRecovery,
   planRemoval,
 } from "@redoubt/protocol";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { type Actor, AdministrationError } from "../administration/data/actor.ts";
 import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
 import type { Incidents } from "../alerts/incidents.ts";
 import { policies } from "../degrees/policies.ts";
+import { refuseInKubernetes } from "../kubernetes/refusal.ts";
 import type { PlacementAnswer, StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
@@ -31,6 +33,7 @@ const INCIDENT = "move-failed";
 export interface MovesParts extends MoveRunParts {
   readonly server: Pick<ServerProcess, "log" | "onStop"> & { readonly layout: { readonly ending: string } };
   readonly membership: MoveRunParts["membership"] & Pick<Membership, "nodes">;
+  readonly cluster?: Pick<ClusterFile, "kubernetes">;
   readonly nodes: Pick<NodeRecords, "get" | "update" | "removed">;
   readonly state: Pick<StateLink, "placement">;
   readonly degrees: { readonly isChanging: boolean };
@@ -227,7 +230,8 @@ export class Moves {
   }
 
   #preview({ name, to, force = false }: MoveRequest, groups: PlacementAnswer | undefined): MovePreview {
-    const { membership, nodes, registry } = this.#parts;
+    const { membership, nodes, registry, cluster = {} } = this.#parts;
+    refuseInKubernetes(cluster);
     if (name !== undefined && !nodes.get(name) && !membership.placement.some(({ node }) => node === name))
       throw new AdministrationError("not-found", `There is no node named ${name}.`, "name");
     if (to !== undefined && (to === name || !nodes.get(to)))

@@ -32,6 +32,8 @@ export interface JoinOptions {
   readonly name?: string | undefined;
   readonly address: string;
   readonly bind: string;
+  /** How long to retry while no manager answers. */
+  readonly patienceMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -53,7 +55,7 @@ export async function retried<Result>(
 
 /** Call only while the folder's agent is not running. Rejects with a JoinRefusal if the manager refuses. */
 export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
-  const { data, pin, credential, name, address, bind } = options;
+  const { data, pin, credential, name, address, bind, patienceMs = PATIENCE_MS } = options;
   const layout = dataLayout(data);
   const manager = parseEndpoint(options.manager);
   if (!manager) throw new UsageError(`${options.manager}: expected HOST:PORT, as redoubt node invite prints it`);
@@ -65,7 +67,7 @@ export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
   mkdirSync(data, { recursive: true });
   if (!existsSync(layout.nodeKey)) writePrivate(layout.nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
   const checkIn = { pin, nodeKeyPem: readFileSync(layout.nodeKey, "utf8"), serial: null, credential, name, address };
-  const welcome = await retried(() => checkInAt([manager], checkIn), PATIENCE_MS, options.signal);
+  const welcome = await retried(() => checkInAt([manager], checkIn), patienceMs, options.signal);
   if (before && before.name !== welcome.node.name)
     throw new RefusedError(`${data} holds the data of ${before.name}, but has joined as ${welcome.node.name}`);
   writeIdentity(data, welcome);

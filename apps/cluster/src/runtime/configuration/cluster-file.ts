@@ -6,6 +6,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
+import { helmReleaseSchema } from "./helm-release.ts";
 import { doorSchema } from "./listener-file.ts";
 import { remoteSchema } from "./remote-file.ts";
 
@@ -36,6 +37,8 @@ export const clusterFileSchema = z.object({
       expectedNodes: z.number().int().optional(),
     })
     .optional(),
+  /** Present if the nodes are pods in Kubernetes. */
+  kubernetes: helmReleaseSchema.optional(),
   slotsPerNode: z.number().int(),
   /** The server counts at the first start; after that, the manager's table is authoritative. */
   degrees: z.object({

@@ -50,6 +50,8 @@ const welcomeSchema = z.object({
   membership: z.custom<MembershipMessage | null>((value) => typeof value === "object"),
   /** Links between the manager and the node's agent work in both directions. */
   isLinked: z.boolean(),
+  /** For a pod: the incarnation of its server, if that is up and has caught up. */
+  readyProcess: z.string().optional(),
 });
 export type Welcome = z.infer<typeof welcomeSchema>;
 

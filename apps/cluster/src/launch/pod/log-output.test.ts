@@ -1,0 +1,22 @@
+import { appendFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { LogOutput } from "./log-output.ts";
+
+test("only new and complete lines are copied, also after a rotation", () => {
+  const scratch = temporaryDirectory();
+  onTestFinished(() => scratch.remove());
+  const file = join(scratch.path, "a.log");
+  writeFileSync(file, "of the previous container\n");
+  const written: string[] = [];
+  const output = new LogOutput(scratch.path, (lines) => written.push(String(lines)));
+  appendFileSync(file, "one\ntw");
+  output.copy();
+  appendFileSync(file, "o\n");
+  output.copy();
+  writeFileSync(file, "three\n");
+  output.copy();
+  output.copy();
+  expect(written).toEqual(["one\n", "two\n", "three\n"]);
+});

@@ -1,0 +1,83 @@
+/** The configuration in a manager's pod. Every manager applies the chart's current values itself, at each start. */
+import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvironment } from "../../env.ts";
+import { UsageError } from "../../runtime/command-errors.ts";
+import { type ClusterFile, readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { settleDatabases } from "../external-databases.ts";
+import { doorOf } from "../listener-options.ts";
+import { checkOptions, type LaunchOptions } from "../options.ts";
+import { firstAdministrator, prepareCluster } from "../prepare.ts";
+import { remoteOf } from "../remote/remote-options.ts";
+import { POD_PORT_BASE, type PodSettings } from "./pod-settings.ts";
+
+const EXAMPLE = join(import.meta.dirname, "..", "..", "..", "..", "..", "examples", "bank");
+
+type Say = (line: string) => void;
+
+const optionsOf = ({ data, pod, domain, options }: PodSettings): LaunchOptions =>
+  checkOptions({
+    ...options,
+    data,
+    defaultApplication: EXAMPLE,
+    portBase: POD_PORT_BASE,
+    production: true,
+    host: { address: pod.address, roles: [pod.component], domain },
+  });
+
+async function settleManagerDatabases(data: string, cluster: ClusterFile, isNew: boolean, say: Say): Promise<void> {
+  const databases = readDatabaseEnvironment();
+  dropPostgresEnvironment();
+  if (databases.manager === undefined || databases.auth === undefined)
+    throw new UsageError("database.secret: the keys manager and auth expected, each with a PostgreSQL URL");
+  await settleDatabases(data, cluster, isNew, databases, say);
+}
+
+function applyListeners(data: string, { door, remote }: LaunchOptions): ClusterFile | undefined {
+  const before = readClusterFile(data);
+  if (!before) return undefined;
+  const cluster = { ...before, door: doorOf(undefined, door), remote: remoteOf(undefined, remote) };
+  writeClusterFile(data, cluster);
+  return cluster;
+}
+
+/** A ConfigMap's files are links into a hidden folder, which the import rules would take for another package. */
+function copyOfConfigMap(folder: string): string {
+  const copy = mkdtempSync(join(tmpdir(), "application-"));
+  for (const name of readdirSync(folder))
+    if (statSync(join(folder, name)).isFile()) copyFileSync(join(folder, name), join(copy, name));
+  return copy;
+}
+
+/** For the first manager's pod: creates the cluster, or prepares its next start. */
+export async function prepareFirstManager(settings: PodSettings, say: Say): Promise<ClusterFile> {
+  const { data, release, pod } = settings;
+  const options = optionsOf(settings);
+  const { defaultApplication, door, remote, host, application } = options;
+  const isNew = applyListeners(data, options) === undefined;
+  const isMounted = isNew && application !== undefined && readdirSync(application).includes("..data");
+  const copy = isMounted ? copyOfConfigMap(application) : undefined;
+  // The other values describe a new cluster only. Administrators may have changed degrees and application since.
+  const later = { data, defaultApplication, door, remote, host, degrees: {}, settings: {} };
+  try {
+    const cluster = await prepareCluster(
+      isNew ? { ...options, application: copy ?? application } : later,
+      (planned) => settleManagerDatabases(data, planned, isNew, say),
+      (planned) => {
+        const nodes = planned.nodes.map((node) => ({ ...node, name: pod.name }));
+        return { ...planned, nodes, slotsPerNode: 1, kubernetes: release };
+      },
+    );
+    firstAdministrator(data, readAdministratorEnvironment());
+    return cluster;
+  } finally {
+    if (copy !== undefined) rmSync(copy, { recursive: true, force: true });
+  }
+}
+
+/** For a manager that has joined. At its first start, its agent fetches the configuration instead. */
+export async function prepareJoinedManager(settings: PodSettings, say: Say): Promise<void> {
+  const cluster = applyListeners(settings.data, optionsOf(settings));
+  if (cluster) await settleManagerDatabases(settings.data, cluster, false, say);
+}

@@ -1,0 +1,91 @@
+/** A pod is a host with one role and one slot. It prepares its data folder or joins, and runs its agent until it is stopped. */
+import { chmodSync, existsSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { authorityPin } from "../../adapters/certificates/index.ts";
+import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
+import type { ProcessStart } from "../../adapters/supervisor/index.ts";
+import { readPostgresEnvironment } from "../../env.ts";
+import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
+import { RefusedError } from "../../runtime/command-errors.ts";
+import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
+import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
+import { LogOutput } from "./log-output.ts";
+import { prepareFirstManager, prepareJoinedManager } from "./manager-folder.ts";
+import { joinAsPod } from "./pod-join.ts";
+import { type PodSettings, readPodSettings } from "./pod-settings.ts";
+import { type PodIdentity, Probes } from "./probes.ts";
+
+const TICK_MS = 1_000;
+
+type Say = (line: string) => void;
+
+interface Prepared extends PodIdentity {
+  readonly starts: readonly ProcessStart[];
+}
+
+/** A first manager that has lost its volume finds the pin of its cluster, and joins like any other pod. */
+const isFirstHost = ({ data, pod, pin }: PodSettings): boolean =>
+  pod.server === "configuration-manager-1" &&
+  readNodeFile(data) === undefined &&
+  (pin === undefined || existsSync(dataLayout(data).clusterFile));
+
+async function prepareFirstHost(settings: PodSettings, say: Say): Promise<Prepared> {
+  const { data, pod, logLevel } = settings;
+  const layout = dataLayout(data);
+  const cluster = await prepareFirstManager(settings, say);
+  const pin = authorityPin(readFileSync(join(layout.authority, "certificate.pem"), "utf8"));
+  return { starts: agentStarts(data, cluster, logLevel), pin, nodeKeyFile: layout.localNodeKey(pod.name) };
+}
+
+/** A pod that has joined before starts without a manager, because it may be the only one left. */
+async function prepareJoined(settings: PodSettings, say: Say, signal: AbortSignal): Promise<Prepared> {
+  const { data, pod, pin, logLevel } = settings;
+  const layout = dataLayout(data);
+  const before = readNodeFile(data);
+  if (before && pin !== undefined && before.pin !== pin)
+    throw new RefusedError(`the volume claim data-${pod.name} holds the data of another cluster`);
+  const joined = before && !before.isRemoved ? before : await joinAsPod(settings, say, signal);
+  const node = { ...joined, dataFormat: DATA_FORMAT };
+  writeNodeFile(data, node);
+  if (pod.component === "configuration-manager") await prepareJoinedManager(settings, say);
+  if (pod.component === "state-master") {
+    const build = await settleBuild(layout.postgresInstances, readPostgresEnvironment().choice, { onLog: say, signal });
+    say(`using ${describeBuild(build)}`);
+  }
+  return { starts: [keeperStart(joinedAgentStart(data, node, logLevel))], pin: node.pin, nodeKeyFile: layout.nodeKey };
+}
+
+/** Resolves after the signal, when the server has stopped. */
+export async function runPod(say: Say, signal: AbortSignal): Promise<void> {
+  const settings = readPodSettings();
+  const { data, pod } = settings;
+  if (process.getuid?.() === 0) {
+    // In a new volume every user may rename files, and so could a separated server.
+    chmodSync(data, 0o755);
+    chmodSync(tmpdir(), 0o1777);
+  }
+  const probes = new Probes(settings);
+  await probes.listen();
+  const logs = new LogOutput(dataLayout(data).logs, (lines) => process.stdout.write(lines));
+  const stored = readNodeFile(data) ?? readClusterFile(data);
+  for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) say(migration);
+  await endDeadCluster(data, say);
+  const prepared = await (isFirstHost(settings) ? prepareFirstHost : prepareJoined)(settings, say, signal);
+  say(`starting the agent of ${pod.server}`);
+  try {
+    await startDetached(data, prepared.starts, signal);
+    for (; runningAgents(data).length > 0; await setTimeout(TICK_MS, undefined, { signal })) {
+      logs.copy();
+      probes.askManager(prepared).catch((error: unknown) => say(`warning: ${error}`));
+    }
+    throw new RefusedError("the agent has exited for good");
+  } finally {
+    await stopCluster(data);
+    logs.copy();
+  }
+}

@@ -1,0 +1,34 @@
+# Generated from packages/shared/src/messages/table.ts and control.ts. To update it, run:
+#   npx vitest run network-links --update
+links:
+  - {"from":"regulator","to":"regulator","ports":[{"port":7410,"endPort":7412},{"port":7409}]}
+  - {"from":"regulator","to":"execution","ports":[{"port":7416,"endPort":7431},{"port":7409}]}
+  - {"from":"regulator","to":"acceptance","ports":[{"port":7409}]}
+  - {"from":"regulator","to":"replica","ports":[{"port":7442,"endPort":7455},{"port":7409}]}
+  - {"from":"regulator","to":"master","ports":[{"port":7456,"endPort":7469},{"port":7409}]}
+  - {"from":"regulator","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7409},{"port":7494}]}
+  - {"from":"execution","to":"regulator","ports":[{"port":7410,"endPort":7412}]}
+  - {"from":"execution","to":"acceptance","ports":[{"port":7432,"endPort":7441}]}
+  - {"from":"execution","to":"replica","ports":[{"port":7442,"endPort":7455}]}
+  - {"from":"execution","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7494}]}
+  - {"from":"acceptance","to":"regulator","ports":[{"port":7410,"endPort":7412}]}
+  - {"from":"acceptance","to":"replica","ports":[{"port":7442,"endPort":7455}]}
+  - {"from":"acceptance","to":"master","ports":[{"port":7456,"endPort":7469}]}
+  - {"from":"acceptance","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7494}]}
+  - {"from":"replica","to":"regulator","ports":[{"port":7410,"endPort":7412}]}
+  - {"from":"replica","to":"execution","ports":[{"port":7416,"endPort":7431}]}
+  - {"from":"replica","to":"acceptance","ports":[{"port":7432,"endPort":7441}]}
+  - {"from":"replica","to":"replica","ports":[{"port":7442,"endPort":7455}]}
+  - {"from":"replica","to":"master","ports":[{"port":7456,"endPort":7469}]}
+  - {"from":"replica","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7494}]}
+  - {"from":"master","to":"regulator","ports":[{"port":7410,"endPort":7412}]}
+  - {"from":"master","to":"acceptance","ports":[{"port":7432,"endPort":7441}]}
+  - {"from":"master","to":"replica","ports":[{"port":7442,"endPort":7455}]}
+  - {"from":"master","to":"master","ports":[{"port":7456,"endPort":7469}]}
+  - {"from":"master","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7494}]}
+  - {"from":"manager","to":"regulator","ports":[{"port":7410,"endPort":7412},{"port":7409},{"port":7498}]}
+  - {"from":"manager","to":"execution","ports":[{"port":7416,"endPort":7431},{"port":7409}]}
+  - {"from":"manager","to":"acceptance","ports":[{"port":7432,"endPort":7441},{"port":7409}]}
+  - {"from":"manager","to":"replica","ports":[{"port":7442,"endPort":7455},{"port":7409}]}
+  - {"from":"manager","to":"master","ports":[{"port":7456,"endPort":7469},{"port":7409}]}
+  - {"from":"manager","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7409},{"port":7494},{"port":7484}]}

@@ -1,0 +1,113 @@
+{{/* The names must match apps/cluster/src/runtime/configuration/helm-release.ts. */}}
+{{- define "redoubt.prefix" -}}
+{{- $prefix := ternary .Release.Name (printf "%s-redoubt" .Release.Name) (contains "redoubt" .Release.Name) -}}
+{{- if or (gt (len $prefix) 40) (not (regexMatch "^[a-z][a-z0-9-]*$" $prefix)) -}}
+{{- fail "release name: at most 32 lower-case letters, digits and hyphens expected, beginning with a letter" -}}
+{{- end -}}
+{{- $prefix -}}
+{{- end -}}
+
+{{- define "redoubt.roles" -}}
+manager regulator master replica execution{{ if eq .Values.profile "basic" }} acceptance{{ end }}
+{{- end -}}
+
+{{/* For the whole release: (list $). For one component: (list $ ROLE). */}}
+{{- define "redoubt.selector" -}}
+{{- $labels := dict "app.kubernetes.io/name" "redoubt" "app.kubernetes.io/instance" (first .).Release.Name -}}
+{{- range rest . }}{{ $_ := set $labels "app.kubernetes.io/component" . }}{{ end -}}
+{{- toJson $labels -}}
+{{- end -}}
+
+{{/* (list $ SUFFIX) */}}
+{{- define "redoubt.metadata" -}}
+name: {{ include "redoubt.prefix" (first .) }}-{{ last . }}
+namespace: {{ (first .).Release.Namespace }}
+labels: {{ include "redoubt.selector" . }}
+{{- end -}}
+
+{{- define "redoubt.passwordSecret" -}}
+{{ .Values.admin.passwordSecret | default (printf "%s-admin" (include "redoubt.prefix" .)) }}
+{{- end -}}
+
+{{- define "redoubt.adminName" -}}
+{{ include "redoubt.prefix" . }}-admin.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* The options of `redoubt up`, as in apps/cluster/src/launch/options.ts. */}}
+{{- define "redoubt.options" -}}
+{{- $clients := .Values.clients -}}
+{{- if not (or $clients.tlsSecret $clients.trustedProxies) -}}
+{{- fail "clients.tlsSecret or clients.trustedProxies expected: client keys must not cross a network unencrypted" -}}
+{{- end -}}
+{{- if and $clients.ingress.host (not $clients.trustedProxies) -}}
+{{- fail "clients.trustedProxies: the ingress controller's addresses expected, or one attack blocks all of its clients" -}}
+{{- end -}}
+profile: {{ .Values.profile }}
+drills: {{ .Values.drills }}
+{{- if .Values.application.configMap }}
+application: /etc/redoubt/application
+{{- else if .Values.application.folder }}
+application: {{ .Values.application.folder | quote }}
+{{- end }}
+degrees:
+  configuration-manager: {{ .Values.degrees.manager }}
+  traffic-regulator: {{ .Values.degrees.regulator }}
+  state-master: {{ .Values.degrees.master }}
+  state-replica: {{ .Values.degrees.replica }}
+  execution-server: {{ .Values.degrees.execution }}
+  acceptance-test-server: {{ .Values.degrees.acceptance }}
+{{- with .Values.settings }}
+settings:
+  {{- range $name, $value := . }}
+  {{ $name }}: {{ $value | int64 | quote }}
+  {{- end }}
+{{- end }}
+door:
+  clientAddress: 0.0.0.0
+  trustProxy: {{ toJson $clients.trustedProxies }}
+  userIssuer: {{ toJson $clients.userIssuers }}
+  {{- with $clients.publicUrl }}
+  publicUrl: {{ quote . }}
+  {{- end }}
+  {{- if $clients.tlsSecret }}
+  tlsCert: /etc/redoubt/clients-tls/tls.crt
+  tlsKey: /etc/redoubt/clients-tls/tls.key
+  {{- end }}
+remote:
+  address: 0.0.0.0
+  names: {{ concat (list .Values.admin.ingress.host) .Values.admin.names (list (include "redoubt.adminName" .)) | compact | toJson }}
+  {{- if .Values.admin.tlsSecret }}
+  tlsCert: /etc/redoubt/admin-tls/tls.crt
+  tlsKey: /etc/redoubt/admin-tls/tls.key
+  {{- end }}
+{{- end -}}
+
+{{- define "redoubt.managerEnvironment" -}}
+{{- $secret := required "database.secret: a Secret with the keys manager and auth expected" .Values.database.secret -}}
+- name: REDOUBT_OPTIONS
+  value: {{ include "redoubt.options" . | fromYaml | toJson | quote }}
+- name: REDOUBT_DATABASE_URL_MANAGER
+  valueFrom: { secretKeyRef: { name: {{ quote $secret }}, key: manager } }
+- name: REDOUBT_DATABASE_URL_AUTH
+  valueFrom: { secretKeyRef: { name: {{ quote $secret }}, key: auth } }
+- name: REDOUBT_ADMIN_EMAIL
+  value: {{ quote .Values.admin.email }}
+- name: REDOUBT_ADMIN_PASSWORD
+  valueFrom: { secretKeyRef: { name: {{ include "redoubt.passwordSecret" . | quote }}, key: password } }
+{{- if .Values.database.caSecret }}
+- { name: PGSSLROOTCERT, value: /etc/redoubt/database-ca/ca.crt }
+- { name: PGSSLMODE, value: verify-full }
+{{- end }}
+{{- end -}}
+
+{{/* The managers' further volumes, by their folders in /etc/redoubt. */}}
+{{- define "redoubt.managerVolumes" -}}
+{{- range $name, $secret := dict "clients-tls" .Values.clients.tlsSecret "admin-tls" .Values.admin.tlsSecret "database-ca" .Values.database.caSecret }}
+{{- if $secret }}
+{{ $name }}: { secret: { secretName: {{ quote $secret }}, defaultMode: 256 } }
+{{- end }}
+{{- end }}
+{{- with .Values.application.configMap }}
+application: { configMap: { name: {{ quote . }}, optional: true } }
+{{- end }}
+{{- end -}}

@@ -1,0 +1,262 @@
+/** The Helm chart on real kubelets. README.md explains how to run single steps against a kept cluster. */
+import { strict as assert } from "node:assert";
+import { chromium, expect } from "@playwright/test";
+import { afterEach, describe } from "vitest";
+import { serversOf, shortOf } from "../cluster/cluster.mjs";
+import { after, check, step } from "../cluster/harness.mjs";
+import { type Caller, call, send } from "../cluster/http.mjs";
+import { until } from "../cluster/place.mjs";
+import { checkAccounts } from "../conduit/accounts.mjs";
+import { Api } from "../conduit/api.mjs";
+import { checkArticles } from "../conduit/articles.mjs";
+import { checkBrowser } from "../conduit/browser.mjs";
+import { ApiDescription } from "../conduit/description.mjs";
+import { checkLists } from "../conduit/lists.mjs";
+import { craftedBody } from "../support/attack.mjs";
+import { browserOptions } from "../support/browser.mjs";
+import { logIn, waitUntilLive } from "../support/log-in.mjs";
+import { kubectl } from "./cluster/control-plane.ts";
+import { boot, cutPower } from "./cluster/nodes.ts";
+import { urls, useKubernetes } from "./cluster/test-cluster.ts";
+import { underLoad } from "./load.ts";
+import { checkMatrix } from "./matrix.ts";
+import { CHANGE_LIMIT_MS, type PodState, Release } from "./release.ts";
+
+useKubernetes();
+
+const seconds = (sinceMs: number): string => `${Math.round((performance.now() - sinceMs) / 1000)} s`;
+const unique = (name: string): string => `${name}-${Date.now().toString(36)}`;
+
+async function install(release: Release): Promise<string> {
+  const startedAtMs = performance.now();
+  const isNew = await release.install();
+  const pods = await release.pods();
+  if (isNew)
+    assert.deepEqual(
+      pods.filter(({ isReady, restarts }) => !isReady || restarts > 0),
+      [],
+    );
+  await release.allReady(pods.length);
+  return isNew ? `${pods.length} pods ready after ${seconds(startedAtMs)}` : "installed by an earlier run";
+}
+
+function describeAfterFailure(release: Release): void {
+  afterEach(async ({ task }) => {
+    if (task.result?.state === "fail") process.stderr.write(`${await release.describe()}\n`);
+  });
+}
+
+describe("bank", () => {
+  const release = new Release("bank");
+  describeAfterFailure(release);
+  const PODS = 13;
+
+  async function newClient(name: string, localAddress: string): Promise<Caller> {
+    const { key } = await release.redoubt(`client add ${unique(name)}`);
+    const caller = { url: urls.clients, key, localAddress };
+    await until(name, 60_000, async () => (await call(caller, "balance", { customer: 1 })).status === 200 || undefined);
+    return caller;
+  }
+
+  const isWhole = (): Promise<unknown> =>
+    until(
+      "all servers",
+      CHANGE_LIMIT_MS,
+      async () => shortOf(await release.redoubt("status")).length === 0 || undefined,
+      3_000,
+    );
+
+  const installed = step(() => install(release));
+  const client = step([installed], () => newClient("load", "127.0.0.2"));
+
+  check("helm install starts a pod for each server, spread over the nodes", async () => {
+    const figures = await installed();
+    const pods = await release.allReady(PODS);
+    assert.equal(new Set(pods.map(({ role, node }) => `${role} ${node}`)).size, PODS);
+    const status = await release.redoubt("status");
+    assert.deepEqual(shortOf(status), []);
+    const { nodes } = await release.redoubt("node list");
+    const domains = nodes.map(({ name, domain }: { name: string; domain: string }) => `${name} ${domain}`);
+    assert.deepEqual(domains.sort(), pods.map(({ name, node }) => `${name} ${node}`).sort());
+    await assert.rejects(release.redoubt("node invite host"), /pods in Kubernetes/);
+    return figures;
+  });
+
+  check("an execution server cannot read its pod's token or node key", [installed], async () => {
+    const servers = serversOf(await release.redoubt("status"));
+    const { separation } = servers.find(({ name }: { name: string }) => name === "execution-server-1") as unknown as {
+      separation: { mechanism: string; userId: number };
+    };
+    assert.equal(separation.mechanism, "user");
+    const files = "/etc/redoubt/join/token /var/lib/redoubt/node-key.pem";
+    const readable = ["sh", "-c", `for file in ${files}; do if test -r $file; then echo $file; fi; done`];
+    const asServer = ["setpriv", `--reuid=${separation.userId}`, `--regid=${separation.userId}`, "--clear-groups"];
+    assert.equal(await release.exec("redoubt-execution-1", ...asServer, ...readable), "");
+    assert.equal(await release.exec("redoubt-execution-1", ...readable), files.replace(" ", "\n"));
+  });
+
+  check("the metrics can be scraped with the ServiceMonitor's settings", [installed], async () => {
+    const { token } = await release.redoubt(`token create ${unique("metrics")} --role viewer`);
+    const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
+    const scraper = { url: urls.admin, key: token, secure: { ca, servername: "redoubt-admin.bank.svc" } };
+    assert.match((await send(scraper, "/metrics", { method: "GET" })).text, /^redoubt_/m);
+  });
+
+  check("the allow/deny matrix is as designed", [installed], () => checkMatrix(release));
+
+  check("an attack blocks only the attacker", [client], async () => {
+    const address = `127.9.0.${2 + (Date.now() % 250)}`;
+    const [attacker, bystander] = [await newClient("attacker", address), await client()];
+    const before = await release.pods();
+    const figures = await underLoad(bystander, async () => {
+      const reply = await send(attacker, "/v1/operations/import-statement", { body: craftedBody, limitMs: 90_000 });
+      assert.equal(reply.status, 403, reply.text);
+      const statusOf = async (caller: Caller) => (await call(caller, "balance", { customer: 1 })).status;
+      await until(
+        "the block",
+        30_000,
+        async () => (await statusOf({ ...bystander, localAddress: address })) === 403 || undefined,
+      );
+      assert.equal(await statusOf({ ...attacker, localAddress: "127.0.0.3" }), 403);
+      assert.equal(await statusOf({ ...bystander, localAddress: "127.0.0.3" }), 200);
+    });
+    await release.allReady(PODS);
+    const runs = (pods: PodState[]) => pods.map(({ uid, restarts }) => [uid, restarts]);
+    assert.deepEqual(runs(await release.pods()), runs(before), "a discard restarts no pod");
+    return figures;
+  });
+
+  async function setReplicas(count: number): Promise<void> {
+    const encoded = await release.kubectl("get secret redoubt-admin -o jsonpath={.data.password}");
+    const browser = await chromium.launch(await browserOptions());
+    try {
+      const page = await browser.newPage({ ignoreHTTPSErrors: true });
+      page.setDefaultTimeout(90_000);
+      await logIn(page, { url: urls.admin, email: "admin@redoubt.local", password: atob(encoded) });
+      await page.goto(`${urls.admin}/degrees`);
+      await waitUntilLive(page);
+      const row = page.getByRole("rowgroup", { name: "State replicas" });
+      await row.getByLabel("State replicas: size").selectOption(String(count));
+      await row.getByRole("button", { name: "Preview" }).click();
+      await expect(row.getByRole("region", { name: /^Plan / })).toContainText("redoubt-replica-5", { timeout: 90_000 });
+      await row.getByRole("button", { name: "Apply" }).click();
+      const patient = { timeout: CHANGE_LIMIT_MS };
+      await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible(patient);
+      await expect(row.getByLabel("State replicas: size"), "the change is over").toBeEnabled(patient);
+    } finally {
+      await browser.close();
+    }
+    await release.allReady(PODS - 3 + count);
+    assert.equal(await release.kubectl("get statefulset redoubt-replica -o jsonpath={.spec.replicas}"), String(count));
+  }
+
+  check("replicas go from 3 to 5 in the browser", async () => underLoad(await client(), () => setReplicas(5)));
+
+  check("helm upgrade replaces every pod and keeps the degrees", async () =>
+    underLoad(await client(), async () => {
+      const before = await release.pods();
+      const host = `${unique("shop")}.test.invalid`;
+      await release.helm("upgrade", "--set", `admin.names={${host}},podAnnotations.run=${host}`);
+      await release.allReady(before.length, ({ uid }) => before.every((old) => old.uid !== uid));
+      const { wanted } = (await release.redoubt("status")).degrees["state-replica"];
+      assert.equal(wanted, before.filter(({ role }) => role === "replica").length);
+      const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
+      const underNewName = { url: urls.admin, key: "", secure: { ca, servername: host } };
+      await until("the new name", 60_000, () => send(underNewName, "/healthz", { method: "GET" }), 1_000);
+    }),
+  );
+
+  check("replicas go from 5 to 3 in the browser, and their claims are deleted", async () =>
+    underLoad(await client(), async () => {
+      await setReplicas(3);
+      const claims = () => release.kubectl("get persistentvolumeclaims -o name");
+      await until(
+        "the claims",
+        60_000,
+        async () => (await claims()).match(/replica-\d/g)?.join() === "replica-1,replica-2,replica-3" || undefined,
+        2_000,
+      );
+    }),
+  );
+
+  check("kubectl scale is undone", [installed], async () => {
+    await release.kubectl("scale statefulset redoubt-execution --replicas=2");
+    const replicas = () => release.kubectl("get statefulset redoubt-execution -o jsonpath={.spec.replicas}");
+    await until("the manager", 60_000, async () => (await replicas()) === "3" || undefined, 1_000);
+  });
+
+  const nodeOfActiveManager = (pods: PodState[]): string =>
+    pods.find(({ isActiveManager }) => isActiveManager)?.node ?? assert.fail("no manager is active");
+
+  check("kubectl drain loses nothing, and the budgets hold a second drain", async () =>
+    underLoad(await client(), async (served) => {
+      const node = nodeOfActiveManager(await release.allReady(PODS));
+      try {
+        await release.kubectl(`drain ${node} --delete-emptydir-data --timeout=300s`);
+        await served();
+        const other = node === "n1" ? "n2" : "n1";
+        const second = release.kubectl(
+          `drain ${other} --pod-selector=app.kubernetes.io/component=replica --delete-emptydir-data --dry-run=server --timeout=8s`,
+        );
+        await assert.rejects(second, /would violate the pod's disruption budget/);
+      } finally {
+        await kubectl(`uncordon ${node}`);
+      }
+      await release.allReady(PODS);
+      await isWhole();
+    }),
+  );
+
+  check("a node reboot loses nothing", async () =>
+    underLoad(await client(), async (served) => {
+      const before = await release.allReady(PODS);
+      const node = nodeOfActiveManager(before);
+      await cutPower(Number(node.slice(1)));
+      try {
+        await served();
+        const hasSuccessor = async () => nodeOfActiveManager(await release.pods()) !== node || undefined;
+        await until("the other manager", 120_000, hasSuccessor, 2_000);
+        await served();
+      } finally {
+        await boot(Number(node.slice(1)));
+      }
+      const hasRestarted = (pod: PodState) => before.every((old) => old.uid !== pod.uid || old.restarts < pod.restarts);
+      await release.allReady(PODS, (pod) => pod.node !== node || hasRestarted(pod));
+      await isWhole();
+    }),
+  );
+
+  check("the first manager, a master and a replica recover from lost volumes", async () =>
+    underLoad(await client(), async () => {
+      const before = await release.allReady(PODS);
+      const lost = ["redoubt-manager-1", "redoubt-master-1", "redoubt-replica-1"];
+      await release.kubectl(`delete persistentvolumeclaim --wait=false ${lost.map((pod) => `data-${pod}`).join(" ")}`);
+      await release.kubectl(`delete pod ${lost.join(" ")}`);
+      await release.allReady(PODS, ({ name, uid }) => !lost.includes(name) || before.every((old) => old.uid !== uid));
+      await isWhole();
+    }),
+  );
+});
+
+describe("Conduit", () => {
+  const release = new Release("conduit", { degrees: { manager: 1, execution: 2 } }, "examples/conduit");
+  describeAfterFailure(release);
+  const [service, descriptions] = [{ url: "" }, [] as ApiDescription[]];
+  const api = new Api(service, descriptions);
+
+  const installed = check("helm install starts an application from a ConfigMap", async () => {
+    const figures = await install(release);
+    service.url = urls.clients;
+    descriptions.push(await ApiDescription.fromCluster(service.url));
+    return figures;
+  });
+  const used = after([installed, ...checkArticles(api), ...checkAccounts(api), ...checkLists(api), checkBrowser(api)]);
+  check("every operation succeeded at least once", [used], async () => {
+    const { operations } = descriptions[0] ?? assert.fail("there is no description");
+    assert.deepEqual(
+      operations.filter((operation: string) => !api.succeeded.has(operation)),
+      [],
+    );
+    return `${operations.length} operations, ${api.validated} replies validated`;
+  });
+});

@@ -1,0 +1,167 @@
+/** One Helm release in the test's Kubernetes, handled with the commands of docs/KUBERNETES.md. */
+import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { projectRoot, until } from "../cluster/place.mjs";
+import { startCommand } from "../hosts/network/command.ts";
+import { create, kubectl, OUTSIDE } from "./cluster/control-plane.ts";
+import { IMAGE } from "./cluster/image.ts";
+import { addVolumes } from "./cluster/nodes.ts";
+import { ADMIN, CLIENTS, newDatabase } from "./cluster/outside.ts";
+import { inside, RUN, writeInside } from "./cluster/sandbox.ts";
+import { urls } from "./cluster/test-cluster.ts";
+
+export const CHANGE_LIMIT_MS = 10 * 60_000;
+const POLL_MS = 2_000;
+
+export interface PodState {
+  readonly name: string;
+  readonly uid: string;
+  readonly role: string;
+  readonly node: string;
+  readonly address: string;
+  readonly restarts: number;
+  readonly isReady: boolean;
+  readonly isActiveManager: boolean;
+}
+
+const POD_FIELDS = [
+  ".metadata.name",
+  ".metadata.uid",
+  ".metadata.labels.app\\.kubernetes\\.io/component",
+  ".spec.nodeName",
+  ".status.podIP",
+  ".status.containerStatuses[0].restartCount",
+  ".status.containerStatuses[0].ready",
+  ".metadata.deletionTimestamp",
+  ".metadata.labels.redoubt-manager",
+];
+
+const VALUES = {
+  image: { ...IMAGE, pullPolicy: "Never" },
+  database: { secret: "databases", caSecret: "database-ca" },
+  storage: { className: "local", accessMode: "ReadWriteOnce" },
+  clients: {
+    trustedProxies: [OUTSIDE],
+    service: { type: "NodePort", nodePort: CLIENTS.nodePort },
+    ingress: { host: "api.test.invalid" },
+  },
+  admin: { service: { type: "NodePort", nodePort: ADMIN.nodePort } },
+  networkPolicy: { dns: [{ ipBlock: { cidr: `${OUTSIDE}/32` } }] },
+};
+
+export class Release {
+  readonly namespace: string;
+  readonly #values: object;
+  readonly #application: string | undefined;
+
+  /** @param application a folder of the repository */
+  constructor(namespace: string, values: object = {}, application?: string) {
+    this.namespace = namespace;
+    this.#values = { ...VALUES, ...values, ...(application && { application: { configMap: "application" } }) };
+    this.#application = application;
+  }
+
+  kubectl(words: string): Promise<string> {
+    return kubectl(`-n ${this.namespace} ${words}`, { limitMs: CHANGE_LIMIT_MS });
+  }
+
+  exec(pod: string, ...words: string[]): Promise<string> {
+    return inside(["kubectl", "-n", this.namespace, "exec", pod, "--", ...words]);
+  }
+
+  /** Runs the command line in a manager's pod, and returns its JSON. */
+  async redoubt(words: string) {
+    const { name = "" } = (await this.pods()).find(({ role, isReady }) => role === "manager" && isReady) ?? {};
+    return JSON.parse(await this.exec(name, "redoubt", ...words.split(" "), "--json"));
+  }
+
+  async helm(verb: "install" | "upgrade", ...flags: string[]): Promise<void> {
+    const chart = join(RUN, "chart");
+    rmSync(chart, { recursive: true, force: true });
+    cpSync(join(projectRoot, "deploy", "helm"), chart, { recursive: true });
+    writeInside("values.json", this.#values);
+    const wait = ["--wait", `--timeout=${CHANGE_LIMIT_MS}ms`];
+    await inside(["helm", verb, "redoubt", chart, "-n", this.namespace, "-f", "values.json", ...wait, ...flags], {
+      limitMs: 0,
+    });
+  }
+
+  /** Returns false if a kept cluster has the release already. Any other release is removed, because it has the node ports. */
+  async install(): Promise<boolean> {
+    const releases: { namespace: string }[] = JSON.parse(await inside(["helm", "list", "-A", "-o", "json"]));
+    if (releases.some(({ namespace }) => namespace === this.namespace)) return false;
+    for (const { namespace } of releases) await inside(["helm", "uninstall", "redoubt", "-n", namespace]);
+    await kubectl("delete namespace -l redoubt-test");
+    await kubectl("delete persistentvolume --all --wait=false");
+    await addVolumes();
+    await this.#prepare();
+    await this.helm("install");
+    return true;
+  }
+
+  async #prepare(): Promise<void> {
+    const { namespace } = this;
+    const object = (kind: string, name: string, rest: object) => ({
+      apiVersion: "v1",
+      kind,
+      metadata: { name, namespace },
+      ...rest,
+    });
+    const labels = { "redoubt-test": "yes", "pod-security.kubernetes.io/enforce": "baseline" };
+    const stringData = { manager: await newDatabase("manager"), auth: await newDatabase("auth") };
+    const folder = this.#application && join(projectRoot, this.#application);
+    const sources = folder ? readdirSync(folder).filter((name) => name.endsWith(".ts")) : [];
+    const data = Object.fromEntries(sources.map((name) => [name, readFileSync(join(folder ?? "", name), "utf8")]));
+    await create([
+      { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels } },
+      object("Secret", "databases", { stringData }),
+      object("Secret", "database-ca", { stringData: { "ca.crt": readFileSync(join(RUN, "ca.crt"), "utf8") } }),
+      object("ConfigMap", "application", { data }),
+    ]);
+  }
+
+  async pods(): Promise<PodState[]> {
+    const columns = POD_FIELDS.map((field, index) => `${index}:${field}`).join();
+    const table = await this.kubectl(
+      `get pods -l app.kubernetes.io/name=redoubt --no-headers -o custom-columns=${columns}`,
+    );
+    return table.split("\n").map((line) => {
+      const [name = "", uid = "", role = "", node = "", address = "", restarts, ready, deleted, label] =
+        line.split(/ +/);
+      const isReady = ready === "true" && deleted === "<none>";
+      return {
+        name,
+        uid,
+        role,
+        node,
+        address,
+        restarts: Number(restarts),
+        isReady,
+        isActiveManager: label === "active",
+      };
+    });
+  }
+
+  /** Resolves when there are this many pods, all ready and as expected, and the load balancer reaches a regulator. */
+  allReady(count: number, isExpected: (pod: PodState) => boolean = () => true): Promise<PodState[]> {
+    const look = async (): Promise<PodState[]> => {
+      const pods = await this.pods();
+      const missing = pods.filter((pod) => !pod.isReady || !isExpected(pod)).map(({ name }) => name);
+      if (missing.length > 0 || pods.length !== count) throw new Error(`${pods.length} pods, waiting for ${missing}`);
+      const { status } = await fetch(`${urls.clients}/readyz`);
+      if (status !== 200) throw new Error(`the load balancer answers ${status}`);
+      return pods;
+    };
+    return until(`${count} ready pods`, CHANGE_LIMIT_MS, look, POLL_MS);
+  }
+
+  /** For a failed test: the pods, and the warnings and errors in their logs. */
+  async describe(): Promise<string> {
+    const logs = await startCommand([
+      "sh",
+      "-c",
+      `grep -rv '"level":\\(20\\|30\\|"info"\\)' ${RUN}/n?/log/pods | tail -n 60`,
+    ]).ended;
+    return `${await this.kubectl("get pods -o wide")}\n${logs.stdout}`;
+  }
+}
