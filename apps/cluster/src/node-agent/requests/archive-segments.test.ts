@@ -1,25 +1,17 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { replaceFileCall } from "../../adapters/testing/file-faults.test-support.ts";
 import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { SegmentArchiver } from "./archive-segments.ts";
-
-vi.mock("node:fs/promises", async (original) => {
-  const real = await original<typeof import("node:fs/promises")>();
-  return { ...real, writeFile: vi.fn(real.writeFile) };
-});
 
 const DROPPED = "0000000001.segment.dropped";
 const KEPT = "0000000002.segment";
 
 function stage() {
   const scratch = temporaryDirectory();
-  onTestFinished(() => {
-    vi.mocked(writeFile).mockReset();
-    scratch.remove();
-  });
+  onTestFinished(() => scratch.remove());
   const [data, folder] = [join(scratch.path, "data"), join(scratch.path, "archive")];
   const journal = dataLayout(data).journal("node-1", "state-replica-1");
   mkdirSync(journal, { recursive: true });
@@ -58,13 +50,13 @@ test.each([
   const { folder, journal, drop, archived, fails, succeeds } = stage();
   mkdirSync(folder);
   drop("history");
-  vi.mocked(writeFile).mockImplementation(async (path) => {
-    writeFileSync(path as string, "hist");
+  const restore = replaceFileCall("writeFile", async (path) => {
+    writeFileSync(path, "hist");
     if (error) throw error;
   });
   await fails(problem);
   expect(readdirSync(journal)).toContain(DROPPED);
-  vi.mocked(writeFile).mockReset();
+  restore();
   await succeeds();
   expect(archived()).toEqual(["history"]);
 });

@@ -1,25 +1,14 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, promises } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { tryWrite } from "../../../adapters/disk/file-systems.ts";
+import { replaceFileCall } from "../../../adapters/testing/file-faults.test-support.ts";
 import { temporaryDirectory } from "../../../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
 import type { ServerView } from "../../health/registry.ts";
 import { Disks } from "./disks.ts";
 
-const disk = vi.hoisted(() => ({ hangsAt: "", waiting: [] as (() => void)[] }));
-vi.mock("node:fs/promises", async (original) => {
-  const real = await original<typeof import("node:fs/promises")>();
-  const hanging =
-    (name: "stat" | "statfs") =>
-    async (path: string): Promise<unknown> => {
-      if (disk.hangsAt === name) await new Promise<void>((resume) => disk.waiting.push(resume));
-      return real[name](path);
-    };
-  return { ...real, stat: hanging("stat"), statfs: hanging("statfs") };
-});
-
-test.for(["stat", "statfs"])(
+test.for(["stat", "statfs"] as const)(
   "a disk that hangs in %s is unwritable until it responds, and gets one call",
   async (call) => {
     const scratch = temporaryDirectory();
@@ -31,18 +20,23 @@ test.for(["stat", "statfs"])(
     const [before] = disks.status;
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     onTestFinished(() => void vi.useRealTimers());
-    disk.hangsAt = call;
+    const real: (path: string) => Promise<unknown> = promises[call];
+    const waiting: (() => void)[] = [];
+    const restore = replaceFileCall(call, async (path) => {
+      await new Promise<void>((resume) => waiting.push(resume));
+      return real(path);
+    });
     const checked = disks.check();
-    while (disk.waiting.length === 0) await new Promise(setImmediate);
+    while (waiting.length === 0) await new Promise(setImmediate);
     vi.advanceTimersByTime(20_000);
     await checked;
     await disks.check();
     expect(disks.status).toEqual([{ ...before, state: "unwritable", fault: "does not respond" }]);
     expect(server.diskFault).toBe(`the disk at ${before?.path} does not respond`);
-    expect(disk.waiting).toHaveLength(1);
+    expect(waiting).toHaveLength(1);
     vi.useRealTimers();
-    disk.hangsAt = "";
-    disk.waiting.pop()?.();
+    restore();
+    waiting.pop()?.();
     await expect.poll(() => disks.check().then(() => disks.status[0]?.fault)).toBeNull();
   },
 );
