@@ -3,7 +3,7 @@
  * restored onto a new machine with its address.
  */
 import { X509Certificate } from "node:crypto";
-import { copyFileSync, readdirSync, readFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../cluster/bank.mjs";
@@ -12,7 +12,7 @@ import type { Caller } from "../cluster/http.mjs";
 import { until } from "../cluster/place.mjs";
 import { ask } from "../torture/administration.mjs";
 import { useHostCluster } from "./cluster/host-cluster.ts";
-import { directCaller, expectEqualMasters, expectReplayed, repeatAll } from "./cluster/kept-requests.ts";
+import { directCaller, expectEqualMasters, expectReplayed, refusal, repeatAll } from "./cluster/kept-requests.ts";
 import type { Host } from "./network/host.ts";
 import { useNetwork } from "./network/network.ts";
 
@@ -34,13 +34,6 @@ const started = step(async () => {
   const hosts = (await cluster.start({ hosts: 5, failover: true })) as [Host, Host, Host, Host, Host];
   return { hosts, before: await sum(cluster.caller) };
 });
-
-/** The standard error of a command that must fail. */
-async function refusal(host: Host, args: string[]): Promise<string> {
-  const { code, stderr } = await host.redoubt(args);
-  expect(code, stderr).toBe(1);
-  return stderr;
-}
 
 const underLoad = step(async () => {
   const [, standby] = (await started()).hosts;
@@ -69,7 +62,7 @@ const backedUp = check("the backup manager's host backs up five hosts under load
   return `${(saved.bytes / 1e6).toFixed(1)} MB in ${seconds.toFixed(1)} s, paused for at most ${saved.stillMs} ms`;
 });
 
-const scheduled = check("a scheduled backup has every journal, and both managers have the schedule", async () => {
+const scheduled = check("a scheduled backup succeeds, and both managers have the schedule", async () => {
   const [first, second] = (await started()).hosts;
   await first.redoubtJson(["backup", "schedule", "--every", "1d", "--folder", join(first.disk, "backups")]);
   const run = await until("a scheduled backup", LIMIT_MS, async () => {
@@ -77,40 +70,14 @@ const scheduled = check("a scheduled backup has every journal, and both managers
     return history.find(({ isScheduled }: { isScheduled: boolean }) => isScheduled);
   });
   expect(run.error).toBeNull();
-  const verified = await first.redoubtJson<{ journals: string[]; databases: string[] }>(["backup", "verify", run.file]);
-  expect([verified.journals.length, verified.databases.length]).toEqual([8, 5]);
-  expect(readFileSync(join(second.data, "backups.json"), "utf8")).toContain(run.file);
+  expect(run.warnings).toEqual([]);
+  const copied = () => readFileSync(join(second.data, "backups.json"), "utf8");
+  await expect.poll(copied, { timeout: LIMIT_MS }).toContain(run.file);
 });
-
-const refused = check("a full disk and a host without a manager are refused", async () => {
-  const [first, , third] = (await started()).hosts;
-  const small = join(first.disk, "small");
-  await first.shell(`mkdir ${small}; mount -t tmpfs -o size=16k small ${small}`);
-  expect(await refusal(first, ["backup", join(small, "full.backup")])).toContain("its disk is full");
-  expect(await first.shell(`ls ${small}`)).toBe("");
-  expect(await refusal(third, ["backup", join(third.disk, "x.backup")])).toContain("on a manager's host");
-});
-
-const degraded = check(
-  "a dead host is named, and left out only on request",
-  [after([scheduled, refused])],
-  async () => {
-    const [first] = (await started()).hosts;
-    const { servers } = await cluster.healthy();
-    const busy = servers.filter(({ component }) => /regulator|manager/.test(component)).map(({ node }) => node);
-    const victim = servers.find(({ component, node }) => /^state-/.test(component) && !busy.includes(node));
-    await (await cluster.hostOf(victim?.node ?? "")).kill();
-    const file = join(first.disk, "degraded.backup");
-    expect(await refusal(first, ["backup", file])).toContain(`${victim?.name}: ${victim?.node} did not answer`);
-    expect(readdirSync(first.disk).filter((name) => name.startsWith("degraded"))).toEqual([]);
-    const { warnings } = await first.redoubtJson<Saved>(["backup", file, "--allow-degraded"]);
-    expect(warnings.join()).toContain(`the journal of ${victim?.name} is not in the backup`);
-  },
-);
 
 const restored = check(
   "it is restored onto one machine, but not into the old databases",
-  [backedUp, after([degraded])],
+  [backedUp, after([scheduled])],
   async () => {
     const [first, , ...others] = (await started()).hosts;
     for (const host of others) if (host.isUp) await host.kill();

@@ -1,12 +1,17 @@
-/** A single-machine folder that release 742ba4d has made grows to five hosts, with the commands of docs/HOSTS.md. */
+/**
+ * A single-machine folder that release 742ba4d has made grows to five hosts, with the commands of docs/HOSTS.md. The grown cluster
+ * is then backed up, also with a full disk and with a dead host.
+ */
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../cluster/bank.mjs";
 import { check, step, usePlace } from "../cluster/harness.mjs";
 import type { Caller } from "../cluster/http.mjs";
 import { builtRelease } from "../cluster/release.mjs";
+import { look } from "../torture/administration.mjs";
 import { useHostCluster } from "./cluster/host-cluster.ts";
-import { expectEqualMasters, expectReplayed } from "./cluster/kept-requests.ts";
+import { expectEqualMasters, expectReplayed, refusal } from "./cluster/kept-requests.ts";
 import type { Host } from "./network/host.ts";
 import { useNetwork } from "./network/network.ts";
 
@@ -25,6 +30,8 @@ const oldFolder = step(async () => {
   readOnly.push(release);
   const { portBase } = await network();
   const first = await (await network()).host(1);
+  // That release creates its databases with the npm build, whose major version Debian's may not have.
+  first.environment.REDOUBT_POSTGRES = "npm";
   const old = async (...args: string[]) => {
     const words = [process.execPath, join(release, "apps/cli/bin/redoubt.mjs"), ...args];
     const { code, stdout, stderr } = await first.run([...words, "--data", first.data, "--json"]);
@@ -88,4 +95,25 @@ check("the grown cluster, whose manager has a bundled database, is backed up", [
   expect(await first.redoubtJson(["backup", file])).toMatchObject({ warnings: [] });
   const verified = await first.redoubtJson<{ journals: string[]; databases: string[] }>(["backup", "verify", file]);
   expect([verified.journals.length, verified.databases.length]).toEqual([7, 5]);
+});
+
+check("a backup onto a full disk, or on a host without a manager, is refused", [joined], async () => {
+  const [first, second] = (await cluster.network.hosts(2)) as [Host, Host];
+  const small = join(first.disk, "small");
+  await first.shell(`mkdir ${small}; mount -t tmpfs -o size=16k small ${small}`);
+  expect(await refusal(first, ["backup", join(small, "full.backup")])).toContain("its disk is full");
+  expect(await first.shell(`ls ${small}`)).toBe("");
+  expect(await refusal(second, ["backup", join(second.disk, "x.backup")])).toContain("on a manager's host");
+});
+
+check("a backup names a dead host, and leaves it out only on request", [spread], async () => {
+  const { first } = await oldFolder();
+  const { servers } = await look(cluster.place);
+  const { name = "", node = "" } = servers.find((each) => /master/.test(each.name) && /host/.test(each.node)) ?? {};
+  await (await cluster.hostOf(node)).kill();
+  const file = join(first.disk, "degraded.backup");
+  expect(await refusal(first, ["backup", file])).toContain(`${name}: ${node} did not answer`);
+  expect(readdirSync(first.disk).filter((entry) => entry.startsWith("degraded"))).toEqual([]);
+  const { warnings } = await first.redoubtJson<{ warnings: string[] }>(["backup", file, "--allow-degraded"]);
+  expect(warnings.join()).toContain(`the journal of ${name} is not in the backup`);
 });

@@ -1,4 +1,4 @@
-/** Checks that a cluster still has the bank's requests after its data has moved. */
+/** Checks for the tests that move a cluster's data: that it still has the bank's requests, and that a command is refused. */
 import { expect } from "vitest";
 import type { Asked } from "../../cluster/bank.mjs";
 import { type Caller, callUntilAnswered } from "../../cluster/http.mjs";
@@ -39,4 +39,11 @@ export async function expectEqualMasters(host: Host): Promise<void> {
   const compare = () => host.redoubtJson<Comparison>(["masters", "compare"]);
   const { equal, masters } = await until("the masters' databases are equal", EQUAL_LIMIT_MS, compare);
   expect([equal, masters.map(({ reachable }) => reachable)]).toEqual([true, [true, true, true]]);
+}
+
+/** The standard error of a command that must fail. */
+export async function refusal(host: Host, args: string[]): Promise<string> {
+  const { code, stderr } = await host.redoubt(args);
+  expect(code, stderr).toBe(1);
+  return stderr;
 }

@@ -49,13 +49,14 @@ function placeAnew(before: readonly PlacedServer[], { nodes, slotsPerNode }: Clu
   return placed;
 }
 
-/** The moves end with the restore, so a server that was stopped for one must start again. */
+/** The moves end with the restore, and nothing else would withdraw their orders to stop a server or to empty its journal. */
 function withoutMoves({ placement, moveJob }: ManagerMemory): PlacedServer[] {
   const moves = moveJob?.state === "running" ? moveJob.moves : [];
-  const stopped = moves.filter(({ state, wasStopped }) => state === "stopping" && !wasStopped);
-  return placement.map((placed) =>
-    stopped.some(({ server }) => server === placed.server) ? { ...placed, ended: undefined } : placed,
-  );
+  return placement.map((placed) => {
+    const move = moves.find(({ server }) => server === placed.server);
+    if (move?.state === "starting") return { ...placed, rebuild: undefined };
+    return move?.state === "stopping" && !move.wasStopped ? { ...placed, ended: undefined } : placed;
+  });
 }
 
 function addressWarnings({ door, remote }: ClusterFile): string[] {
