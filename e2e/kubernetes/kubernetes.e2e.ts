@@ -82,17 +82,22 @@ describe("bank", () => {
     return figures;
   });
 
-  check("an execution server cannot read its pod's token or node key", [installed], async () => {
-    const servers = serversOf(await release.redoubt("status"));
-    const { separation } = servers.find(({ name }: { name: string }) => name === "execution-server-1") as unknown as {
-      separation: { mechanism: string; userId: number };
-    };
-    assert.equal(separation.mechanism, "user");
-    const files = "/etc/redoubt/join/token /var/lib/redoubt/node-key.pem";
-    const readable = ["sh", "-c", `for file in ${files}; do if test -r $file; then echo $file; fi; done`];
-    const asServer = ["setpriv", `--reuid=${separation.userId}`, `--regid=${separation.userId}`, "--clear-groups"];
-    assert.equal(await release.exec("redoubt-execution-1", ...asServer, ...readable), "");
-    assert.equal(await release.exec("redoubt-execution-1", ...readable), files.replace(" ", "\n"));
+  check("separated processes cannot read their pod's tokens and keys", [installed], async () => {
+    const servers: { name: string; separation?: { mechanism: string } }[] = serversOf(await release.redoubt("status"));
+    const separated = servers.filter(({ name }) => /^(execution-server|state-replica)-/.test(name));
+    assert.deepEqual([...new Set(separated.map(({ separation }) => separation?.mechanism))], ["user"]);
+    const ofPod = ["/etc/redoubt/join/token", "/var/lib/redoubt/node-key.pem"];
+    const ofManager = ["/var/run/secrets/kubernetes.io/serviceaccount/token", "/var/lib/redoubt/ca/key.pem"];
+    for (const [pod, name, files] of [
+      ["redoubt-execution-1", "execution-server-1", ofPod],
+      ["redoubt-manager-2", "console", [...ofPod, ...ofManager, "/etc/redoubt/clients-tls/tls.key"]],
+    ] as const) {
+      const { userId } = JSON.parse(await release.exec(pod, "cat", `/var/lib/redoubt/run/${name}.json`)).enclosure;
+      const readable = ["sh", "-c", `for file in ${files.join(" ")}; do if test -r $file; then echo $file; fi; done`];
+      const asProcess = ["setpriv", `--reuid=${userId}`, `--regid=${userId}`, "--clear-groups"];
+      assert.equal(await release.exec(pod, ...asProcess, ...readable), "");
+      assert.equal(await release.exec(pod, ...readable), files.join("\n"), "the agent's user can");
+    }
   });
 
   check("the metrics can be scraped with the ServiceMonitor's settings", [installed], async () => {

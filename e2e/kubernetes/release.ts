@@ -41,6 +41,7 @@ const VALUES = {
   database: { secret: "databases", caSecret: "database-ca" },
   storage: { className: "local", accessMode: "ReadWriteOnce" },
   clients: {
+    tlsSecret: "clients",
     trustedProxies: [OUTSIDE],
     service: { type: "NodePort", nodePort: CLIENTS.nodePort },
     ingress: { host: "api.test.invalid" },
@@ -48,6 +49,8 @@ const VALUES = {
   admin: { service: { type: "NodePort", nodePort: ADMIN.nodePort } },
   networkPolicy: { dns: [{ ipBlock: { cidr: `${OUTSIDE}/32` } }] },
 };
+
+const pem = (file: string): string => readFileSync(join(RUN, file), "utf8");
 
 export class Release {
   readonly namespace: string;
@@ -115,7 +118,8 @@ export class Release {
     await create([
       { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace, labels } },
       object("Secret", "databases", { stringData }),
-      object("Secret", "database-ca", { stringData: { "ca.crt": readFileSync(join(RUN, "ca.crt"), "utf8") } }),
+      object("Secret", "database-ca", { stringData: { "ca.crt": pem("ca.crt") } }),
+      object("Secret", "clients", { stringData: { "tls.crt": pem("clients.crt"), "tls.key": pem("clients.key") } }),
       object("ConfigMap", "application", { data }),
     ]);
   }

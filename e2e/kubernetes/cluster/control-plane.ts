@@ -32,13 +32,14 @@ const NETWORK = `
   ip link set lo up; ip link add switch type bridge; ip address add ${OUTSIDE}/24 dev switch; ip link set switch up
   ${NODES.map((node) => `ip route add ${podNetwork(node)} via ${nodeAddress(node)}`).join("\n")}`;
 
-/** One certificate serves the API server, its clients and the database. */
+/** `admin` serves the API server, kubectl and the database. `clients` is for the regulators. */
 const KEYS = `
   key() { name=$1; shift; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 \\
     -keyout $name.key -out $name.crt "$@"; }
   key ca -subj /CN=test
   key admin -subj /O=system:masters/CN=admin -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:false \\
     -addext subjectAltName=IP:${OUTSIDE},IP:${API_SERVICE}
+  key clients -subj /CN=clients -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:false -addext subjectAltName=DNS:api.test.invalid
   openssl genrsa -out accounts.key 2048; chmod 600 kubeconfig`;
 
 const API_SERVER = `

@@ -28,7 +28,7 @@ const HAPROXY = `
     option forwardfor
     option httpchk GET /readyz
     timeout check 5s
-    default-server check inter 1s fall 2 rise 1 on-marked-down shutdown-sessions
+    default-server ssl ca-file ca.crt verifyhost api.test.invalid check inter 1s fall 2 rise 1 on-marked-down shutdown-sessions
     ${servers(CLIENTS.nodePort)}
   listen admin
     mode tcp
