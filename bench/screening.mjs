@@ -9,18 +9,18 @@ import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { openJournal, recordCodec } from "@redoubt/cluster/bench";
 import { readFlags } from "./flags.mjs";
-import { LoadGenerator, median } from "./measure.mjs";
+import { LoadGenerator } from "./measure.mjs";
 import { cpuMicroseconds, redoubtOn } from "./processes.mjs";
 import { rulesOf, STOPPED, signatureRecords } from "./screening-set.mjs";
 import { Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";
 
-const USAGE = `npm run bench:screening -- [--signatures 10000] [--rules 100] [--seconds 3] [--rounds 9] [--warm-up 15000] [--json]
+const USAGE = `npm run bench:screening -- [--signatures 10000] [--rules 100] [--seconds 10] [--rounds 9] [--warm-up 15000] [--json]
 Compares the traffic regulator's CPU time per request with and without screening rules and signatures.
   --signatures  signatures in the screened cluster, half exact and half learned
   --rules       enforced rules in the screened cluster, half of which apply to each request
   --seconds     duration of each measurement
-  --rounds      measurements per operation; the result is the median of their ratios
+  --rounds      measurements per operation; the result is the ratio of their means
   --warm-up     requests per operation and cluster before the first measurement
   --json        end with the result as one line of JSON
 `;
@@ -34,7 +34,7 @@ const READY_TIMEOUT_MS = 60_000;
 const { flags, refuse } = readFlags("bench:screening", USAGE, {
   signatures: { type: "string", default: "10000" },
   rules: { type: "string", default: "100" },
-  seconds: { type: "string", default: "3" },
+  seconds: { type: "string", default: "10" },
   rounds: { type: "string", default: "9" },
   "warm-up": { type: "string", default: "15000" },
   data: { type: "string", default: "" },
@@ -152,8 +152,11 @@ async function measure(pids, workload) {
     session.tell(`${workload}, round ${round}: ${plain.toFixed(0)} µs plain, ${screened.toFixed(0)} µs screened`);
   }
   const ratios = points.map(({ ratio }) => ratio);
-  const [plain, screened] = NAMES.map((name) => Math.round(median(points.map((point) => point[name]))));
-  return { cpuMicrosecondsPerRequest: { plain, screened }, ratio: median(ratios), ratios };
+  // Means, because a median could leave out the rounds with a checkpoint or a full garbage collection.
+  const [plain = 0, screened = 0] = NAMES.map((name) =>
+    Math.round(points.reduce((sum, point) => sum + point[name], 0) / rounds),
+  );
+  return { cpuMicrosecondsPerRequest: { plain, screened }, ratio: Number((screened / plain).toFixed(3)), ratios };
 }
 
 try {

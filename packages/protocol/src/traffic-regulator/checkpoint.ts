@@ -80,11 +80,13 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
   };
-  const smallText = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
-  const writer = new ByteWriter(64 * 1024 + smallText.length + Math.ceil(logs.verifiedBytes * 1.125))
+  const smallJson = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
+  const smallBytes = smallJson.reduce((sum, { length }) => sum + length, 0);
+  const writer = new ByteWriter(64 * 1024 + smallBytes + Math.ceil(logs.verifiedBytes * 1.125))
     .text(FORMAT)
     .integer(regulator.records)
-    .text(smallText);
+    .u32(smallBytes);
+  for (const piece of smallJson) writer.raw(piece);
   // The first attempt has no journal record, so assume that it was dispatched.
   const pending = [...logs.allPending()].map(({ record, attempt }) => ({ record, attempt: Math.max(1, attempt) }));
   writeEntries<Pending>(writer, pending);

@@ -9,7 +9,7 @@ import {
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { type BucketRules, TokenBucket } from "../../token-bucket.ts";
 import { append, type BaseContext } from "../context.ts";
-import { jsonWith } from "../json-with.ts";
+import { type EncodedJson, jsonWith } from "../json-with.ts";
 import { reportEvent } from "../logs/index.ts";
 import type { AdmittedRecord, LearningChange } from "../types.ts";
 import type { Standings, VerifiedSample } from "./callers.ts";
@@ -105,7 +105,7 @@ export interface SavedObservations {
 }
 
 /** {@link SavedLessons} as JSON. */
-export const saveLessons = ({ signatures, reports }: LearningState): string =>
+export const saveLessons = ({ signatures, reports }: LearningState): EncodedJson =>
   jsonWith({ reports: [...reports.values()] }, { signatures: signatures.json() });
 
 export const saveObservations = ({ signatures, standings, sample }: LearningState): SavedObservations => ({

@@ -1,5 +1,6 @@
 /** The learned signatures with their index and hit counts. The caller journals every change. */
 import type { LearnedSignature, RequestId, SignatureHits } from "@redoubt/shared";
+import { type EncodedJson, encodeJson } from "../json-with.ts";
 import { SignatureIndex } from "./patterns/index.ts";
 
 /** Learned signatures that the regulator keeps; the one that expires first makes room. @limit Learning */
@@ -14,7 +15,7 @@ export class SignatureStore {
   readonly #hits = new Map<string, SignatureHits>();
   /** Signatures whose hits have not been journalled yet. */
   readonly #unsaved = new Set<string>();
-  #json: string | undefined;
+  #json: EncodedJson | undefined;
 
   get size(): number {
     return this.#all.size;
@@ -30,8 +31,8 @@ export class SignatureStore {
   }
 
   /** {@link all} as JSON. It is kept, because every checkpoint needs these megabytes. */
-  json(): string {
-    this.#json ??= JSON.stringify(this.all());
+  json(): EncodedJson {
+    this.#json ??= encodeJson(this.all());
     return this.#json;
   }
 

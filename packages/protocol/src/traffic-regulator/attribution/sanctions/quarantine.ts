@@ -5,7 +5,7 @@
  */
 import { type Digest, type RequestId, unreachable } from "@redoubt/shared";
 import { covers, networkOf, prefixLengthOf } from "../../addresses.ts";
-import { jsonWith } from "../../json-with.ts";
+import { type EncodedJson, encodeJson, jsonWith } from "../../json-with.ts";
 
 export interface MalformedSignature {
   readonly kind: "exact-digest";
@@ -62,7 +62,7 @@ export class Quarantine {
   /** Exact signatures, keyed by what they match so that screening costs one lookup. */
   readonly #exact = new Map<string, MalformedSignature>();
   /** Kept, because every checkpoint needs these megabytes. */
-  #signaturesJson: string | undefined;
+  #signaturesJson: EncodedJson | undefined;
 
   /** Sets the allow list, which overrides every block and nothing else. */
   allow(allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] }): void {
@@ -181,9 +181,9 @@ export class Quarantine {
   }
 
   /** {@link export} as JSON. */
-  json(): string {
+  json(): EncodedJson {
     const { signatures, ...blocks } = this.export();
-    this.#signaturesJson ??= JSON.stringify(signatures);
+    this.#signaturesJson ??= encodeJson(signatures);
     return jsonWith(blocks, { signatures: this.#signaturesJson });
   }
 
