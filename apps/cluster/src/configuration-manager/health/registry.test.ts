@@ -155,11 +155,13 @@ describe("the registry", () => {
     expect(registry.server("execution-server-1")?.state).toBe("up");
   });
 
-  test("marks a silent node as suspect, then as down", async () => {
+  test("marks a silent node as suspect, then as down, but waits longer for one that is joining", async () => {
+    registry.expectNodes([{ name: "joining", address: "127.0.1.2" }, ...cluster.nodes]);
     registry.takeReport("node-1", report());
     told = [];
     await waitUntil(() => told.includes("node-1 suspect → down"), "the node to be down");
     expect(told).toEqual(["node-1 up → suspect", "node-1 suspect → down"]);
+    expect(registry.node("joining")?.state).toBe("unknown");
   });
 });
 

@@ -30,6 +30,8 @@ import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
 
 const TICK_MS = 500;
+/** `redoubt join` starts the agent only after the node has been admitted. */
+const JOIN_GRACE_MS = 60_000;
 
 export interface NodeView {
   readonly name: string;
@@ -106,18 +108,18 @@ export class Registry {
     this.#memory = memory;
     this.#self = self;
     this.#clock.beat(performance.now());
-    this.expectNodes(nodesOf(cluster, memory.value));
+    this.expectNodes(nodesOf(cluster, memory.value), 0);
     this.#rest = inStep(() => this.#tick(), TICK_MS);
   }
 
-  /** Sets the expected nodes, and forgets all others. */
-  expectNodes(nodes: readonly { readonly name: string; readonly address: string }[]): void {
+  /** Sets the expected nodes, and forgets all others. A new one's silence counts only after `graceMs`. */
+  expectNodes(nodes: readonly { readonly name: string; readonly address: string }[], graceMs = JOIN_GRACE_MS): void {
     for (const name of this.#nodes.keys()) {
       if (nodes.some((node) => node.name === name)) continue;
       this.#nodes.delete(name);
       delete this.#memory.value.nodes[name];
     }
-    const heardAtMs = this.#clock.at(performance.now());
+    const heardAtMs = this.#clock.at(performance.now()) + graceMs;
     for (const { name, address } of nodes) {
       const view = this.#nodes.get(name);
       if (view) {
