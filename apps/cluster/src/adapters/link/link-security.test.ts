@@ -178,6 +178,11 @@ describe("a link server", () => {
     expect(violations).toEqual([]);
   });
 
+  it("closes the connection of a peer that falls silent in the handshake, and does not report it", async () => {
+    await once(connectTcp(server.port, ADDRESS).resume(), "close");
+    expect(violations).toEqual([]);
+  });
+
   it("counts every attempt without a certificate but rate-limits the reports", async () => {
     const attempts = Array.from({ length: 60 }, () => dialRaw(undefined));
     await Promise.all(attempts.map(closed));

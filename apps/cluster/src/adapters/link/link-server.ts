@@ -28,6 +28,8 @@ export const CONNECTIONS_PER_PEER_MAX = 4;
 /** Anyone who reaches the port can cause unlimited failures, which must not flood the logs. */
 export const NAMELESS_REPORTS_PER_SECOND_MAX = 10;
 const HANDSHAKE_TIMEOUT_MS = 5_000;
+/** Not violations: an honest peer causes these when it is stopped, loses power or is cut off during the handshake. */
+const INTERRUPTED = new Set<unknown>(["ECONNRESET", "EPIPE", "ETIMEDOUT", "EHOSTUNREACH", "ERR_TLS_HANDSHAKE_TIMEOUT"]);
 const KEEP_ALIVE_DELAY_MS = 10_000;
 
 export interface LinkServerOptions {
@@ -143,8 +145,9 @@ export class LinkServer {
     // An invalid certificate shows up here as a hang-up during the handshake. Only this field reveals the cause.
     const refused: Error | string | null = socket.authorizationError;
     if (refused) this.#reportNameless(`handshake failed: the certificate is refused (${String(refused)})`);
-    // A reset during the handshake is not a violation: an honest peer that is being stopped causes one too.
-    else if (error.code !== "ECONNRESET") this.#reportNameless(`handshake failed: ${error.message.trim()}`);
+    else if (!INTERRUPTED.has(error.code)) this.#reportNameless(`handshake failed: ${error.message.trim()}`);
+    // Node.js leaves the connection open after a timeout.
+    socket.destroy();
   }
 
   #reportNameless(reason: string): void {
