@@ -14,6 +14,8 @@ export interface WatchedDatabase {
   readonly name: string;
   /** Undefined until the database has been created. */
   readonly url: () => string | undefined;
+  /** Replaces the connection, for a database on another host. */
+  readonly reported?: () => string | null;
   /** Its server has just started, so a database that has not answered yet is no failure. */
   readonly mayBeStarting: boolean;
   /** Why its owner's queries keep failing although it may answer, such as on a full disk. */
@@ -98,7 +100,7 @@ export class Databases implements ResourceCheck {
     for (const database of databases) void this.#check(database, nowMs);
   }
 
-  async #check({ name, url, mayBeStarting }: WatchedDatabase, nowMs: number): Promise<void> {
+  async #check({ name, url, reported, mayBeStarting }: WatchedDatabase, nowMs: number): Promise<void> {
     const probed = this.#probed.get(name) ?? {
       nextAtMs: 0,
       hasAnswered: false,
@@ -109,7 +111,7 @@ export class Databases implements ResourceCheck {
     if (nowMs < probed.nextAtMs) return;
     probed.nextAtMs = Number.POSITIVE_INFINITY;
     const startedAt = performance.now();
-    const problem = await this.#probe(url);
+    const problem = reported ? reported() : await this.#probe(url);
     const endMs = nowMs + performance.now() - startedAt;
     probed.nextAtMs = problem === null ? nowMs + CHECK_MS : nowMs + RETRY_MS;
     if (problem === null) {

@@ -2,12 +2,14 @@
 import { serverNumber } from "@redoubt/protocol";
 import { databasesOf, databaseUrl } from "../../../runtime/databases.ts";
 import { portsOf } from "../../../runtime/ports.ts";
+import type { ServerView } from "../../health/registry.ts";
 import type { Manager } from "../../manager.ts";
 import { Certificates } from "./certificates.ts";
 import { Databases, type WatchedDatabase } from "./databases.ts";
 import { detectorFindings } from "./detector-findings.ts";
 import { Disks } from "./disks.ts";
 import { type Finding, messageOf, type ResourceCheck } from "./finding.ts";
+import { reportedProblem } from "./reported-database.ts";
 
 /** As long as `redoubt up` waits for a cluster. */
 const CLUSTER_START_MS = 240_000;
@@ -19,11 +21,18 @@ export class Resources {
   readonly databases: Databases;
   readonly #manager: Manager;
   readonly #running = new Set<ResourceCheck>();
+  /** Of masters on other hosts, at the previous check. */
+  readonly #counters = new WeakMap<ServerView, Readonly<Record<string, number>>>();
 
   constructor(manager: Manager) {
     const { server, cluster, registry, consoleAddress } = manager;
     this.#manager = manager;
-    this.disks = new Disks({ data: server.environment.data, registry });
+    const here = {
+      get servers() {
+        return registry.servers.filter(({ node }) => manager.nodes.isHere(node));
+      },
+    };
+    this.disks = new Disks({ data: server.environment.data, registry: here });
     this.certificates = new Certificates({
       files: cluster.door?.tls,
       clientPort: portsOf(cluster.portBase).clientApi,
@@ -58,13 +67,14 @@ export class Resources {
 
   /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
   #watchedDatabases(): WatchedDatabase[] {
-    const { server, cluster, registry, degrees, database } = this.#manager;
+    const { server, cluster, registry, degrees, database, nodes } = this.#manager;
     const { data } = server.environment;
     const masters = registry.of("state-master");
     const count = Math.max(0, ...masters.map((view) => serverNumber(view.server)));
     const now = Date.now();
     const isStarting = now - cluster.startedAt < CLUSTER_START_MS;
-    return databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": count } }).flatMap((each) => {
+    const all = databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": count } });
+    return all.flatMap((each): WatchedDatabase[] => {
       const { name } = each;
       const url = (): string | undefined => databaseUrl(data, each);
       if (each.schema !== "master") {
@@ -73,8 +83,17 @@ export class Resources {
       }
       const master = registry.server(`state-${name}`);
       if (master?.state !== "up" && master?.state !== "suspect") return [];
-      return [{ name, url, mayBeStarting: isStarting || degrees.isChanging || now - master.since < MASTER_START_MS }];
+      const mayBeStarting = isStarting || degrees.isChanging || now - master.since < MASTER_START_MS;
+      const reported = (): string | null => this.#reportedProblem(master);
+      return [{ name, url, mayBeStarting, ...(!nodes.isHere(master.node) && { reported }) }];
     });
+  }
+
+  #reportedProblem(master: ServerView): string | null {
+    const { counters = {} } = master.health ?? {};
+    const before = this.#counters.get(master);
+    this.#counters.set(master, counters);
+    return reportedProblem(before, counters);
   }
 }
 
