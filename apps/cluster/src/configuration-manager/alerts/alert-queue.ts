@@ -71,6 +71,11 @@ export class AlertQueue {
     clearTimeout(this.#timer);
   }
 
+  /** The conditions that keep incidents open; undefined while the incidents cannot be read. */
+  get awaited(): string[] | undefined {
+    return this.#grouping?.open.flatMap(({ holds }) => holds);
+  }
+
   /** Sends the alerts that a silence suppressed, if they are still open. */
   tellSilenced(): void {
     this.#grouping?.endSilences(Date.now());

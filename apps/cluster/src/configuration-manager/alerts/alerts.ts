@@ -118,6 +118,10 @@ export class Alerts {
     this.tellSilenced();
   }
 
+  get awaited(): AlertQueue["awaited"] {
+    return this.#queue.awaited;
+  }
+
   /** To be called when a silence ends early. */
   tellSilenced(): void {
     this.#queue.tellSilenced();

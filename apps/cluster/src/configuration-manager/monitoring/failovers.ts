@@ -9,7 +9,7 @@ export const FAILOVER = "failover";
 const STABLE_MS = 30_000;
 
 export interface FailoverParts {
-  readonly memory: Pick<MemoryFile, "changed"> & { readonly value: Pick<ManagerMemory, "run"> };
+  readonly memory: Pick<MemoryFile, "changed" | "epoch"> & { readonly value: Pick<ManagerMemory, "run"> };
   readonly membership: Pick<Membership, "find">;
   readonly incidents: Pick<Incidents, "report" | "close">;
 }

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ClusterHealth, HealthFinding, ServiceCheck } from "../administration/index.ts";
+import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "../alerts/lost-events.ts";
 import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
 import type { Manager } from "../manager.ts";
 import { domainFindings, strandedFindings } from "../placement/layout.ts";
@@ -24,6 +25,7 @@ export class Monitoring {
   #servers: readonly string[] = [];
   #conditions: Promise<void> = Promise.resolve();
   #isOpen = false;
+  #lostEventsDueMs = Number.POSITIVE_INFINITY;
   #stop: (() => void) | undefined;
 
   constructor(manager: Manager, memory: MemoryFile) {
@@ -61,6 +63,7 @@ export class Monitoring {
   async open(): Promise<void> {
     await this.service.open(performance.now());
     this.#isOpen = true;
+    this.#lostEventsDueMs = performance.now() + LOST_EVENTS_AFTER_MS;
     this.#findingIncidents.resume(performance.now()).catch(() => undefined);
     void this.heartbeat.open();
   }
@@ -111,6 +114,10 @@ export class Monitoring {
     this.#findingIncidents.update(this.#resources.findings, nowMs);
     if (!this.#isOpen) return;
     this.service.sample(nowMs);
+    if (nowMs >= this.#lostEventsDueMs && alerts.awaited !== undefined) {
+      this.#lostEventsDueMs = Number.POSITIVE_INFINITY;
+      repeatLostEvents(this.#manager, alerts.awaited);
+    }
     const database = this.#resources.databases.status.find(({ name }) => name === "manager");
     alerts.direct.poll(typeof database?.problem === "string", Date.now());
     for (const name of this.#servers) if (registry.server(name) === undefined) closeIncidentsOfRemoved(incidents, name);

@@ -20,7 +20,11 @@ class Cluster {
   readonly open = new Map<string, IncidentFact>();
   readonly views = new Map<string, ServerView>();
   readonly counters = { released: 0, serverErrors: 0 };
-  readonly memory = { value: {} as Pick<ManagerMemory, "run">, changed: () => undefined };
+  readonly memory = {
+    value: {} as Pick<ManagerMemory, "run">,
+    changed: () => undefined,
+    epoch: undefined as number | undefined,
+  };
   primary = "traffic-regulator-1";
   isPlanned = false;
   isShuttingDown = false;
@@ -93,6 +97,14 @@ const [DOWN, UP] = [{ state: "down" }, { state: "up" }];
 const REPLICA_OUTAGE = "critical Outage: state replicas have lost quorum";
 
 describe("an outage", () => {
+  test("is reported by a manager that takes over on a host which was restarted earlier", async () => {
+    const cluster = (await healthy()).set(TWO_REPLICAS, DOWN);
+    cluster.memory.epoch = 7;
+    await cluster.startManager("configuration-manager-2", 2);
+    const failover = "warning Failover from configuration-manager-1 to configuration-manager-2";
+    expect(cluster.run(16).log).toEqual([failover, REPLICA_OUTAGE]);
+  });
+
   test.each([
     [TWO_REPLICAS, "state replicas have lost quorum"],
     [names("state-master", 2), "state masters have lost quorum"],

@@ -44,8 +44,12 @@ export class ServiceMonitor {
 
   constructor(parts: ServiceMonitorParts) {
     this.#parts = parts;
-    const { memory, clusterStartedAt: startedAt } = parts;
-    this.#run = memory.value.run?.startedAt === startedAt ? memory.value.run : { startedAt, hasServed: false };
+    const { memory, self, clusterStartedAt: startedAt } = parts;
+    const { run } = memory.value;
+    // Across hosts, `redoubt up` on the first host does not mean that the cluster had stopped.
+    const isFailover = memory.epoch !== undefined && (run?.manager ?? self) !== self;
+    this.#run =
+      run && (run.startedAt === startedAt || isFailover) ? { ...run, startedAt } : { startedAt, hasServed: false };
     memory.value.run = this.#run;
     this.#graceSamples = this.#run.hasServed ? RECONNECT_SAMPLES : START_SAMPLES;
     this.#sampler = new ServiceSampler(parts);
