@@ -82,14 +82,21 @@ function clusterTests(path, name, options = {}) {
   };
 }
 
-/** Every file of e2e/hosts, each in a scratch folder of its own. @param {number} limitMs @returns {Promise<Count>} */
-async function runHostTests(limitMs) {
+/**
+ * Files of e2e/hosts, each in a scratch folder of its own.
+ * @param {number} limitMs
+ * @param {string} [ending] of their names
+ * @returns {Promise<Count>}
+ */
+async function runHostTests(limitMs, ending = ".e2e.ts") {
   const endsAtMs = performance.now() + limitMs;
   const counts = [];
-  for (const file of readdirSync(join(projectRoot, "e2e/hosts")).filter((name) => name.endsWith(".e2e.ts")))
+  for (const file of readdirSync(join(projectRoot, "e2e/hosts")).filter((name) => name.endsWith(ending)))
     counts.push(await clusterTests(`e2e/hosts/${file}`, "hosts")(Math.max(1, endsAtMs - performance.now())));
-  const reason = counts.find((count) => count.reason !== undefined)?.reason;
-  return { ...sum(counts), ...(reason && { reason }) };
+  const total = sum(counts);
+  const skipped = total.passed + total.failed === 0 && "skipped, because test hosts need root and Linux namespaces";
+  const reason = counts.find((count) => count.reason !== undefined)?.reason ?? skipped;
+  return { ...total, ...(reason && { reason }) };
 }
 
 /**
@@ -170,6 +177,7 @@ export const usualParts = [
   { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
+  { name: "hosts-short", limitMs: 5 * minuteMs, run: (limitMs) => runHostTests(limitMs, "short.e2e.ts") },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */

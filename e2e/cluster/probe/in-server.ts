@@ -42,20 +42,33 @@ export function targetsOf(
   };
 }
 
+/** Of `node`. The inspector's URL follows. */
+export const PROBE_ARGUMENTS = [
+  "--experimental-websocket",
+  "--no-warnings",
+  join(import.meta.dirname, "run-probe.mjs"),
+];
+
 /** SIGUSR1 opens the inspector. Its address is taken from the server's own log, so no other process can be reached. */
+export async function inspectorOf(data: string, server: string, signal: () => unknown): Promise<string> {
+  const log = (): string => readFileSync(join(data, "logs", `${server}.log`), "utf8");
+  const earlier = log().length;
+  await signal();
+  return until(
+    `the inspector of ${server} (is port 9229 free?)`,
+    LIMIT_MS,
+    async () => /Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(log().slice(earlier))?.[1],
+  );
+}
+
 export async function probeFrom(
   place: Place,
   server: { name: string; pid: number },
   targets: Targets,
 ): Promise<Reached> {
-  process.kill(server.pid, "SIGUSR1");
-  const url = await until(`the inspector of ${server.name} (is port 9229 free?)`, LIMIT_MS, async () => {
-    const log = readFileSync(join(place.data, "logs", `${server.name}.log`), "utf8");
-    return /Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(log)?.[1];
-  });
-  const program = ["--experimental-websocket", "--no-warnings", join(import.meta.dirname, "run-probe.mjs"), url];
+  const url = await inspectorOf(place.data, server.name, () => process.kill(server.pid, "SIGUSR1"));
   const options = { input: JSON.stringify(targets), encoding: "utf8", timeout: LIMIT_MS, maxBuffer: 2 ** 26 } as const;
-  return JSON.parse(execFileSync(process.execPath, program, options)) as Reached;
+  return JSON.parse(execFileSync(process.execPath, [...PROBE_ARGUMENTS, url], options)) as Reached;
 }
 
 /** The probe's daemon, as the host sees it. */

@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll } from "vitest";
+import { afterAll, afterEach } from "vitest";
 import type { Caller } from "../../cluster/http.mjs";
 import { type Place, until } from "../../cluster/place.mjs";
 import { addSubscription, verifySubscription } from "../../cluster/scenes.mjs";
@@ -56,6 +56,7 @@ export class HostCluster {
   readonly #hosts = new Set<Host>();
   #network: Network | undefined;
   #cutOff: Host | undefined;
+  #receiver: WebhookReceiver | undefined;
 
   constructor(network: () => Promise<Network>) {
     this.#openNetwork = network;
@@ -187,6 +188,7 @@ export class HostCluster {
     const { subscriptionId } = await addSubscription(this.place, url);
     const code = await until("the verification code", 30_000, async () => receiver.received[0]?.code);
     await verifySubscription(this.place, subscriptionId, code);
+    this.#receiver = receiver;
     return receiver;
   }
 
@@ -204,6 +206,12 @@ export class HostCluster {
     return outside.host;
   }
 
+  /** Keeps the alerts with the logs, for the reader of a failed run. */
+  saveAlerts(): void {
+    const texts = this.#receiver?.received.map(({ text }) => text);
+    if (texts) writeFileSync(join(this.network.outside.host.disk, "alerts.txt"), texts.join("\n"));
+  }
+
   close(): void {
     this.#ports.close();
   }
@@ -212,6 +220,7 @@ export class HostCluster {
 /** A cluster for the enclosing file or `describe`. Nothing runs until `start` or `up` is called. */
 export function useHostCluster(network: () => Promise<Network>): HostCluster {
   const cluster = new HostCluster(network);
+  afterEach(() => cluster.saveAlerts());
   afterAll(() => cluster.close());
   return cluster;
 }
