@@ -127,10 +127,10 @@ const deployed = check("a version that is deployed remotely reaches every host",
 });
 
 const scaled = check("replicas grow to one on each host, and shrink again", [remote], async () => {
-  expect(await remotely("degree", "apply", "state-replica", "--count", "5")).toMatchObject({ state: "done", live: 5 });
+  expect(await remotely("degree", "apply", "state-replica", "--count", "5")).toMatchObject({ wanted: 5, live: 5 });
   const replicas = (await cluster.healthy()).servers.filter(({ component }) => component === "state-replica");
   expect(new Set(replicas.map(({ node }) => node)).size).toBe(5);
-  expect(await remotely("degree", "apply", "state-replica", "--count", "3")).toMatchObject({ state: "done", live: 3 });
+  expect(await remotely("degree", "apply", "state-replica", "--count", "3")).toMatchObject({ wanted: 3, live: 3 });
 });
 
 const drilled = check("drills compromise an execution server and kill the regulator", [remote], async () => {

@@ -1,8 +1,9 @@
 /** The probe of e2e/cluster/probe, inside a server on a test host. Process IDs and loopback addresses are that host's. */
 import { join } from "node:path";
+import { until } from "../../cluster/place.mjs";
 import { inspectorOf, PROBE_ARGUMENTS, targetsOf } from "../../cluster/probe/in-server.ts";
 import type { Reached, Targets } from "../../cluster/probe/probe.mjs";
-import type { ServerNow } from "../../torture/administration.mjs";
+import { ask, type ServerNow } from "../../torture/administration.mjs";
 import type { Host } from "../network/host.ts";
 import type { HostCluster } from "./host-cluster.ts";
 
@@ -20,6 +21,11 @@ export async function targetsOn(
   const neighbours = servers.filter(({ name, node }) => node === server.node && name !== server.name);
   const pids = [...nodes.filter(({ name }) => name === server.node), ...neighbours].flatMap(({ pid }) => pid ?? []);
   const masters = neighbours.flatMap(({ name }) => /^state-master-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
+  // A master counts as up before its database accepts connections.
+  await until("the masters have opened their databases", 60_000, async () => {
+    const status: { masters: { databaseUp: boolean | null }[] } = await ask(cluster.place, "masters.status");
+    return status.masters.every(({ databaseUp }) => databaseUp) || undefined;
+  });
   return {
     ...targetsOf({ data, portBase }, server, marker, pids),
     databases: [
