@@ -31,7 +31,7 @@ beforeEach(() => {
       closeAbout: async () => undefined,
     },
     membership: {
-      nodes: [{ name: "node-1", slots: 8 }],
+      nodes: [{ name: "node-1" }],
       watch: (feeds) => {
         watched = feeds;
       },
