@@ -17,6 +17,7 @@ import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { Health } from "../health/health";
 import { MaintenanceDialog } from "../maintenance/maintenance-dialog";
+import { rolesText, useNodeList } from "../placement/node-list";
 import { EventsAbout } from "../shell/events-about";
 import { usePermission } from "../shell/use-permission";
 import { HeartbeatBar } from "./heartbeat-bar";
@@ -51,6 +52,7 @@ export function NodePanel({ name }: { name: string }) {
 function Node({ node }: { node: NodeDetail }) {
   const { name, state, cause, lastHeartbeatAt } = node;
   const stale = useStale(node.asOf);
+  const record = useNodeList()?.nodes.find((each) => each.name === name);
   const status = (
     <>
       <Status tone={stale ? "idle" : nodeStateTones[state]} wrap>
@@ -76,6 +78,8 @@ function Node({ node }: { node: NodeDetail }) {
             ],
             ["Last heartbeat", lastHeartbeatAt === null ? "never" : <Ago key="beat" iso={lastHeartbeatAt} />],
             ["Address", node.address],
+            ["Roles", record ? rolesText(record.roles) : "unknown"],
+            ["Failure domain", record?.domain ?? "unknown"],
             ["Agent process", node.pid ?? "none"],
           ]}
         />

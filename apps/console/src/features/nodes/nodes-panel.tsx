@@ -1,9 +1,11 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { NodeDetail } from "@/live/types";
+import { Button } from "@/ui/button";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
 import { PageHeader, Section } from "@/ui/page";
@@ -15,6 +17,17 @@ import { Detectors } from "../detectors/detectors";
 import { Health } from "../health/health";
 import { Maintenance } from "../maintenance/maintenance";
 import { FailureDomains } from "../placement/failure-domains";
+import { Invitations } from "../placement/invitations";
+import { MoveProgress } from "../placement/move-progress";
+import {
+  NodeButtons,
+  type NodeChange,
+  NodeChangeDialog,
+  type OpenChange,
+  RevokedNodes,
+} from "../placement/node-changes";
+import { rolesText, useNodeList } from "../placement/node-list";
+import { usePermission } from "../shell/use-permission";
 import { Confinement } from "./confinement";
 import { Convictions } from "./convictions";
 import { Drills } from "./drills";
@@ -35,20 +48,38 @@ export function NodesPanel() {
   const { data, error } = useQuery({ ...trpc.cluster.nodes.queryOptions(), refetchInterval: beatMs });
   const asOf = data?.[0]?.asOf;
   const stale = useStale(asOf ?? neverAsked);
+  const [change, setChange] = useState<NodeChange | null>(null);
+  const mayManage = usePermission("node.manage");
+  // On a single machine, moving a server gains nothing.
+  const hasHosts = Boolean(useNodeList()?.joinAddress);
+  const open = mayManage && hasHosts ? setChange : undefined;
   return (
     <>
       <PageHeader
         title="Nodes"
         sentence="Each node runs an agent that starts, monitors and restarts its servers. Unhealthy nodes are listed first."
-        actions={<span className="text-ink-faint text-xs">{asOf !== undefined && <AsOf iso={asOf} />}</span>}
+        actions={
+          <>
+            <span className="text-ink-faint text-xs">{asOf !== undefined && <AsOf iso={asOf} />}</span>
+            {open && <Button onClick={() => open({ kind: "move" })}>Rebalance…</Button>}
+            {mayManage && (
+              <Button look="primary" onClick={() => setChange({ kind: "invite" })}>
+                Add node…
+              </Button>
+            )}
+          </>
+        }
       />
       {data === undefined ? (
         <Unavailable error={error} what="the nodes" />
       ) : (
         <>
           <SeparationBanner nodes={data} />
-          <NodesTable nodes={orderByTrouble(data)} stale={stale} />
+          <RevokedNodes open={open} />
+          <NodesTable nodes={orderByTrouble(data)} stale={stale} open={open} />
           <Legend />
+          <MoveProgress className="mt-6" />
+          <Invitations className="mt-6" />
           <FailureDomains className="mt-6" />
           <Section id="servers" title="Servers" className="mt-6">
             <ServersTable nodes={orderByTrouble(data)} stale={stale} />
@@ -69,6 +100,7 @@ export function NodesPanel() {
       <div className="mt-6 max-w-md">
         <CommandLine command="npx redoubt status" />
       </div>
+      {change && <NodeChangeDialog change={change} onChange={setChange} />}
     </>
   );
 }
@@ -76,9 +108,11 @@ export function NodesPanel() {
 interface Shown {
   nodes: readonly NodeDetail[];
   stale: boolean;
+  open: OpenChange;
 }
 
-function NodesTable({ nodes, stale }: Shown) {
+function NodesTable({ nodes, stale, open }: Shown) {
+  const records = new Map(useNodeList()?.nodes.map((record) => [record.name, record]));
   return (
     <Table label="Nodes" stacks>
       <Head
@@ -88,42 +122,58 @@ function NodesTable({ nodes, stale }: Shown) {
           "Heartbeats",
           "Last heartbeat",
           "Address",
+          "Roles",
+          "Domain",
           { figures: "Agent process" },
           { figures: "Slots used" },
+          open !== undefined && { unseen: "Actions" },
         ]}
       />
       <tbody>
-        {nodes.map((node) => (
-          <Row key={node.name}>
-            <RowHeader className="whitespace-nowrap">
-              <NameLink href={`/nodes/${node.name}`}>{node.name}</NameLink>
-            </RowHeader>
-            <Cell>
-              <Status tone={stale ? "idle" : nodeStateTones[node.state]}>{stale ? "stale" : node.state}</Status>
-              {/* Of a node that is down, the states of its servers add nothing. */}
-              {(node.state === "up" ? troublesOf([node]) : [node.cause]).map((trouble) => (
-                <Why key={trouble} cause={trouble} />
-              ))}
-              <InMaintenance node={node.name} />
-              <Suspected node={node.name} />
-            </Cell>
-            <Cell data-label="Heartbeats">
-              <HeartbeatBar node={node.name} beats={node.heartbeats} />
-            </Cell>
-            <Cell data-label="Last heartbeat">
-              {node.lastHeartbeatAt === null ? "never" : <Ago iso={node.lastHeartbeatAt} />}
-            </Cell>
-            <Cell data-label="Address" className="font-mono text-xs">
-              {node.address}
-            </Cell>
-            <Cell data-label="Agent process" numeric>
-              {node.pid ?? "none"}
-            </Cell>
-            <Cell data-label="Slots used" numeric>
-              {node.slotsUsed} of {node.slots}
-            </Cell>
-          </Row>
-        ))}
+        {nodes.map((node) => {
+          const record = records.get(node.name);
+          return (
+            <Row key={node.name}>
+              <RowHeader className="whitespace-nowrap">
+                <NameLink href={`/nodes/${node.name}`}>{node.name}</NameLink>
+              </RowHeader>
+              <Cell>
+                <Status tone={stale ? "idle" : nodeStateTones[node.state]}>{stale ? "stale" : node.state}</Status>
+                {/* Of a node that is down, the states of its servers add nothing. */}
+                {(node.state === "up" ? troublesOf([node]) : [node.cause]).map((trouble) => (
+                  <Why key={trouble} cause={trouble} />
+                ))}
+                {record?.state === "leaving" && <Why cause="being removed" />}
+                <InMaintenance node={node.name} />
+                <Suspected node={node.name} />
+              </Cell>
+              <Cell data-label="Heartbeats">
+                <HeartbeatBar node={node.name} beats={node.heartbeats} />
+              </Cell>
+              <Cell data-label="Last heartbeat">
+                {node.lastHeartbeatAt === null ? "never" : <Ago iso={node.lastHeartbeatAt} />}
+              </Cell>
+              <Cell data-label="Address" className="font-mono text-xs">
+                {node.address}
+              </Cell>
+              <Cell data-label="Roles">{record && rolesText(record.roles)}</Cell>
+              <Cell data-label="Domain">{record?.domain}</Cell>
+              <Cell data-label="Agent process" numeric>
+                {node.pid ?? "none"}
+              </Cell>
+              <Cell data-label="Slots used" numeric>
+                {node.slotsUsed} of {node.slots}
+              </Cell>
+              {open && (
+                <Cell className="text-right">
+                  {record?.state === "active" && (
+                    <NodeButtons node={record} isLost={node.state === "down"} open={open} />
+                  )}
+                </Cell>
+              )}
+            </Row>
+          );
+        })}
       </tbody>
     </Table>
   );
