@@ -70,6 +70,12 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
     await openLinks();
     const storage = await awaitLease({ server, cluster, seat, database }, { hasSeat, url: externalUrl, reach });
     manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
+    if (!manager.nodes.get(environment.node) && manager.nodes.removed.some(({ name }) => name === environment.node)) {
+      // A host that was replaced can come back and win the lease before its agent learns of the removal.
+      server.log.error("this node was removed from the cluster; giving up the manager's lease");
+      await server.stop();
+      process.exit(1);
+    }
     await manager.open(true, async () => undefined);
     return servePeople(manager, authority);
   }

@@ -1,7 +1,7 @@
 /** Cluster-wide operations: status, nodes, settings and shutdown. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { domainTolerance, serverNumber } from "@redoubt/protocol";
+import { domainTolerance, keepsState, serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { hostPid } from "../../adapters/supervisor/index.ts";
@@ -152,6 +152,7 @@ const confinementOf = ({ health, report }: ServerView): readonly Confinement[] =
 /** An execution server's own report is untrusted, so lease holders come from the masters. */
 function roleOf(parts: PortParts, { server, component, state, report, health }: ServerView): string {
   if (server === parts.server.environment.server) return "primary";
+  if (keepsState(component) && parts.moves.isArriving(server)) return "copying its data";
   if (parts.registry.hasLostData(server)) return "lost its data";
   if (state === "starting") return "starting";
   if (component === "execution-server") return parts.holders.has(server) ? "lease holder" : "spare";

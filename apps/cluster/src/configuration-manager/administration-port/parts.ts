@@ -16,6 +16,7 @@ import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
+import type { Moves } from "../placement/moves.ts";
 import type { Blocks } from "../quarantine/blocks.ts";
 import type { Signatures } from "../quarantine/signatures.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -30,6 +31,7 @@ export interface PortParts {
   readonly feed: ManagerFeed;
   readonly nodes: NodeRecords;
   readonly agents: Agents;
+  readonly moves: Pick<Moves, "isArriving">;
   readonly registry: Registry;
   readonly membership: Membership;
   readonly degrees: Degrees;

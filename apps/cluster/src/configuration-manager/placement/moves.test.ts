@@ -25,6 +25,7 @@ const wanted = {
 const cluster = {
   portBase: 20_000,
   nodes: [{ name: "node-1", address: "10.0.0.1", port: 20_009 }],
+  host: { address: "10.0.0.1" },
   slotsPerNode: 32,
   degrees: wanted,
   settings: {},
@@ -77,6 +78,7 @@ class World {
           layout: { ending: join(scratch.path, "ending") },
           onStop: (stop) => void stop(),
         },
+        cluster,
         membership,
         nodes,
         registry: { node: (name) => this.#node(name), server: (name) => this.#server(name) },

@@ -33,7 +33,7 @@ const INCIDENT = "move-failed";
 export interface MovesParts extends MoveRunParts {
   readonly server: Pick<ServerProcess, "log" | "onStop"> & { readonly layout: { readonly ending: string } };
   readonly membership: MoveRunParts["membership"] & Pick<Membership, "nodes">;
-  readonly cluster?: Pick<ClusterFile, "kubernetes">;
+  readonly cluster: Pick<ClusterFile, "kubernetes" | "host">;
   readonly nodes: Pick<NodeRecords, "get" | "update" | "removed">;
   readonly state: Pick<StateLink, "placement">;
   readonly degrees: { readonly isChanging: boolean };
@@ -106,6 +106,12 @@ export class Moves {
   /** The running job, or else the last one. */
   get job(): MoveJob | null {
     return this.#run ? show(this.#run.job) : null;
+  }
+
+  /** The server is on its new node, but is not ready yet. */
+  isArriving(server: string): boolean {
+    const moves = this.isRunning ? (this.#run?.job.moves ?? []) : [];
+    return moves.some((move) => move.server === server && move.state === "starting");
   }
 
   /** Changes nothing. */
@@ -230,8 +236,11 @@ export class Moves {
   }
 
   #preview({ name, to, force = false }: MoveRequest, groups: PlacementAnswer | undefined): MovePreview {
-    const { membership, nodes, registry, cluster = {} } = this.#parts;
+    const { membership, nodes, registry, cluster } = this.#parts;
     refuseInKubernetes(cluster);
+    // Its agents never check in, so they would not learn of a removal.
+    if (name !== undefined && !cluster.host && nodes.get(name))
+      throw new AdministrationError("refused", "A cluster that was started without --address keeps all its nodes.");
     if (name !== undefined && !nodes.get(name) && !membership.placement.some(({ node }) => node === name))
       throw new AdministrationError("not-found", `There is no node named ${name}.`, "name");
     if (to !== undefined && (to === name || !nodes.get(to)))
