@@ -1,5 +1,7 @@
 /** Connects backups, retention, journal reports and the removal of spare data to the rest of the manager. */
+
 import { existsSync } from "node:fs";
+import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../../archive/file-errors.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { Manager } from "../manager.ts";
@@ -66,8 +68,7 @@ export class StoredData {
   async #closeIncidentsOfFormerNodes(): Promise<void> {
     const { incidents, nodes } = this.#manager;
     for (const { key, subject } of await incidents.openOfKind("node-down"))
-      if (key === `node-down:${subject}` && !nodes.get(subject))
-        await incidents.close(key, `${subject} is no longer a node of this cluster`);
+      if (key === `node-down:${subject}` && !nodes.get(subject)) await incidents.close(key, NODE_REMOVED);
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 /** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/HOSTS.md). */
 import { createPublicKey } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
+import { NODE_REMOVED } from "@redoubt/protocol";
 import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState } from "@redoubt/shared";
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import { parseLinkPublicKey } from "../../adapters/certificates/keys.ts";
@@ -221,7 +222,7 @@ export class Joining {
     const { nodes, incidents } = this.#parts;
     this.#revokeCertificates(name);
     nodes.update(name, { state: "removed" });
-    await incidents.close(`node-down:${name}`, `${name} was removed`);
+    await incidents.close(`node-down:${name}`, NODE_REMOVED);
   }
 
   /** The change of the node's record that follows publishes the revocations. */

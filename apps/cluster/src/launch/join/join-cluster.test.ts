@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
+import { NODE_REMOVED } from "@redoubt/protocol";
 import type { CallMessage, CallReplyMessage, ServerComponent, ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
@@ -18,6 +19,7 @@ import { NodeRecords } from "../../configuration-manager/nodes/node-records.ts";
 import { supplyAgents } from "../../configuration-manager/nodes/supplies.ts";
 import { MemoryFile } from "../../configuration-manager/storage/memory.ts";
 import type { ServerEnvironment } from "../../env.ts";
+import { Supplies } from "../../node-agent/supplies.ts";
 import { Calls } from "../../runtime/calls/calls.ts";
 import { claimFirstStart, hostFiles } from "../../runtime/calls/supply-operations.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -25,7 +27,6 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { certifyHere } from "../../runtime/identity-files.ts";
 import { INVITATION, parseJoinToken } from "../../runtime/joining/protocol.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import { Supplies } from "../../node-agent/supplies.ts";
 import { joinCluster } from "./join-cluster.ts";
 
 const MANAGER = "configuration-manager-1";
@@ -75,7 +76,9 @@ async function startManager(data: string) {
   registry.close();
   nodes.onChange(() => membership.resume());
   membership.want({ "configuration-manager": 1 });
-  const parts = { server, cluster, nodes, membership, registry, certificates, incidents: { close: async () => {} } };
+  const closed: string[][] = [];
+  const incidents = { close: async (key: string, text: string) => void closed.push([key, text]) };
+  const parts = { server, cluster, nodes, membership, registry, certificates, incidents };
   const joining = new Joining(parts, memory);
   const audited: string[] = [];
   joining.start({
@@ -84,7 +87,7 @@ async function startManager(data: string) {
     }),
   });
   await joining.open();
-  return { ...parts, data, layout, memory, joining, audited, port, stops };
+  return { closed, ...parts, data, layout, memory, joining, audited, port, stops };
 }
 
 beforeEach(async () => {
@@ -158,6 +161,7 @@ test("a revoked node loses all its certificates and its key, and its name can be
   await joinWith(token);
   manager.certificates.giveTo("b", "state-replica-1", "4A");
   await manager.joining.revoke("b");
+  expect(manager.closed).toEqual([["node-down:b", NODE_REMOVED]]);
   const { revokedSerials, peers } = manager.membership.directory;
   expect([revokedSerials.length, revokedSerials.includes("4A")]).toEqual([2, true]);
   expect(peers.map(({ server }) => server)).not.toContain("b");
