@@ -1,6 +1,6 @@
 /**
  * Five hosts, whose managers use an external database, are backed up under load. The first host is then lost, and the backup is
- * restored onto a new machine with its address.
+ * restored onto a new machine with its address, while the second host still runs.
  */
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync } from "node:fs";
