@@ -26,7 +26,7 @@ const FIRST_SHARE = 0.3;
 const BYTES_PER_TRANSFER_MAX = 5_000;
 const GROWTH_MAX = 0.2;
 const MIB = 1024 * 1024;
-/** The size limit is reached after about a twentieth of the requests, long before the first point. */
+/** The size limit is reached after about a tenth of the requests, long before the first point. */
 const LIMIT_BYTES_PER_REQUEST = 100;
 const TOLD_EVERY = 50_000;
 const SAMPLE_MS = 3_000;

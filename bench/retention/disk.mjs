@@ -6,7 +6,7 @@ const BLOCK_BYTES = 512;
 
 /** The first match names a file's item. @type {[RegExp, string][]} */
 const ITEMS = [
-  [/state-replica-\d+\/journal\/.*\.(segment|archive)/, "replicas' journals"],
+  [/state-replica-\d+\/journal\/.*\.(segment|archive|tmp)/, "replicas' journals"],
   [/state-replica-\d+\/journal\//, "replicas' checkpoints, snapshots"],
   [/state-master-\d+\/journal\//, "masters' journals"],
   [/traffic-regulator-\d+\/journal\//, "regulator's journal"],

@@ -9,6 +9,7 @@ import { logIn, waitUntilLive } from "../../../support/log-in.mjs";
 import { ask, order, soon } from "../../../torture/administration.mjs";
 import { assertAnswered, deposited, Load, sumOfBalances } from "../../bank.mjs";
 import { checkMasters } from "../../checks/state-checks.mjs";
+import { wipeMaster } from "../../checks/wipe-master.ts";
 import { start, stop } from "../../cluster.mjs";
 import { after, check, useCluster, usePlace } from "../../harness.mjs";
 import { callUntilAnswered, closeConnections, send } from "../../http.mjs";
@@ -156,7 +157,9 @@ const released = check("the horizon moves on once the incident is resolved", [he
   await droppedThrough(Date.now() - WINDOW_MS);
 });
 
-const judged = check("every request was answered and took effect once", [after([released])], async () => {
+const rebuilt = check("a master that lost its data is rebuilt", [dropped, after([released])], () => wipeMaster(place));
+
+const judged = check("every request was answered and took effect once", [after([rebuilt])], async () => {
   const asked = (await load?.finish()) ?? [];
   assertAnswered(asked);
   expect(await sumOfBalances(caller, 401, 420)).toBe(opening + deposited(asked));

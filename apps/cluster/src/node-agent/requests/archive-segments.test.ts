@@ -9,23 +9,23 @@ import { SegmentArchiver } from "./archive-segments.ts";
 const DROPPED = "0000000001.segment.dropped";
 const KEPT = "0000000002.segment";
 
-function stage() {
+function stage(sharedFolder?: string) {
   const scratch = temporaryDirectory();
   onTestFinished(() => scratch.remove());
-  const [data, folder] = [join(scratch.path, "data"), join(scratch.path, "archive")];
+  const [data, folder] = [join(scratch.path, "data"), sharedFolder ?? join(scratch.path, "archive")];
   const journal = dataLayout(data).journal("node-1", "state-replica-1");
   mkdirSync(journal, { recursive: true });
   writeFileSync(join(journal, KEPT), "new");
   const archiver = new SegmentArchiver({ data, node: "node-1" });
   const order = () => archiver.order({ server: "state-replica-1", cluster: "bank", folder });
-  const target = join(folder, "bank", "state-replica-1");
+  const target = () => join(folder, readdirSync(folder)[0] ?? "", "state-replica-1");
   return {
     archiver,
     data,
     folder,
     journal,
     drop: (content: string) => writeFileSync(join(journal, DROPPED), content),
-    archived: () => readdirSync(target).map((name) => readFileSync(join(target, name), "utf8")),
+    archived: () => readdirSync(target()).map((name) => readFileSync(join(target(), name), "utf8")),
     fails: (problem: string) => vi.waitFor(() => expect(order()).toContain(problem), 10_000),
     succeeds: () => vi.waitFor(() => expect([order(), readdirSync(journal)]).toEqual([null, [KEPT]]), 10_000),
   };
@@ -59,6 +59,16 @@ test.each([
   restore();
   await succeeds();
   expect(archived()).toEqual(["history"]);
+});
+
+test("a cluster that was restored into another data folder does not write among the original's files", async () => {
+  const original = stage();
+  mkdirSync(original.folder);
+  for (const { drop, succeeds } of [original, stage(original.folder)]) {
+    drop("history");
+    await succeeds();
+  }
+  expect(readdirSync(original.folder)).toHaveLength(2);
 });
 
 test("a link in the place of a segment is not followed", async () => {

@@ -87,9 +87,11 @@ export class SegmentArchiver {
         if (error.code !== "ENOENT") throw error;
         return [];
       });
+      // A restored cluster has the original's name and policy, but another history from then on.
+      const own = `${cluster.replace(/[^\w-]/g, "_")}-${hash("sha256", await realpath(this.#data), "hex").slice(0, 8)}`;
       for (const name of names) {
         const bytes = await readSegment(join(journal, name));
-        const target = await makeFolders(folder, [cluster.replace(/[^\w-]/g, "_"), server]);
+        const target = await makeFolders(folder, [own, server]);
         await store(target, name.slice(0, -DROPPED_SUFFIX.length), bytes);
         await rm(join(journal, name), { force: true });
         job.activeAtMs = performance.now();
