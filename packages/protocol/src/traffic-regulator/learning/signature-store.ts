@@ -16,6 +16,7 @@ export class SignatureStore {
   /** Signatures whose hits have not been journalled yet. */
   readonly #unsaved = new Set<string>();
   #json: EncodedJson | undefined;
+  #summary: { readonly expiresAt: number; readonly versions: readonly string[] } | undefined;
 
   get size(): number {
     return this.#all.size;
@@ -36,12 +37,22 @@ export class SignatureStore {
     return this.#json;
   }
 
+  /** True if none has expired and all are of this application version. */
+  areCurrent(wall: number, version: string): boolean {
+    this.#summary ??= {
+      expiresAt: this.all().reduce((first, { expiresAt }) => Math.min(first, expiresAt), Number.POSITIVE_INFINITY),
+      versions: [...new Set(this.all().map(({ applicationVersion }) => applicationVersion))],
+    };
+    return wall < this.#summary.expiresAt && this.#summary.versions.every((each) => each === version);
+  }
+
   learnedFrom(requestId: RequestId): LearnedSignature[] {
     return this.all().filter((signature) => signature.requestId === requestId);
   }
 
   put(signature: LearnedSignature): void {
     this.#json = undefined;
+    this.#summary = undefined;
     this.#all.set(signature.id, signature);
     this.index.add(signature);
   }
@@ -50,6 +61,7 @@ export class SignatureStore {
     const signature = this.#all.get(id);
     if (signature) this.index.remove(signature);
     this.#json = undefined;
+    this.#summary = undefined;
     for (const table of [this.#all, this.#hits, this.#unsaved]) table.delete(id);
   }
 

@@ -68,7 +68,8 @@ const RECHECKS_QUEUED_MAX = 16;
 /** Expires signatures, rechecks those of other versions, saves hit counts, and resumes learning after a restart. */
 export function runUpkeep(regulator: LearningContext): void {
   const { learning, application, step, logs } = regulator;
-  for (const signature of learning.signatures.all()) {
+  const areCurrent = learning.signatures.areCurrent(step.wall, application.version);
+  for (const signature of areCurrent ? [] : learning.signatures.all()) {
     if (signature.expiresAt <= step.wall) removeSignature(regulator, signature, "it expired");
     else if (signature.applicationVersion !== application.version)
       if (learning.jobs.filter(({ kind }) => kind === "recheck").length < RECHECKS_QUEUED_MAX)

@@ -13,3 +13,8 @@ test.each(Object.entries(POISONING_WORLDS))(
   },
   60_000,
 );
+
+test("accomplices whose requests are the first examples do not tie the signature to one account", () => {
+  const alter = POISONING_WORLDS["poison-by-seeding"];
+  expect(runSeed(3, nodeHasher, alter && { alter }).violations).toEqual([]);
+}, 60_000);

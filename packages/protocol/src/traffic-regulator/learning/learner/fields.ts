@@ -26,7 +26,7 @@ export function* studyFields(study: Study, places: readonly Place[]): Probing<Fi
     const value = valueAt(study.input, place);
     const unusual = yield* studyKeys(study, place);
     const field = unusual ?? { place, path: pathOf(place) };
-    const { answer, replacement } = yield* replace(study, field);
+    const { answer, replacement } = yield* crossCheck(study, field, yield* replace(study, field));
     const isSelector = selectsObject(study, place, replacement);
     let finding: Finding | undefined;
     if (answer === "fails") {
@@ -87,6 +87,26 @@ function* replace(study: Study, { place, path }: Field): Probing<{ answer: Answe
   if (!(yield* study.oracle.fails(withValue(study.input, place, replacement)))) return best;
   study.fresh.push(place);
   return { answer: "fails", replacement };
+}
+
+/**
+ * Accomplices can get look-alikes of the exploit verified, such as a negative amount on the one account that allows it.
+ * So one number from verified traffic neither clears a field nor ties the attack to one stored object.
+ */
+function* crossCheck(
+  study: Study,
+  { place, path }: Field,
+  first: { answer: Answer; replacement: unknown },
+): Probing<{ answer: Answer; replacement: unknown }> {
+  const value = valueAt(study.input, place);
+  if (typeof value !== "number" || typeof first.replacement !== "number") return first;
+  const isSelector = selectsObject(study, place, first.replacement);
+  const [doubted, opposite] = isSelector ? ["passes", "fails"] : ["fails", "passes"];
+  const others = isSelector ? study.traffic.valuesAt(path) : BLAND.number;
+  const replacement = others.find((each) => typeof each === "number" && each !== value && each !== first.replacement);
+  if (first.answer !== doubted || replacement === undefined) return first;
+  const answer = yield* study.oracle.ask(withValue(study.input, place, replacement));
+  return answer === opposite ? { answer, replacement } : first;
 }
 
 function* studyValue(study: Study, field: Field, harmless: unknown): Probing<Finding> {

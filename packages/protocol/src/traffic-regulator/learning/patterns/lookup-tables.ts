@@ -50,41 +50,57 @@ const roll = (code: number, character: number): number =>
 const maskOf = (length: number): number => 2 ** (BITS_PER_CHARACTER * length) - 1;
 const filterBit = (code: number): number => Math.imul(code, 0x9e3779b1) >>> 16;
 
+const NATIVE_GRAMS_MAX = 64;
+
+const escaped = (text: string): string =>
+  text.replace(/\W/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
 /** Finds the entries whose literals may occur in a text, by one substring of up to four characters each. */
 export class Substrings<Entry> {
   readonly #byCode = new Map<number, Entry[]>();
   readonly #masks: number[] = [];
   /** A bit per hashed code, which spares most look-ups. */
   readonly #filter = new Uint8Array(8_192);
+  readonly #grams = new Set<string>();
+  /** While there are few substrings, native code rules out most texts much faster. */
+  #mayOccur: RegExp | undefined;
 
   /** All the literals occur in every match. The entry is filed under their longest and least shared substring. */
   add(literals: readonly string[], entry: Entry): void {
     const length = Math.min(GRAM_LENGTH, Math.max(...literals.map((literal) => literal.length)));
-    let best = { code: 0, cost: Number.POSITIVE_INFINITY };
+    let best = { gram: "", code: 0, cost: Number.POSITIVE_INFINITY };
     for (const literal of literals)
       for (let at = 0; at + length <= literal.length; at++) {
         const gram = foldCase(literal.slice(at, at + length));
         const code = gram.split("").reduce((sum, character) => roll(sum, character.charCodeAt(0)), 0);
         // Letters are more likely to occur in ordinary text.
         const cost = (this.#byCode.get(code)?.length ?? 0) + (/^[a-z ]+$/.test(gram) ? 4 : 0);
-        if (cost < best.cost) best = { code, cost };
+        if (cost < best.cost) best = { gram, code, cost };
       }
     const entries = this.#byCode.get(best.code) ?? [];
     entries.push(entry);
     this.#byCode.set(best.code, entries);
     if (!this.#masks.includes(maskOf(length))) this.#masks.push(maskOf(length));
+    if (this.#grams.size <= NATIVE_GRAMS_MAX) this.#grams.add(best.gram);
+    this.#mayOccur = undefined;
     const bit = filterBit(best.code);
     this.#filter[bit >> 3] = (this.#filter[bit >> 3] ?? 0) | (1 << (bit & 7));
   }
 
   find(text: string, found: Set<Entry>): void {
+    if (this.#grams.size <= NATIVE_GRAMS_MAX) {
+      this.#mayOccur ??= new RegExp([...this.#grams].map(escaped).join("|"), "i");
+      if (!this.#mayOccur.test(text)) return;
+    }
+    const [masks, filter] = [this.#masks, this.#filter];
     let code = 0;
     let seen: Set<number> | undefined;
     for (let at = 0; at < text.length; at++) {
       code = roll(code, text.charCodeAt(at));
-      for (const mask of this.#masks) {
+      for (let index = 0; index < masks.length; index++) {
+        const mask = masks[index] as number;
         const bit = filterBit(code & mask);
-        const entries = ((this.#filter[bit >> 3] ?? 0) >> (bit & 7)) & 1 ? this.#byCode.get(code & mask) : undefined;
+        const entries = ((filter[bit >> 3] as number) >> (bit & 7)) & 1 ? this.#byCode.get(code & mask) : undefined;
         if (!entries || seen?.has(code & mask)) continue;
         seen = (seen ?? new Set()).add(code & mask);
         for (const entry of entries) found.add(entry);
