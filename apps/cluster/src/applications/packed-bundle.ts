@@ -20,7 +20,7 @@ export const PACKED_BYTES_MAX = 16 * 2 ** 20;
 /** Bytes of an uploaded bundle, uncompressed. @limit Administration */
 const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
 
-/** The data is not the bundle that it is said to be. */
+/** The data is not the expected bundle. */
 export class InvalidBundle extends Error {}
 
 const filesSchema = z.record(z.enum(BUNDLE_FILES), z.string());

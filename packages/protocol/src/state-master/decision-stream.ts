@@ -1,7 +1,7 @@
 /**
  * Serves the decisions in slot order to their followers (ADR 0003). A window of recent slots is in memory, and a
  * lagging follower gets older ones from this master's database. A follower that is behind the retention horizon
- * is told to resume from there.
+ * resumes from there.
  */
 import {
   type Component,

@@ -41,7 +41,7 @@ beforeEach(() => {
 });
 afterEach(() => scratch.remove());
 
-/** The manager's real records and placement, with agents and masters that do at once what they are told. */
+/** The manager's real records and placement, with agents and masters that carry out commands immediately. */
 class World {
   readonly down = new Set<string>();
   /** Servers that are not ready, such as those that are copying their data. */
