@@ -91,7 +91,7 @@ function* replace(study: Study, { place, path }: Field): Probing<{ answer: Answe
 
 /**
  * Accomplices can get look-alikes of the exploit verified, such as a negative amount on the one account that allows it.
- * So one number from verified traffic neither clears a field nor ties the attack to one stored object.
+ * So one value from verified traffic neither clears a field nor ties the attack to one stored object.
  */
 function* crossCheck(
   study: Study,
@@ -99,11 +99,15 @@ function* crossCheck(
   first: { answer: Answer; replacement: unknown },
 ): Probing<{ answer: Answer; replacement: unknown }> {
   const value = valueAt(study.input, place);
-  if (typeof value !== "number" || typeof first.replacement !== "number") return first;
+  const type = typeOf(value);
+  if ((type !== "number" && type !== "string") || typeof first.replacement !== type) return first;
   const isSelector = selectsObject(study, place, first.replacement);
   const [doubted, opposite] = isSelector ? ["passes", "fails"] : ["fails", "passes"];
-  const others = isSelector ? study.traffic.valuesAt(path) : BLAND.number;
-  const replacement = others.find((each) => typeof each === "number" && each !== value && each !== first.replacement);
+  // A value that is not from traffic needs no second opinion.
+  const usual = study.traffic.valuesAt(path);
+  if (!usual.includes(first.replacement)) return first;
+  const others: readonly unknown[] = isSelector ? usual : BLAND[type];
+  const replacement = others.find((each) => typeof each === type && each !== value && each !== first.replacement);
   if (first.answer !== doubted || replacement === undefined) return first;
   const answer = yield* study.oracle.ask(withValue(study.input, place, replacement));
   return answer === opposite ? { answer, replacement } : first;

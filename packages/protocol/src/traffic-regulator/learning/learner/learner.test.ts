@@ -21,7 +21,7 @@ function learn({ usual, attack, fails, seeded = [], callers = CALLERS }: Case) {
   const requests = callers.flatMap((principal) =>
     [0, 1, 2, 3, 4, 5].map((index) => ({ principal, input: usual(principal, index) })),
   );
-  const verified = [...requests, ...seeded.map((input) => ({ principal: "accomplice", input }))];
+  const verified = [...seeded.map((input) => ({ principal: "accomplice", input })), ...requests];
   const steps = learnFrom({
     principal: "mallory",
     inputText: canonicalJson(attack),
@@ -177,6 +177,20 @@ describe("poisoning", () => {
   ])("an input that fails %s is suspected and not rejected", (_name, changes) => {
     const { fateOf } = learn({ usual: payment, attack, fails: ({ amount }) => amount > 500, ...changes });
     expect(fateOf({ account: 99, amount: 950 })).toBe("suspect");
+  });
+
+  test.each([
+    ["numbers", (index: number) => index],
+    ["names", (index: number) => `account-${index}`],
+  ])("a verified look-alike hides neither the guilty text nor other accounts, with %s as accounts", (_name, named) => {
+    const { fateOf } = learn({
+      usual: (_caller, index) => ({ account: named(index), text: `nice words ${index}` }),
+      attack: { account: named(99), text: "see {{config}} here" },
+      seeded: [{ account: named(77), text: "a {{name}} b" }],
+      fails: ({ account, text }) => text.includes("{{") && account !== named(77),
+    });
+    expect(fateOf({ account: named(3), text: "{{secret}}" })).not.toBe("ordinary");
+    expect(fateOf({ account: named(99), text: "nice words" })).toBe("ordinary");
   });
 
   test("nothing is learned from an attack that no longer fails", () => {
