@@ -138,6 +138,9 @@ describe("bank", () => {
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       page.setDefaultTimeout(90_000);
       await logIn(page, { url: urls.admin, email: "admin@redoubt.local", password: atob(encoded) });
+      await page.goto(`${urls.admin}/nodes`);
+      await expect(page.getByRole("row", { name: /redoubt-replica-1/ }).first()).toBeVisible({ timeout: 90_000 });
+      await expect(page.getByRole("button", { name: /Add node|Rebalance|Remove/ })).toHaveCount(0);
       await page.goto(`${urls.admin}/degrees`);
       await waitUntilLive(page);
       const row = page.getByRole("rowgroup", { name: "State replicas" });

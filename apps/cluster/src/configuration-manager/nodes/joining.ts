@@ -58,6 +58,8 @@ export interface Invited extends Placeable {
 export interface NodeList {
   /** Null if no host can join. */
   readonly joinAddress: string | null;
+  /** The nodes are pods, which only degrees and kubectl add, move and remove. */
+  readonly inKubernetes: boolean;
   readonly nodes: (Placeable & {
     readonly address: string;
     readonly state: NodeRecord["state"];
@@ -138,13 +140,14 @@ export class Joining {
   }
 
   list(): NodeList {
-    const { nodes, registry, membership } = this.#parts;
+    const { cluster, nodes, registry, membership } = this.#parts;
     const placeable = ({ name, roles, domain, slots }: Placeable): Placeable => ({ name, roles, domain, slots });
     const serversOf = (name: string): string[] =>
       membership.placement.filter(({ node }) => node === name).map(({ server }) => server);
     const lastRevoked = new Map(nodes.removed.map((node) => [node.name, node]));
     return {
       joinAddress: this.#joinAddress,
+      inKubernetes: cluster.kubernetes !== undefined,
       nodes: nodes.all.map((node) => ({
         ...placeable(node),
         address: node.address,

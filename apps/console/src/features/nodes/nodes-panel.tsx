@@ -49,9 +49,10 @@ export function NodesPanel() {
   const asOf = data?.[0]?.asOf;
   const stale = useStale(asOf ?? neverAsked);
   const [change, setChange] = useState<NodeChange | null>(null);
-  const mayManage = usePermission("node.manage");
+  const list = useNodeList();
+  const mayManage = usePermission("node.manage") && !list?.inKubernetes;
   // On a single machine, moving a server gains nothing.
-  const hasHosts = Boolean(useNodeList()?.joinAddress);
+  const hasHosts = Boolean(list?.joinAddress);
   const open = mayManage && hasHosts ? setChange : undefined;
   return (
     <>
