@@ -23,10 +23,12 @@ export interface DiskParts {
   readonly registry: Pick<Registry, "servers">;
 }
 
-const formatSize = (bytes: number): string =>
+export const formatSize = (bytes: number): string =>
   bytes < 1024 * MIB ? `${Math.floor(bytes / MIB)} MiB` : `${(bytes / 1024 / MIB).toFixed(1)} GiB`;
 
-function isLow({ sizeBytes, freeBytes, inodes, freeInodes }: FileSystemReading, wasLow: boolean): boolean {
+type Space = Pick<FileSystemReading, "sizeBytes" | "freeBytes" | "inodes" | "freeInodes">;
+
+export function isLow({ sizeBytes, freeBytes, inodes, freeInodes }: Space, wasLow: boolean): boolean {
   const factor = wasLow ? RECOVERY_FACTOR : 1;
   const bytes = Math.min(LOW_BYTES_MAX, Math.max(LOW_BYTES_MIN, sizeBytes * LOW_SHARE));
   const lacksBytes = sizeBytes > 0 && freeBytes < bytes * factor;

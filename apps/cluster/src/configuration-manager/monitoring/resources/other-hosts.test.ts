@@ -35,3 +35,29 @@ test("a master on another host is judged by its reports, and not by the manager'
   await disks.check();
   expect(disks.status.flatMap(({ servers }) => servers)).toEqual([]);
 });
+
+test("another host with little free space gets one warning, until it has clearly more again", async () => {
+  const GIB = 1024 ** 3;
+  const disk = { usedBytes: 45 * GIB, freeBytes: 0 };
+  const nodes = [
+    { name: "here", address: "10.0.0.1", disk },
+    { name: "far-1", address: "10.0.0.2", disk },
+    { name: "far-2", address: "10.0.0.2", disk },
+    { name: "silent", address: "10.0.0.3" },
+  ];
+  const { reportedDisks } = new Resources({
+    server: { environment: { data: scratch.path } },
+    cluster: { portBase: 7400 },
+    registry: { nodes },
+    nodes: { isHere: (name: string) => name === "here" },
+  } as unknown as Manager);
+  const warningsAt = async (freeGib: number) => {
+    Object.assign(disk, { usedBytes: (50 - freeGib) * GIB, freeBytes: freeGib * GIB });
+    await reportedDisks.poll();
+    return reportedDisks.findings.map(({ title, detail }) => `${title}: ${detail}`);
+  };
+  expect(await warningsAt(5.5)).toEqual([]);
+  expect(await warningsAt(4)).toEqual(["The disk of far-1 is nearly full: 4.0 GiB of 50.0 GiB free"]);
+  expect(await warningsAt(5.5)).toHaveLength(1);
+  expect(await warningsAt(7)).toEqual([]);
+});

@@ -10,6 +10,7 @@ import { detectorFindings } from "./detector-findings.ts";
 import { Disks } from "./disks.ts";
 import { type Finding, messageOf, type ResourceCheck } from "./finding.ts";
 import { reportedProblem } from "./reported-database.ts";
+import { ReportedDisks } from "./reported-disks.ts";
 
 /** As long as `redoubt up` waits for a cluster. */
 const CLUSTER_START_MS = 240_000;
@@ -17,6 +18,7 @@ const MASTER_START_MS = 20_000;
 
 export class Resources {
   readonly disks: Disks;
+  readonly reportedDisks: ReportedDisks;
   readonly certificates: Certificates;
   readonly databases: Databases;
   readonly #manager: Manager;
@@ -33,6 +35,7 @@ export class Resources {
       },
     };
     this.disks = new Disks({ data: server.environment.data, registry: here });
+    this.reportedDisks = new ReportedDisks(() => registry.nodes.filter(({ name }) => !manager.nodes.isHere(name)));
     this.certificates = new Certificates({
       files: cluster.door?.tls,
       clientPort: portsOf(cluster.portBase).clientApi,
@@ -45,6 +48,7 @@ export class Resources {
   get findings(): Finding[] {
     return [
       ...this.disks.findings,
+      ...this.reportedDisks.findings,
       ...this.certificates.findings,
       ...this.databases.findings,
       ...this.#manager.storedData.retention.findings,
@@ -55,7 +59,7 @@ export class Resources {
 
   /** To be called once a second. */
   poll(nowMs: number): void {
-    for (const check of [this.disks, this.certificates, this.databases]) {
+    for (const check of [this.disks, this.reportedDisks, this.certificates, this.databases]) {
       if (this.#running.has(check)) continue;
       this.#running.add(check);
       void check
