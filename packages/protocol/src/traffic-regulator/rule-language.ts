@@ -54,13 +54,18 @@ export interface ExpressionError {
 export const expressionErrorText = ({ line, column, cause }: ExpressionError): string =>
   `line ${line}, column ${column}: ${cause}`;
 
-/** Values of a request that several rules test, such as the text of every line. */
-export interface Operand {
+/** Values of a request that several rules test, such as the text of every line: one step from each value of the parent. */
+export type Operand = {
   /** Operands with the same key have the same values. */
   readonly key: string;
-  /** Undefined if reading them fails. */
-  read(scope: RuleScope): readonly unknown[] | undefined;
-}
+  readonly parent?: Operand;
+} & (
+  | { readonly kind: "field"; readonly name: string; readonly isOptional: boolean }
+  /** The items of a list, or the keys of a map. */
+  | { readonly kind: "items" }
+  /** `derive` returns undefined if it fails. */
+  | { readonly kind: "derived"; readonly derive: (scope: RuleScope, parent: unknown) => unknown }
+);
 
 /** A cheap test of an operand's values. A value of the wrong type passes, because the rule has to report it. */
 export type Guard = { readonly operand: Operand } & (

@@ -86,11 +86,11 @@ function lengthOf(text: string): number {
   return length;
 }
 
-const size: Apply = (scope, value) => {
+export function size(scope: RuleScope, value: unknown): number | undefined {
   if (typeof value === "string") return spend(scope, 3 * scanCost(value)) ? lengthOf(value) : undefined;
   if (Array.isArray(value)) return value.length;
   return isMap(value) ? keysOf(scope, value).length : undefined;
-};
+}
 
 function toNumber(scope: RuleScope, value: unknown): number | undefined {
   if (typeof value === "number") return value;

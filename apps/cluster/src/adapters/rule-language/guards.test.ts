@@ -24,6 +24,10 @@ const GUARDED = [
   'client == "other" || user == "7"',
   "size(input.a) > 6",
   "depth(input) > 4",
+  "has(input.c) && size(input.c) > 1",
+  "size(keys(input.list)) > 2",
+  "input.list.exists(x, size(x) == 2)",
+  "input.list.exists(x, has(x.b) && depth(x.b) == 1)",
   "has(input.c) && input.c == 2",
   "has(input.a.b) && input.a.b > 1",
   'input.b.contains("el")',
@@ -82,4 +86,12 @@ test.each(GUARDED)("%s is not evaluated for an ordinary request", (expression) =
   const input = { a: isNumeric ? 0 : {}, ...(expression.includes("keys") ? {} : { b: "plain" }), list: [{ a: 0.5 }] };
   const index = new RuleIndex([compile(expression)], ({ guards }) => guards);
   expect(index.candidates(scopeOf(input))).toEqual([]);
+});
+
+test("every rule is a candidate if the lookup itself runs out of steps", () => {
+  const rules = Array.from({ length: 400 }, (_, n) => compile(`input.list.exists(x, has(x.f${n}) && x.f${n} == 1)`));
+  const index = new RuleIndex(rules, ({ guards }) => guards);
+  const padded = (count: number) => scopeOf({ list: [...Array.from({ length: count }, () => ({})), { f7: 1 }] });
+  expect(index.candidates(padded(10))).toEqual([rules[7]]);
+  expect(index.candidates(padded(1_300))).toHaveLength(400);
 });

@@ -1,11 +1,12 @@
 /** Derives from an expression the cheap tests under which the regulator indexes its rule. */
 import type { ASTNode } from "@marcbachmann/cel-js";
 import type { Guard, Operand } from "@redoubt/protocol";
-import { Compiler, constantOf, constantsOf } from "./compiler.ts";
+import { Compiler, constantOf, constantsOf, VARIABLES } from "./compiler.ts";
+import { size } from "./functions.ts";
 import { leadingBitsOf, leadingBitsRange } from "./networks.ts";
 import { requiredLiterals } from "./pattern-literals.ts";
 import { pathOf } from "./sharing.ts";
-import { isFault, isMap, spend } from "./values.ts";
+import { contentsOf, isFault } from "./values.ts";
 
 type Guards = Guard[] | undefined;
 
@@ -16,14 +17,14 @@ interface Context {
   readonly present: readonly string[];
 }
 
-const STEPS_PER_VALUE = 3;
-const CHEAP_FUNCTIONS = new Set(["size", "depth", "keys", "strings"]);
+const CONTENTS = new Set(["depth", "keys", "strings"]);
 const TEXT_FUNCTIONS = new Set(["contains", "startsWith", "endsWith"]);
 const SELECTIVE_FIRST: readonly Guard["kind"][] = ["equals", "contains", "range"];
 
 const ADDRESS: Operand = {
   key: "leading bits of address",
-  read: ({ request }) => [leadingBitsOf(request.address)],
+  kind: "derived",
+  derive: ({ request }) => leadingBitsOf(request.address),
 };
 
 /** The expression must have compiled. */
@@ -102,59 +103,36 @@ function operandOf(node: ASTNode, context: Context): Operand | undefined {
     const parent = operandOf(node.args[0], context);
     return parent && fieldOf(parent, node.args[1], context.present.includes(pathOf(node) ?? ""));
   }
-  if (context.loop) return node.op === "id" && node.args === context.loop.name ? context.loop.items : undefined;
+  if (node.op === "call") {
+    const [name, [argument]] = node.args;
+    const parent = argument && operandOf(argument, context);
+    if (!parent) return undefined;
+    if (name === "size") return { key: `size(${parent.key})`, parent, kind: "derived", derive: size };
+    if (!CONTENTS.has(name)) return undefined;
+    return fieldOf({ key: `contents(${parent.key})`, parent, kind: "derived", derive: contentsOf }, name, false);
+  }
+  if (node.op !== "id") return undefined;
+  if (context.loop) return node.args === context.loop.name ? context.loop.items : undefined;
   // Rules are indexed by operation already.
-  if (node.op === "id") return node.args === "operation" ? undefined : evaluated(node.args, node);
-  if (node.op !== "call" || !CHEAP_FUNCTIONS.has(node.args[0])) return undefined;
-  const path = node.args[1][0] && pathOf(node.args[1][0]);
-  return path === undefined ? undefined : evaluated(`${node.args[0]}(${path})`, node);
+  const variable = node.args !== "operation" && Object.hasOwn(VARIABLES, node.args) ? VARIABLES[node.args] : undefined;
+  return variable && { key: node.args, kind: "derived", derive: variable[1] };
 }
 
 function evaluated(key: string, node: ASTNode): Operand {
   const evaluate = new Compiler().compile(node);
   return {
     key,
-    read(scope) {
+    kind: "derived",
+    derive(scope) {
       const value = evaluate(scope);
-      return isFault(value) ? undefined : [value];
+      return isFault(value) ? undefined : value;
     },
   };
 }
 
 function fieldOf(parent: Operand, name: string, isOptional: boolean): Operand {
-  return {
-    key: `${parent.key}.${isOptional ? "?" : ""}${name}`,
-    read(scope) {
-      const maps = parent.read(scope);
-      if (!maps || !spend(scope, STEPS_PER_VALUE * maps.length)) return undefined;
-      const values: unknown[] = [];
-      for (const map of maps) {
-        if (!isMap(map)) return undefined;
-        if (Object.hasOwn(map, name)) values.push(map[name]);
-        else if (!isOptional) return undefined;
-      }
-      return values;
-    },
-  };
+  return { key: `${parent.key}.${isOptional ? "?" : ""}${name}`, parent, kind: "field", name, isOptional };
 }
 
-/** The items of lists and the keys of maps. */
-function itemsOf(parent: Operand | undefined): Operand | undefined {
-  return (
-    parent && {
-      key: `${parent.key}[]`,
-      read(scope) {
-        const collections = parent.read(scope);
-        if (!collections) return undefined;
-        const values: unknown[] = [];
-        for (const collection of collections) {
-          const items = Array.isArray(collection) ? collection : isMap(collection) && Object.keys(collection);
-          if (!items || !spend(scope, STEPS_PER_VALUE * items.length)) return undefined;
-          if (collections.length === 1) return items;
-          for (const item of items) values.push(item);
-        }
-        return values;
-      },
-    }
-  );
-}
+const itemsOf = (parent: Operand | undefined): Operand | undefined =>
+  parent && { key: `${parent.key}[]`, parent, kind: "items" };

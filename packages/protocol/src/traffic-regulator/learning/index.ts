@@ -25,6 +25,7 @@ export { considerLearning } from "./lessons.ts";
 export {
   describePattern,
   Intervals,
+  isObject,
   matchesPattern,
   quotesValue,
   SignatureIndex,

@@ -1,27 +1,47 @@
-/** Finds the rules that may match a request, by reading each operand once and looking its values up. */
-import { Intervals, Substrings } from "../../learning/index.ts";
+/** Finds the rules that may match a request, by walking once over the tree of their operands and looking the values up. */
+import { Intervals, isObject, Substrings } from "../../learning/index.ts";
 import { type Guard, type Operand, RULE_STEPS_MAX, type RuleScope } from "../../rule-language.ts";
 
 /** A longer input is given to every rule, so that only the rules' own budget pays for it. */
 const INPUT_LENGTH_MAX = 4_096;
 const STEPS_MAX = RULE_STEPS_MAX / 10;
+const STEPS_PER_VALUE = 3;
 /** The two letters beyond ASCII that match an ASCII letter when case is ignored: long s and the Kelvin sign. */
 const FOLDS_TO_ASCII = /[\u017f\u212a]/;
 
-/** The guards on one operand. Rules are known by their position. */
-class OperandTable {
-  readonly #operand: Operand;
-  readonly #all: number[] = [];
+/**
+ * The guards on one operand. Rules are known by their position. Most of a lookup's time goes to cache misses, so a node
+ * has a copy of its step, and children are linked and not kept in an array.
+ */
+class OperandNode {
+  readonly #kind: Operand["kind"] | undefined;
+  readonly #name: string;
+  readonly #isOptional: boolean;
+  readonly #derive: ((scope: RuleScope, parent: unknown) => unknown) | undefined;
+  #firstChild: OperandNode | undefined;
+  #sibling: OperandNode | undefined;
   #values: Map<unknown, number[]> | undefined;
   #ranges: Intervals<number> | undefined;
   #texts: Substrings<number> | undefined;
+  readonly #parent: OperandNode | undefined;
+  /** The rules with a guard on this operand or on one below it. */
+  readonly #rules: number[] = [];
 
-  constructor(operand: Operand) {
-    this.#operand = operand;
+  /** Without arguments, it is the root. */
+  constructor(operand?: Operand, parent?: OperandNode) {
+    this.#kind = operand?.kind;
+    this.#name = operand?.kind === "field" ? operand.name : "";
+    this.#isOptional = operand?.kind === "field" && operand.isOptional;
+    this.#derive = operand?.kind === "derived" ? operand.derive : undefined;
+    this.#parent = parent;
+    if (!parent) return;
+    this.#sibling = parent.#firstChild;
+    parent.#firstChild = this;
   }
 
   add(guard: Guard, rule: number): void {
-    if (this.#all.at(-1) !== rule) this.#all.push(rule);
+    for (let node: OperandNode | undefined = this; node; node = node.#parent)
+      if (node.#rules.at(-1) !== rule) node.#rules.push(rule);
     if (guard.kind === "equals") {
       this.#values ??= new Map();
       this.#values.set(guard.value, [...(this.#values.get(guard.value) ?? []), rule]);
@@ -34,46 +54,69 @@ class OperandTable {
     }
   }
 
-  find(scope: RuleScope, found: Set<number>): void {
-    const values = this.#operand.read(scope);
-    if (values && this.#lookUp(values, found)) return;
-    for (const rule of this.#all) found.add(rule);
+  /** Looks up one value of this operand, and what is below it. The result is incomplete if the steps run out. */
+  find(scope: RuleScope, value: unknown, found: Set<number>): void {
+    scope.steps -= STEPS_PER_VALUE;
+    if (!this.#lookUp(value, found)) this.#addAll(scope, found);
+    for (let child = this.#firstChild; child && scope.steps >= 0; child = child.#sibling)
+      if (!child.#read(scope, value, found)) child.#addAll(scope, found);
   }
 
-  /** False if a value cannot be looked up. */
-  #lookUp(values: readonly unknown[], found: Set<number>): boolean {
-    for (const value of values) {
-      const rules = this.#values?.get(value);
-      if (rules) for (const rule of rules) found.add(rule);
-      if (this.#ranges) {
-        if (typeof value !== "number") return false;
-        this.#ranges.find(value, found);
-      }
-      if (this.#texts) {
-        if (typeof value !== "string" || FOLDS_TO_ASCII.test(value)) return false;
-        this.#texts.find(value, found);
-      }
+  /** False if the parent's value does not allow the step. */
+  #read(scope: RuleScope, parent: unknown, found: Set<number>): boolean {
+    scope.steps--;
+    if (this.#kind === "items") {
+      const items = Array.isArray(parent) ? parent : isObject(parent) && Object.keys(parent);
+      if (items) for (let at = 0; at < items.length && scope.steps >= 0; at++) this.find(scope, items[at], found);
+      return items !== false;
+    }
+    let value: unknown;
+    if (this.#derive) value = this.#derive(scope, parent);
+    else if (!isObject(parent)) return false;
+    else if (Object.hasOwn(parent, this.#name)) value = parent[this.#name];
+    if (value === undefined) return this.#isOptional;
+    this.find(scope, value, found);
+    return true;
+  }
+
+  /** False if the value cannot be looked up. */
+  #lookUp(value: unknown, found: Set<number>): boolean {
+    const rules = this.#values?.get(value);
+    if (rules) for (const rule of rules) found.add(rule);
+    if (this.#ranges) {
+      if (typeof value !== "number") return false;
+      this.#ranges.find(value, found);
+    }
+    if (this.#texts) {
+      if (typeof value !== "string" || FOLDS_TO_ASCII.test(value)) return false;
+      this.#texts.find(value, found);
     }
     return true;
+  }
+
+  #addAll(scope: RuleScope, found: Set<number>): void {
+    scope.steps -= this.#rules.length;
+    for (const rule of this.#rules) found.add(rule);
   }
 }
 
 export class RuleIndex<Rule> {
   readonly rules: readonly Rule[];
-  readonly #tables: readonly OperandTable[];
+  readonly #root = new OperandNode();
   readonly #unguarded: readonly Rule[];
   readonly #isUnguarded: readonly boolean[];
 
   constructor(rules: readonly Rule[], guardsOf: (rule: Rule) => readonly Guard[] | undefined) {
-    const tables = new Map<string, OperandTable>();
+    const nodes = new Map<string, OperandNode>();
+    const nodeOf = (operand: Operand | undefined): OperandNode => {
+      if (!operand) return this.#root;
+      const node = nodes.get(operand.key) ?? new OperandNode(operand, nodeOf(operand.parent));
+      nodes.set(operand.key, node);
+      return node;
+    };
     for (const [position, rule] of rules.entries())
-      for (const guard of guardsOf(rule) ?? []) {
-        const table = tables.get(guard.operand.key) ?? new OperandTable(guard.operand);
-        tables.set(guard.operand.key, table);
-        table.add(guard, position);
-      }
+      for (const guard of guardsOf(rule) ?? []) nodeOf(guard.operand).add(guard, position);
     this.rules = rules;
-    this.#tables = [...tables.values()];
     this.#isUnguarded = rules.map((rule) => guardsOf(rule) === undefined);
     this.#unguarded = rules.filter((_, position) => this.#isUnguarded[position]);
   }
@@ -84,8 +127,10 @@ export class RuleIndex<Rule> {
     const { steps } = scope;
     const found = new Set<number>();
     scope.steps = STEPS_MAX;
-    for (const table of this.#tables) table.find(scope, found);
+    this.#root.find(scope, undefined, found);
+    const isComplete = scope.steps >= 0;
     scope.steps = steps;
+    if (!isComplete) return this.rules;
     if (found.size === 0) return this.#unguarded;
     return this.rules.filter((_, position) => this.#isUnguarded[position] || found.has(position));
   }

@@ -5,13 +5,21 @@ import { foldCase } from "./text.ts";
 export class Intervals<Entry> {
   readonly #all: { readonly min: number; readonly max: number; readonly entry: Entry; reach: number }[] = [];
   #isSorted = true;
+  /** No interval has a number strictly between these two. Most numbers fall into the same gap as the one before. */
+  #gapFrom = 0;
+  #gapTo = 0;
 
   add(min: number, max: number, entry: Entry): void {
     this.#all.push({ min, max, entry, reach: max });
     this.#isSorted = false;
+    this.#gapTo = this.#gapFrom;
   }
 
   find(value: number, found: Set<Entry>): void {
+    if (value <= this.#gapFrom || value >= this.#gapTo) this.#search(value, found);
+  }
+
+  #search(value: number, found: Set<Entry>): void {
     const all = this.#all;
     if (!this.#isSorted) this.#sort();
     let low = 0;
@@ -19,6 +27,11 @@ export class Intervals<Entry> {
       const middle = (low + high) >> 1;
       if ((all[middle]?.min ?? 0) <= value) low = middle + 1;
       else high = middle;
+    }
+    const reach = low > 0 ? (all[low - 1]?.reach as number) : Number.NEGATIVE_INFINITY;
+    if (reach < value) {
+      this.#gapFrom = reach;
+      this.#gapTo = low < all.length ? (all[low]?.min as number) : Number.POSITIVE_INFINITY;
     }
     for (let index = low - 1; index >= 0; index--) {
       const interval = all[index];

@@ -114,3 +114,21 @@ test("matching a text takes linear work, and an input that needs too much is sus
   });
   expect(found.map(({ mode }) => mode)).toEqual(["suspect"]);
 });
+
+test("a range that is added where earlier numbers matched nothing is found, up to its ends", () => {
+  const index = new SignatureIndex();
+  const add = (id: string, min: number, max: number) =>
+    index.add({
+      id,
+      mode: "enforce",
+      pattern: { operation: "put", anyOf: [[{ kind: "range", path: ["x"], min, max }]] },
+    });
+  const match = (x: number) =>
+    index.match({ operation: "put", principal: "ann", inputText: `{"x":${x}}` }).map(({ id }) => id);
+  add("low", 0, 10);
+  add("high", 90, 100);
+  expect([50, 10, 50, 90, 101, 100, -1, 0].flatMap(match)).toEqual(["low", "high", "high", "low"]);
+  expect(match(50)).toEqual([]);
+  add("middle", 40, 60);
+  expect(match(50)).toEqual(["middle"]);
+});

@@ -32,11 +32,11 @@ const NONE: readonly never[] = [];
 
 /** The clauses that are filed under one field name. */
 class FieldTable<Entry> {
-  readonly #always: Entry[] = [];
+  #always: Entry[] | undefined;
   #values: Map<unknown, Entry[]> | undefined;
   #numbers: Intervals<Entry> | undefined;
   #lengths: Intervals<Entry> | undefined;
-  readonly #texts: { readonly decodings: readonly TextDecoding[]; readonly table: Substrings<Entry> }[] = [];
+  #texts: { readonly decodings: readonly TextDecoding[]; readonly table: Substrings<Entry> }[] | undefined;
 
   /** Without a condition, the entry is a candidate whenever the field is present. */
   add(condition: Condition | undefined, entry: Entry): void {
@@ -53,10 +53,14 @@ class FieldTable<Entry> {
         condition.kind === "text" ? Math.max(0, ...condition.parts.map((part) => part.min ?? 0)) : condition.min;
       this.#lengths ??= new Intervals();
       this.#lengths.add(min, Number.MAX_VALUE, entry);
-    } else this.#always.push(entry);
+    } else {
+      this.#always ??= [];
+      this.#always.push(entry);
+    }
   }
 
   #substrings(decodings: readonly TextDecoding[]): Substrings<Entry> {
+    this.#texts ??= [];
     const known = this.#texts.find((each) => each.decodings.join() === decodings.join());
     if (known) return known.table;
     const table = new Substrings<Entry>();
@@ -65,11 +69,12 @@ class FieldTable<Entry> {
   }
 
   find(value: unknown, found: Set<Entry>): void {
-    for (const entry of this.#always) found.add(entry);
-    for (const entry of this.#values?.get(value) ?? NONE) found.add(entry);
+    if (this.#always) for (const entry of this.#always) found.add(entry);
+    const equal = this.#values?.get(value);
+    if (equal) for (const entry of equal) found.add(entry);
     if (typeof value === "number") this.#numbers?.find(value, found);
     else this.#lengths?.find(lengthOf(value), found);
-    if (typeof value !== "string") return;
+    if (typeof value !== "string" || !this.#texts) return;
     for (const { decodings, table } of this.#texts) {
       table.find(value, found);
       const decoded = decode(value, decodings);
@@ -117,8 +122,9 @@ class OperationTable<Signature extends IndexedSignature> {
   find(value: unknown, table: FieldTable<Clause<Signature>> | undefined, found: Set<Clause<Signature>>): void {
     table?.find(value, found);
     this.#anyField?.find(value, found);
+    if (typeof value !== "object") return;
     if (Array.isArray(value)) for (const item of value) this.find(item, table, found);
-    else if (isObject(value)) for (const key of Object.keys(value)) this.find(value[key], this.#fields.get(key), found);
+    else if (isObject(value)) for (const key in value) this.find(value[key], this.#fields.get(key), found);
   }
 }
 
