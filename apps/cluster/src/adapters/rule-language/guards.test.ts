@@ -95,3 +95,9 @@ test("every rule is a candidate if the lookup itself runs out of steps", () => {
   expect(index.candidates(padded(10))).toEqual([rules[7]]);
   expect(index.candidates(padded(1_300))).toHaveLength(400);
 });
+
+test("a field that every object inherits counts as missing", () => {
+  const index = new RuleIndex([compile("input.toString == 1")], ({ guards }) => guards);
+  expect(index.candidates(scopeOf({}))).toHaveLength(1);
+  expect(index.candidates(scopeOf({ toString: 2 }))).toHaveLength(0);
+});

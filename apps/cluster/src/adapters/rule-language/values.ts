@@ -95,20 +95,22 @@ export interface Contents {
 /** The strings and keys at any depth. The result is incomplete if the budget is exhausted afterwards. */
 export function contentsOf(scope: RuleScope, root: unknown): Contents {
   const contents: Contents = { strings: [], keys: [], depth: 0 };
-  const visit = (value: unknown, depth: number): void => {
-    if (!spend(scope, 2)) return;
-    if (typeof value === "string") contents.strings.push(value);
-    if (typeof value !== "object" || value === null) return;
-    contents.depth = Math.max(contents.depth, depth);
-    if (Array.isArray(value)) {
-      for (const item of value) visit(item, depth + 1);
-      return;
-    }
-    for (const key of keysOf(scope, value as JsonMap)) {
-      contents.keys.push(key);
-      visit((value as JsonMap)[key], depth + 1);
-    }
-  };
-  visit(root, 1);
+  collect(scope, contents, root, 1);
   return contents;
+}
+
+function collect(scope: RuleScope, contents: Contents, value: unknown, depth: number): void {
+  if (!spend(scope, 2)) return;
+  if (typeof value === "string") contents.strings.push(value);
+  if (typeof value !== "object" || value === null) return;
+  contents.depth = Math.max(contents.depth, depth);
+  if (Array.isArray(value)) {
+    for (const item of value) collect(scope, contents, item, depth + 1);
+    return;
+  }
+  for (const key in value) {
+    spend(scope, KEY_COST);
+    contents.keys.push(key);
+    collect(scope, contents, (value as JsonMap)[key], depth + 1);
+  }
 }

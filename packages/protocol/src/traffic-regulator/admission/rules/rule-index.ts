@@ -6,8 +6,6 @@ import { type Guard, type Operand, RULE_STEPS_MAX, type RuleScope } from "../../
 const INPUT_LENGTH_MAX = 4_096;
 const STEPS_MAX = RULE_STEPS_MAX / 10;
 const STEPS_PER_VALUE = 3;
-/** The two letters beyond ASCII that match an ASCII letter when case is ignored: long s and the Kelvin sign. */
-const FOLDS_TO_ASCII = /[\u017f\u212a]/;
 
 /**
  * The guards on one operand. Rules are known by their position. Most of a lookup's time goes to cache misses, so a node
@@ -17,6 +15,8 @@ class OperandNode {
   readonly #kind: Operand["kind"] | undefined;
   readonly #name: string;
   readonly #isOptional: boolean;
+  /** Such as `constructor`, which an object has even if its JSON did not. */
+  readonly #isInherited: boolean;
   readonly #derive: ((scope: RuleScope, parent: unknown) => unknown) | undefined;
   #firstChild: OperandNode | undefined;
   #sibling: OperandNode | undefined;
@@ -32,6 +32,7 @@ class OperandNode {
     this.#kind = operand?.kind;
     this.#name = operand?.kind === "field" ? operand.name : "";
     this.#isOptional = operand?.kind === "field" && operand.isOptional;
+    this.#isInherited = this.#name in Object.prototype;
     this.#derive = operand?.kind === "derived" ? operand.derive : undefined;
     this.#parent = parent;
     if (!parent) return;
@@ -73,7 +74,7 @@ class OperandNode {
     let value: unknown;
     if (this.#derive) value = this.#derive(scope, parent);
     else if (!isObject(parent)) return false;
-    else if (Object.hasOwn(parent, this.#name)) value = parent[this.#name];
+    else if (!this.#isInherited || Object.hasOwn(parent, this.#name)) value = parent[this.#name];
     if (value === undefined) return this.#isOptional;
     this.find(scope, value, found);
     return true;
@@ -88,7 +89,7 @@ class OperandNode {
       this.#ranges.find(value, found);
     }
     if (this.#texts) {
-      if (typeof value !== "string" || FOLDS_TO_ASCII.test(value)) return false;
+      if (typeof value !== "string") return false;
       this.#texts.find(value, found);
     }
     return true;
@@ -103,6 +104,8 @@ class OperandNode {
 export class RuleIndex<Rule> {
   readonly rules: readonly Rule[];
   readonly #root = new OperandNode();
+  /** Empty between requests. */
+  readonly #found = new Set<number>();
   readonly #unguarded: readonly Rule[];
   readonly #isUnguarded: readonly boolean[];
 
@@ -125,13 +128,14 @@ export class RuleIndex<Rule> {
   candidates(scope: RuleScope): readonly Rule[] {
     if (scope.request.inputText.length > INPUT_LENGTH_MAX) return this.rules;
     const { steps } = scope;
-    const found = new Set<number>();
+    const found = this.#found;
     scope.steps = STEPS_MAX;
     this.#root.find(scope, undefined, found);
     const isComplete = scope.steps >= 0;
     scope.steps = steps;
-    if (!isComplete) return this.rules;
-    if (found.size === 0) return this.#unguarded;
-    return this.rules.filter((_, position) => this.#isUnguarded[position] || found.has(position));
+    if (isComplete && found.size === 0) return this.#unguarded;
+    const rules = this.rules.filter((_, position) => !isComplete || this.#isUnguarded[position] || found.has(position));
+    found.clear();
+    return rules;
   }
 }

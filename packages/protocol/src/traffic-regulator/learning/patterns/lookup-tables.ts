@@ -55,10 +55,18 @@ export class Intervals<Entry> {
 const GRAM_LENGTH = 4;
 const BITS_PER_CHARACTER = 7;
 
-/** Shifts a character into a code of the last four. Case is folded, and characters beyond ASCII collide. */
+/** The two letters beyond ASCII that RE2 takes for an ASCII letter when it ignores case. */
+const [LONG_S, KELVIN_SIGN] = [0x17f, 0x212a];
+
+/** Case is folded, and characters beyond ASCII collide. */
+function bitsOf(character: number): number {
+  if (character < 0x80) return character >= 65 && character <= 90 ? character + 32 : character;
+  return character === LONG_S ? 115 : character === KELVIN_SIGN ? 107 : character & 0x7f;
+}
+
+/** Shifts a character into a code of the last four. */
 const roll = (code: number, character: number): number =>
-  ((code << BITS_PER_CHARACTER) | ((character >= 65 && character <= 90 ? character + 32 : character) & 0x7f)) &
-  0xfffffff;
+  ((code << BITS_PER_CHARACTER) | bitsOf(character)) & 0xfffffff;
 
 const maskOf = (length: number): number => 2 ** (BITS_PER_CHARACTER * length) - 1;
 const filterBit = (code: number): number => Math.imul(code, 0x9e3779b1) >>> 16;
@@ -77,6 +85,7 @@ export class Substrings<Entry> {
   readonly #grams = new Set<string>();
   /** While there are few substrings, native code rules out most texts much faster. */
   #mayOccur: RegExp | undefined;
+  #areFew = true;
 
   /** All the literals occur in every match. The entry is filed under their longest and least shared substring. */
   add(literals: readonly string[], entry: Entry): void {
@@ -94,15 +103,18 @@ export class Substrings<Entry> {
     entries.push(entry);
     this.#byCode.set(best.code, entries);
     if (!this.#masks.includes(maskOf(length))) this.#masks.push(maskOf(length));
-    if (this.#grams.size <= NATIVE_GRAMS_MAX) this.#grams.add(best.gram);
+    if (this.#areFew) this.#areFew = this.#grams.add(best.gram).size <= NATIVE_GRAMS_MAX;
     this.#mayOccur = undefined;
     const bit = filterBit(best.code);
     this.#filter[bit >> 3] = (this.#filter[bit >> 3] ?? 0) | (1 << (bit & 7));
   }
 
   find(text: string, found: Set<Entry>): void {
-    if (this.#grams.size <= NATIVE_GRAMS_MAX) {
-      this.#mayOccur ??= new RegExp([...this.#grams].map(escaped).join("|"), "i");
+    if (this.#areFew) {
+      this.#mayOccur ??= new RegExp(
+        [...this.#grams, ...String.fromCharCode(LONG_S, KELVIN_SIGN)].map(escaped).join("|"),
+        "i",
+      );
       if (!this.#mayOccur.test(text)) return;
     }
     const [masks, filter] = [this.#masks, this.#filter];
