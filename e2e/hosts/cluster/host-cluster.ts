@@ -170,15 +170,20 @@ export class HostCluster {
     return until("every node and server is up", limitMs, probe, POLL_MS);
   }
 
+  /** Retries, because a manager that has lost its lease restarts when its host is reachable again. */
+  #nodes(): Promise<{ name: string; address: string }[]> {
+    return until("the list of nodes", 30_000, () => ask(this.place, "cluster.nodes"), POLL_MS);
+  }
+
   async hostOf(node: string): Promise<Host> {
-    const nodes: { name: string; address: string }[] = await ask(this.place, "cluster.nodes");
+    const nodes = await this.#nodes();
     const address = nodes.find(({ name }) => name === node)?.address;
     return [...this.#hosts].find((host) => host.address === address) ?? assert.fail(`there is no node ${node}`);
   }
 
   /** The node of a host that has only one. */
   async nodeOf({ name, address }: Host): Promise<string> {
-    const nodes: { name: string; address: string }[] = await ask(this.place, "cluster.nodes");
+    const nodes = await this.#nodes();
     return nodes.find((node) => node.address === address)?.name ?? assert.fail(`${name} is not in the cluster`);
   }
 

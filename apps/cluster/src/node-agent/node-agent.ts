@@ -64,6 +64,7 @@ class NodeAgent {
   #isRemoved = false;
   readonly #processors = new ProcessorReader();
   readonly #startedAt = Date.now();
+  #reports = 0;
   readonly #detectors: DetectorFeeds;
   readonly #figures: FiguresReader;
   readonly #starts: ServerStarts;
@@ -300,6 +301,7 @@ class NodeAgent {
     this.#saved.save(servers);
     const processes = [...this.#companionProcesses(), ...this.#starts.tend([...this.#runners.values()])];
     const figures = this.#figures.readIfDue(performance.now(), servers);
+    const sequence = ++this.#reports;
     for (const peer of this.#server.peers) {
       if (peer.component !== "configuration-manager") continue;
       this.#server.send(peer.server, {
@@ -307,6 +309,7 @@ class NodeAgent {
         node,
         pid: process.pid,
         startedAt: this.#startedAt,
+        sequence,
         at: Date.now(),
         membershipVersion: this.#appliedVersion,
         servers: servers.filter((report) => report.server !== "console"),

@@ -165,6 +165,8 @@ export type HealthReportMessage = {
   readonly pid: number;
   /** When the agent's process began, milliseconds since 1970. */
   readonly startedAt?: number;
+  /** Counts the reports of the agent's process. */
+  readonly sequence?: number;
   readonly at: number;
   readonly membershipVersion: number;
   readonly servers: readonly ServerReport[];

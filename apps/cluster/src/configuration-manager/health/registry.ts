@@ -43,6 +43,8 @@ export interface NodeView {
   pid: number | null;
   /** When its agent's process started, in epoch milliseconds; null if not reported. */
   startedAt: number | null;
+  /** Of its agent's latest report. */
+  sequence?: number | undefined;
   membershipVersion: number;
   lastReportAt: number | null;
   /** How far its clock was ahead of the manager's at that report. */
@@ -78,6 +80,10 @@ export const writeFaultOf = ({ diskFault, health }: ServerView): string | undefi
   diskFault ?? (health?.condition === undefined ? undefined : "its disk is full");
 
 export const isLive = (view: ServerView): boolean => view.state === "up" && writeFaultOf(view) === undefined;
+
+/** After a reboot, and in containers, a new agent may have the pid of the previous one. */
+const isOfSameAgent = (node: NodeView, message: HealthReportMessage): boolean =>
+  node.pid === message.pid && node.startedAt === (message.startedAt ?? null);
 
 export interface RegistryListener {
   readonly onEnded: (view: ServerView, ended: EndedProcess) => void;
@@ -207,17 +213,27 @@ export class Registry {
     this.#memory.changed();
   }
 
+  /**
+   * After a partition, an old connection can deliver its reports later than a new one. Such a report names processes that
+   * have since been replaced, so it would make their successors seem to have exited.
+   */
+  isOutdated(from: string, message: HealthReportMessage): boolean {
+    const node = this.#nodes.get(from);
+    if (node?.sequence === undefined || message.sequence === undefined) return false;
+    return isOfSameAgent(node, message) && message.sequence < node.sequence;
+  }
+
   takeReport(from: string, message: HealthReportMessage): void {
     const node = this.#nodes.get(from);
     if (!node || message.node !== from) return;
-    // After a reboot, and in containers, a new agent may have the pid of the previous one.
-    const isNewAgent = node.pid !== message.pid || node.startedAt !== (message.startedAt ?? null);
+    const isNewAgent = !isOfSameAgent(node, message);
     node.heardAtMs = this.#clock.at(performance.now());
     node.lastReportAt = Date.now();
     node.clockOffsetMs = message.at - node.lastReportAt;
     node.heartbeats.beat(node.lastReportAt);
     node.pid = message.pid;
     node.startedAt = message.startedAt ?? null;
+    node.sequence = message.sequence;
     node.membershipVersion = message.membershipVersion;
     node.host = message.host;
     const { figures } = message;

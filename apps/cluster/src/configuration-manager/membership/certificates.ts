@@ -113,6 +113,10 @@ export class CertificateDesk {
     return true;
   }
 
+  isRevoked(serial: string): boolean {
+    return Object.hasOwn(this.#memory.value.revoked, serial);
+  }
+
   get revokedSerials(): string[] {
     return Object.keys(this.#memory.value.revoked);
   }

@@ -90,11 +90,18 @@ export class ProcessControl {
       this.discard(server, report.incarnation);
   }
 
-  /** Repeats orders that a partition or a failover of the manager has lost. Such a process could never serve again. */
+  /**
+   * Ends the running processes that could never serve again: those whose order a partition or a failover of the manager
+   * has lost, and those whose certificate is revoked for any other reason.
+   */
   repeatDiscards(): void {
-    const { server: links, registry } = this.#parts;
+    const { server: links, registry, certificates } = this.#parts;
     for (const { server, node, state, since, report } of registry.servers) {
-      if (state !== "discarded" || report?.state !== "running") continue;
+      if (report?.state !== "running") continue;
+      if (state !== "discarded") {
+        if (certificates.isRevoked(report.serial)) this.discard(server, report.incarnation);
+        continue;
+      }
       const agent = registry.node(node);
       if (agent?.state === "up" && (agent.lastReportAt ?? 0) > since + ORDER_LOST_MS)
         links.send(node, { kind: "processOrder", server, incarnation: report.incarnation, action: "shutDown" });

@@ -32,7 +32,7 @@ export function takeAgentMessage(parts: AgentMessageParts, node: string, message
   const field = parts.nodes.isHere(node) ? undefined : invalidField(message);
   if (field !== undefined) parts.server.log.warn({ node, kind: message.kind, field }, "ignoring an invalid message");
   else if (message.kind === "certify") void parts.control.certify(node, message);
-  else takeReport(parts, node, message);
+  else if (!parts.registry.isOutdated(node, message)) takeReport(parts, node, message);
 }
 
 function takeReport(parts: AgentMessageParts, node: string, received: HealthReportMessage): void {

@@ -57,6 +57,7 @@ const report = z.object({
   node: name,
   pid,
   startedAt: time.optional(),
+  sequence: z.int().optional(),
   at: time,
   membershipVersion: time.int(),
   servers: z.array(serverReport).max(SERVERS_MAX),
