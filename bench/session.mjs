@@ -19,6 +19,10 @@ export class Session {
   #folder;
   #portBase;
   #peerPortBase = freePortBlock();
+  /** @type {Promise<unknown> | undefined} */
+  #starting;
+  /** @type {Promise<void> | undefined} */
+  #closing;
 
   /** @param {string} folder that is empty @param {number} portBase of 100 free ports for a cluster */
   constructor(folder, portBase) {
@@ -57,8 +61,10 @@ export class Session {
     };
     mkdirSync(place.folder, { recursive: true });
     for (const [name, start] of Object.entries(starts)) {
+      if (this.#closing) throw new Error("the benchmark was interrupted");
       this.tell(`${part}: starting ${name}`);
-      this.#running.set(name, await start(application, place));
+      this.#starting = start(application, place).then((system) => this.#running.set(name, system));
+      await this.#starting;
     }
   }
 
@@ -104,8 +110,15 @@ export class Session {
     for (const { stop } of stopping) await stop();
   }
 
-  async close() {
+  close() {
+    this.#closing ??= this.#stopAll();
+    return this.#closing;
+  }
+
+  /** Waits for a system that is starting, which would otherwise outlive an interrupted run. */
+  async #stopAll() {
     this.#generator.stop();
+    await this.#starting?.catch(() => undefined);
     await this.stopSystems();
   }
 }
