@@ -1,3 +1,4 @@
+import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -19,7 +20,10 @@ test.each([
   [12, "servers"],
   [75, "Postgres"],
 ])("a port that another program holds on all addresses is refused with its name (offset %i)", async (offset, what) => {
+  // The listing of our descriptors reuses this number, which is closed again before the socket's is looked at.
+  const lower = openSync("/dev/null", "r");
   const port = await takePort();
+  closeSync(lower);
   const cluster = { portBase: port - offset, nodes: [] as unknown } as ClusterFile;
   const message = await checkPorts(cluster, true).then(
     () => "free",

@@ -102,7 +102,7 @@ function processWithSocket(inode: string): string | undefined {
   for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
     try {
       for (const descriptor of readdirSync(`/proc/${pid}/fd`)) {
-        if (readlinkSync(`/proc/${pid}/fd/${descriptor}`) === `socket:[${inode}]`) {
+        if (targetOf(`/proc/${pid}/fd/${descriptor}`) === `socket:[${inode}]`) {
           return `${readFileSync(`/proc/${pid}/comm`, "utf8").trim()} (pid ${pid})`;
         }
       }
@@ -111,4 +111,13 @@ function processWithSocket(inode: string): string | undefined {
     }
   }
   return undefined;
+}
+
+/** Undefined for a descriptor that was closed after it was listed, which is common in a busy process. */
+function targetOf(descriptor: string): string | undefined {
+  try {
+    return readlinkSync(descriptor);
+  } catch {
+    return undefined;
+  }
 }
