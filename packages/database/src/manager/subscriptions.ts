@@ -68,12 +68,13 @@ export class SubscriptionRepository {
     return current.verificationFailures < verificationFailuresMax ? "wrong-code" : "void";
   }
 
-  /** Records that deliveries to the address fail, with the latest reason and the time of the first. */
-  async flag(id: string, because: string, at: Date): Promise<void> {
-    await this.#client.$executeRaw`
+  /** Records that deliveries to the address fail, with the latest reason and the time of the first. False if it is gone. */
+  async flag(id: string, because: string, at: Date): Promise<boolean> {
+    const count = await this.#client.$executeRaw`
       UPDATE "AlertSubscription" SET "flaggedBecause" = ${storableText(because)},
              "flaggedAt" = coalesce("flaggedAt", to_timestamp(${at.getTime()} / 1000.0))
        WHERE "id" = ${id}`;
+    return count > 0;
   }
 
   async unflag(id: string): Promise<void> {

@@ -9,6 +9,7 @@ import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } fro
 import { retryDelayMs } from "./alert-deliverer.ts";
 import { Alerts } from "./alerts.ts";
 import { Incidents } from "./incidents.ts";
+import { DeadChannels } from "./senders/dead-channels.ts";
 import { unsubscribeUrl } from "./unsubscribe.ts";
 
 let manager: TestDatabase;
@@ -253,6 +254,22 @@ test("a failing address is reported through another subscription", async () => {
   gone = "";
   await alerts.remove(dead);
   await alerts.remove(other);
+});
+
+test("a send that fails while its subscription is removed leaves no incident open", async () => {
+  const open = new Set<string>();
+  const channels = new DeadChannels(manager.database, {
+    report: async ({ key }) => void open.add(key),
+    close: async (key) => void open.delete(key),
+  });
+  const id = await subscribeToIncidents();
+  const subscription = await manager.database.answering((store) => store.subscriptions.get(id));
+  if (!subscription) throw new Error("the subscription was not stored");
+  await Promise.all([channels.failed(subscription, "410"), channels.removed(id)]);
+  expect([...open], "a failure just before the removal").toEqual([]);
+  await alerts.remove(id);
+  await channels.failed(subscription, "410");
+  expect([...open], "a failure after the removal").toEqual([]);
 });
 
 test("a silenced incident is alerted when the silence ends, if it is still open", async () => {

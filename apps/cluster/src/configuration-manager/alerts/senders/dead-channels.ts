@@ -14,14 +14,21 @@ const keyOf = (subscriptionId: string): string => `${KIND}:${subscriptionId}`;
 export class DeadChannels {
   readonly #database: ManagerDatabase;
   readonly #incidents: Pick<Incidents, "report" | "close">;
+  #tail: Promise<unknown> = Promise.resolve();
 
   constructor(database: ManagerDatabase, incidents: Pick<Incidents, "report" | "close">) {
     this.#database = database;
     this.#incidents = incidents;
   }
 
-  async failed({ id, channel, address, owner, verifiedAt }: AlertSubscription, problem: string): Promise<void> {
-    await this.#database.persistently((store) => store.subscriptions.flag(id, problem, new Date()));
+  failed(subscription: AlertSubscription, problem: string): Promise<void> {
+    return this.#inOrder(() => this.#flag(subscription, problem));
+  }
+
+  async #flag({ id, channel, address, owner, verifiedAt }: AlertSubscription, problem: string): Promise<void> {
+    const exists = await this.#database.persistently((store) => store.subscriptions.flag(id, problem, new Date()));
+    // It was removed during the send, so nothing would ever close an incident about it.
+    if (!exists) return;
     // An unverified address raises no incident: its owner sees the error where they entered it.
     if (verifiedAt === null) return;
     const subject = shownAddress(channel, address);
@@ -50,6 +57,13 @@ export class DeadChannels {
   }
 
   removed(subscriptionId: string): Promise<void> {
-    return this.#incidents.close(keyOf(subscriptionId), "the subscription was removed");
+    return this.#inOrder(() => this.#incidents.close(keyOf(subscriptionId), "the subscription was removed"));
+  }
+
+  /** So that a removal closes the incident of a failure that is still being recorded. */
+  #inOrder(work: () => Promise<void>): Promise<void> {
+    const done = this.#tail.then(work);
+    this.#tail = done.catch(() => undefined);
+    return done;
   }
 }
