@@ -4,7 +4,9 @@
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { projectRoot } from "../setup/workspaces.mjs";
 import { runGroup } from "../test/process-group.mjs";
 
 /** @typedef {import("../test/count.mjs").Count} Count */
@@ -14,8 +16,28 @@ import { runGroup } from "../test/process-group.mjs";
  * @property {number} numPassedTests
  * @property {number} numFailedTests
  * @property {number} numTodoTests
- * @property {{ status: string, assertionResults: unknown[] }[]} testResults
+ * @property {VitestFile[]} testResults
  */
+
+/** @typedef {{ status: string, fullName: string, failureMessages: string[] | null }} VitestTest */
+/** @typedef {{ name: string, status: string, message: string, assertionResults: VitestTest[] }} VitestFile */
+
+const MAX_ERROR_CHARACTERS = 300;
+
+/**
+ * @param {VitestFile} file
+ * @returns {string[]} one line for each failed test, or one for the file if it failed outside its tests
+ */
+function failuresOf({ name, status, message, assertionResults }) {
+  const path = relative(projectRoot, name);
+  /** @param {string} text */
+  const summary = (text) =>
+    stripVTControlCharacters(text).split("\n    at ")[0]?.replace(/\s+/g, " ").slice(0, MAX_ERROR_CHARACTERS);
+  const lines = assertionResults
+    .filter((test) => test.status === "failed")
+    .map(({ fullName, failureMessages }) => `${path} > ${fullName}: ${summary(failureMessages?.[0] ?? "")}`);
+  return lines.length === 0 && status === "failed" ? [`${path}: ${summary(message)}`] : lines;
+}
 
 /**
  * @param {VitestReport} report
@@ -25,9 +47,11 @@ export function countVitest(report) {
   const brokenFiles = report.testResults.filter(
     ({ status, assertionResults }) => status === "failed" && assertionResults.length === 0,
   ).length;
+  const failures = report.testResults.flatMap(failuresOf);
   return {
     passed: report.numPassedTests,
     failed: report.numFailedTests + report.numTodoTests + brokenFiles,
+    ...(failures.length > 0 && { failures }),
   };
 }
 

@@ -5,6 +5,7 @@
  * @property {number} passed
  * @property {number} failed
  * @property {string} [reason] one line on why it failed, when the output does not say
+ * @property {string[]} [failures] one line for each failed test: its file, name and error
  */
 
 /**
@@ -16,6 +17,22 @@ export function sum(counts) {
     passed: counts.reduce((total, { passed }) => total + passed, 0),
     failed: counts.reduce((total, { failed }) => total + failed, 0),
   };
+}
+
+const MAX_FAILURES_LISTED = 10;
+
+/**
+ * What failed in a part, for the end of the output, because a CI log often keeps only its last lines.
+ * @param {string} part
+ * @param {Count} count
+ * @returns {string[]}
+ */
+export function describeFailures(part, { failed, reason, failures = [] }) {
+  if (failed === 0) return [];
+  const lines = failures.slice(0, MAX_FAILURES_LISTED);
+  if (failures.length > lines.length) lines.push(`and ${failures.length - lines.length} more`);
+  if (reason !== undefined) lines.push(reason);
+  return lines.map((line) => `FAILED ${part}: ${line}`);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { countVitest } from "../check/unit.mjs";
-import { countFromLastLine, sum } from "./count.mjs";
+import { projectRoot } from "../setup/workspaces.mjs";
+import { countFromLastLine, describeFailures, sum } from "./count.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
 import { countSimulation, expectedFaults } from "./simulation.mjs";
@@ -56,11 +57,30 @@ describe("reports of test runners", () => {
       numPendingTests: 1,
       numTodoTests: 1,
       testResults: [
-        { status: "failed", assertionResults: [] },
-        { status: "failed", assertionResults: [{}] },
+        { name: `${projectRoot}/a.test.ts`, status: "failed", message: "Cannot find module", assertionResults: [] },
+        {
+          name: `${projectRoot}/b.test.ts`,
+          status: "failed",
+          message: "",
+          assertionResults: [
+            { status: "passed", fullName: "adds", failureMessages: [] },
+            { status: "failed", fullName: "divides", failureMessages: ["expected 1\nto be 2\n    at b.test.ts:3"] },
+          ],
+        },
       ],
     };
-    expect(countVitest(report)).toEqual({ passed: 5, failed: 3 });
+    expect(countVitest(report)).toEqual({
+      passed: 5,
+      failed: 3,
+      failures: ["a.test.ts: Cannot find module", "b.test.ts > divides: expected 1 to be 2"],
+    });
+  });
+
+  test("a failed browser test is named", () => {
+    const stats = { expected: 1, unexpected: 1, flaky: 0, skipped: 0 };
+    const specs = [true, false].map((ok) => ({ ok, file: "a.spec.ts", title: ok ? "opens" : "saves" }));
+    const report = JSON.stringify({ stats, suites: [{ suites: [{ specs }] }] });
+    expect(countPlaywright(report, 1).failures).toEqual(["a.spec.ts > saves"]);
   });
 
   test("a skipped or flaky browser test counts as failed", () => {
@@ -73,6 +93,13 @@ describe("reports of test runners", () => {
     const stats = { expected: 0, unexpected: 0, flaky: 0, skipped: 0 };
     expect(countPlaywright(JSON.stringify({ stats }), 0)).toMatchObject({ failed: 1, reason: "ran no test" });
   });
+});
+
+test("the summary lists the first ten failures of a part and its reason, and nothing for a part that passed", () => {
+  const failures = Array.from({ length: 12 }, (_, index) => `test ${index}`);
+  const lines = describeFailures("unit", { passed: 0, failed: 12, failures, reason: "timed out" });
+  expect(lines.slice(9)).toEqual(["FAILED unit: test 9", "FAILED unit: and 2 more", "FAILED unit: timed out"]);
+  expect(describeFailures("hosts", { passed: 0, failed: 0, reason: "skipped" })).toEqual([]);
 });
 
 test("parts add up", () => {

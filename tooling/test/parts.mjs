@@ -96,7 +96,8 @@ async function runHostTests(limitMs, ending = ".e2e.ts") {
   const total = sum(counts);
   const skipped = total.passed + total.failed === 0 && "skipped, because test hosts need root and Linux namespaces";
   const reason = counts.find((count) => count.reason !== undefined)?.reason ?? skipped;
-  return { ...total, ...(reason && { reason }) };
+  const failures = counts.flatMap((count) => count.failures ?? []);
+  return { ...total, ...(reason && { reason }), ...(failures.length > 0 && { failures }) };
 }
 
 /**

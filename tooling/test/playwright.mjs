@@ -3,6 +3,8 @@
  */
 
 /** @typedef {import("./count.mjs").Count} Count */
+/** @typedef {{ specs?: { ok: boolean, file: string, title: string }[], suites?: Suite[] }} Suite */
+/** @typedef {Suite & { stats?: { expected: number, unexpected: number, flaky: number, skipped: number } }} Report */
 
 /**
  * @param {string} report the JSON report; empty when there is none
@@ -11,24 +13,34 @@
  * @returns {Count}
  */
 export function countPlaywright(report, code, reason) {
-  const stats = readStats(report);
+  const { stats, ...root } = parse(report);
   if (stats === undefined)
     return { passed: 0, failed: 1, reason: reason ?? `Playwright exited with code ${code}, without a report` };
   const passed = stats.expected;
   const failed = stats.unexpected + stats.flaky + stats.skipped;
-  if (failed > 0) return { passed, failed };
+  const failures = failuresOf(root);
+  if (failed > 0) return { passed, failed, ...(failures.length > 0 && { failures }) };
   if (code !== 0) return { passed, failed: 1, reason: reason ?? `Playwright exited with code ${code}` };
   return passed === 0 ? { passed, failed: 1, reason: "ran no test" } : { passed, failed };
 }
 
 /**
- * @param {string} report
- * @returns {{ expected: number, unexpected: number, flaky: number, skipped: number } | undefined}
+ * @param {Suite} suite
+ * @returns {string[]}
  */
-function readStats(report) {
+function failuresOf({ specs = [], suites = [] }) {
+  const own = specs.filter(({ ok }) => !ok).map(({ file, title }) => `${file} > ${title}`);
+  return [...own, ...suites.flatMap(failuresOf)];
+}
+
+/**
+ * @param {string} report
+ * @returns {Report} empty if it is not JSON
+ */
+function parse(report) {
   try {
-    return JSON.parse(report).stats;
+    return JSON.parse(report) ?? {};
   } catch {
-    return undefined;
+    return {};
   }
 }

@@ -3,7 +3,7 @@
  * failure, and ends with the one line `N passed, N failed` (with `--json`: the same as JSON, with the parts).
  * Flags: `--full` adds the long parts, `--parts a,b` runs only those, `--json`.
  */
-import { sum } from "./count.mjs";
+import { describeFailures, sum } from "./count.mjs";
 import { furtherParts, usualParts } from "./parts.mjs";
 
 /** @typedef {import("./count.mjs").Count} Count */
@@ -80,6 +80,8 @@ async function main(args) {
   const total = sum(results);
   if (isInterrupted) total.failed += 1;
   process.stdout.write("\n");
+  for (const line of results.flatMap((result) => describeFailures(result.name, result)))
+    process.stdout.write(`${line}\n`);
   for (const { name, passed, failed, seconds } of results) {
     process.stdout.write(
       `${name.padEnd(14)} ${String(passed).padStart(5)} passed ${String(failed).padStart(3)} failed ${seconds} s\n`,
