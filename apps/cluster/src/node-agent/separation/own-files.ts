@@ -25,14 +25,16 @@ import { isFolder, type Mount } from "./view.ts";
 /** The ids of one process. It also has a group with the number of its user. */
 export interface ServerIds {
   readonly user: number;
-  /** All servers of the cluster, for the bundles. */
+  /** All separated processes of the cluster, for the folders above their own. */
   readonly servers: number;
+  /** All of them but the console. */
+  readonly bundles: number;
   /** The processes of drills, for the file that they share. */
   readonly drills: number;
 }
 
 const WITH_JOURNAL: readonly string[] = ["state-replica", "state-master", "traffic-regulator"];
-const ROOT: ServerIds = { user: 0, servers: 0, drills: 0 };
+const ROOT: ServerIds = { user: 0, servers: 0, bundles: 0, drills: 0 };
 
 /** Errors are left to the check that follows, or to the server, which reports a failed disk itself. */
 function give(path: string, user: number, group: number, mode: number): void {
@@ -55,6 +57,11 @@ export class OwnFiles {
 
   get isDrill(): boolean {
     return this.#order.settings.entry !== undefined;
+  }
+
+  /** The supplementary groups of the process. */
+  groupsOf({ servers, bundles, drills }: ServerIds): number[] {
+    return [servers, ...(isConsole(this.#order) ? [] : [bundles]), ...(this.isDrill ? [drills] : [])];
   }
 
   get #journal(): string | undefined {
@@ -122,7 +129,7 @@ export class OwnFiles {
     for (const folder of [serverFolder(this.#node, server), ...this.#given]) give(folder, 0, ids.user, 0o750);
     if (this.#journal) giveJournal(this.#journal, ids.user);
     if (ids !== ROOT && !isConsole(this.#order)) {
-      give(applications, 0, ids.servers, 0o750);
+      give(applications, 0, ids.bundles, 0o750);
       openBundles(applications);
     }
     if (!this.isDrill) return;

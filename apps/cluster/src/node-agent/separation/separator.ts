@@ -21,7 +21,7 @@ import { asUser, inBubblewrap, inControlGroup, inPrivateRoot } from "./wrappers.
 
 type Mechanism = "private user" | "user" | "bubblewrap";
 
-/** The lowest ids are groups, two for each cluster. */
+/** The lowest ids are groups: two ranges with a pair of ids for each cluster. */
 const CLUSTERS = 500_000;
 
 export interface SeparatorOptions {
@@ -74,8 +74,9 @@ function moreProgramsOf(data: string, order: ServerOrder): string[] {
 function newIds(cluster: string): ServerIds {
   const servers = SERVER_IDS.first + 2 * (createHash("sha256").update(cluster).digest().readUInt32BE() % CLUSTERS);
   for (;;) {
-    const user = SERVER_IDS.first + randomInt(2 * CLUSTERS, SERVER_IDS.count);
-    if (processesOfUser(user).length === 0) return { user, servers, drills: servers + 1 };
+    const user = SERVER_IDS.first + randomInt(4 * CLUSTERS, SERVER_IDS.count);
+    if (processesOfUser(user).length === 0)
+      return { user, servers, drills: servers + 1, bundles: servers + 2 * CLUSTERS };
   }
 }
 
@@ -150,7 +151,7 @@ export class Separator {
     const wrapper = [
       ...enter,
       ...(privateFiles ? inPrivateRoot(this.#programs, view(), dataLayout(data).run) : []),
-      ...asUser(this.#programs, ids.user, files.isDrill ? [ids.servers, ids.drills] : [ids.servers]),
+      ...asUser(this.#programs, ids.user, files.groupsOf(ids)),
     ];
     return {
       separation: { mechanism: "user", userId: ids.user, privateFiles },
