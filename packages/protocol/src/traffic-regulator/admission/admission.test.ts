@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { fails, MEMBERS, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
+import { configurationOf } from "../stage-cast.test-support.ts";
+import { type Dispatched, fails, MEMBERS, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
 
 const typeOf = (stage: Stage, exchange: string): string =>
   (JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}") as { type?: string }).type?.split("/").at(-1) ?? "";
@@ -159,7 +160,7 @@ function condemn(stage: Stage, client: string, object: string, address = "127.9.
 }
 
 describe("blocks and signatures", () => {
-  test("the same request from another client is rejected at admission, and its sender is sanctioned too", () => {
+  test("the same request from a new client is rejected at admission, and its sender is sanctioned too", () => {
     const stage = new Stage();
     condemn(stage, "alice", "a");
     const dispatched = stage.dispatches.length;
@@ -168,6 +169,50 @@ describe("blocks and signatures", () => {
     expect(stage.dispatches).toHaveLength(dispatched);
     expect(stage.factsOf("quarantined").at(-1)).toMatchObject({ reason: "signature", clientId: "bob" });
     expect(stage.core.isBlocked({ principal: "bob", address: "127.9.0.8" })).toBe(true);
+  });
+
+  describe("from a client with a verified request, the payload of an attack", () => {
+    function stageWithCopy() {
+      const stage = new Stage();
+      stage.answerAll(stage.dispatch("bob", { object: "b" }));
+      const attack = condemn(stage, "alice", "a");
+      const executionServers = configurationOf({}).executionServers.map((each) =>
+        each.server === attack.server ? { ...each, incarnation: "2" } : each,
+      );
+      stage.message("configuration-manager-1", configurationOf({ version: 2, executionServers }));
+      const dispatched = stage.dispatches.length;
+      const copy = stage.admit("bob", { object: "a" }, { address: "127.9.0.8" });
+      expect(stage.dispatches).toHaveLength(dispatched);
+      expect(stage.shadowRuns).toHaveLength(1);
+      return { stage, attack, copy };
+    }
+
+    test("is served if it passes a shadow run, and the attack's sanctions stay", () => {
+      const { stage, copy } = stageWithCopy();
+      for (const run of stage.shadowRuns.splice(0)) stage.shadowVerdicts(run, PASS);
+      stage.pass(PACING_MS);
+      stage.answerAll(stage.dispatches.at(-1) as Dispatched);
+      expect(stage.status(copy)).toBe(200);
+      const again = stage.dispatch("bob", { object: "a" }, { key: "again" });
+      expect(stage.shadowRuns, "a second shadow run").toEqual([]);
+      stage.answerAll(again);
+      expect(stage.status(again.exchange)).toBe(200);
+      expect(["alice", "bob"].map((principal) => stage.core.isBlocked({ principal }))).toEqual([true, false]);
+      expect(stage.status(stage.admit("carol", { object: "a" }, { address: "127.9.0.9" }))).toBe(403);
+    });
+
+    test("is rejected by the signature if it fails, until the attack is released", () => {
+      const { stage, attack, copy } = stageWithCopy();
+      const { requestId, home } = stage.shadowRuns[0]?.ticket.body ?? attack.ticket.body;
+      for (let run = stage.shadowRuns.shift(); run; run = stage.shadowRuns.shift()) stage.shadowVerdicts(run, fails());
+      stage.decide({ kind: "closed", requestId, home });
+      expect(stage.status(copy)).toBe(403);
+      expect(stage.factsOf("quarantined").at(-1)).toMatchObject({ reason: "signature", clientId: "bob" });
+      expect(stage.core.isBlocked({ principal: "bob" })).toBe(true);
+      const action = { kind: "release" as const, requestId: attack.requestId, rerun: false };
+      stage.message("configuration-manager-1", { kind: "quarantineOrder", order: "o1", action });
+      expect(stage.core.isBlocked({ principal: "bob" })).toBe(false);
+    });
   });
 
   test("an exempt address is not blocked, but the principal is", () => {

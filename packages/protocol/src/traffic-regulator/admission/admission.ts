@@ -14,9 +14,10 @@ import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
+import { screenExact } from "./exact-signatures.ts";
 import { refuseLearned } from "./learned.ts";
 import { screenRules } from "./rules/screen-rules.ts";
-import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
+import { type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
 /** Concurrent retries that may wait for the same request; more get 429 `too-many-requests`. @limit Rate limits */
@@ -80,18 +81,17 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     admittedAt: Math.trunc(regulator.step.wall),
     seed: dependencies.makeKey() as AdmittedRecord["seed"],
   };
-  // The same input means something different for each end user, so one user must not get it refused for all.
-  const signature = isEndUser(client.id) ? undefined : screenContent(regulator.attribution.quarantine, record);
-  const malformedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
-  if (signature && malformedAs === undefined) {
-    quarantineBySignature(regulator, exchange, record, signature);
+  const exact = screenExact(regulator, record);
+  if (exact?.action === "reject") {
+    quarantineBySignature(regulator, exchange, record, exact.signature);
     return;
   }
+  const isCopy = exact?.action === "test-for-this-client";
   // A write whose reply has left memory has had its effect, so no later rule may refuse its retry.
   const ruled = use === "same-request" ? "passed" : screenRules(regulator, exchange, record, client.roles);
   if (typeof ruled === "object") refuse(regulator, request, ruled);
   if (typeof ruled === "object" || ruled === "held") return;
-  const learned = use === "same-request" ? undefined : regulator.admission.entry.screenLearned(record);
+  const learned = use === "same-request" || isCopy ? undefined : regulator.admission.entry.screenLearned(record);
   if (learned && learned.action !== "lane") {
     refuseLearned(regulator, exchange, record, learned, () => holdAtAdmission(regulator, record));
     return;
@@ -112,7 +112,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const lane = ruled === "passed" ? learned?.signature.id : ruled;
   const pending = regulator.admission.entry.create(lane === undefined ? record : { ...record, lane }, access);
   if (ruled !== "passed") regulator.admission.ruleLane.add(pending);
-  pending.malformedAs = malformedAs;
+  pending.malformedAs = exact?.action === "test-under-this-version" ? exact.signature.requestId : undefined;
+  pending.isCopyOfAttack = isCopy;
   // A client-chosen key may have been used by a request that is older than the logs.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
   attach(regulator, pending, exchange, false);
@@ -244,12 +245,6 @@ function quarantineBySignature(
   };
   regulator.admission.entry.quarantine(entry);
   respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
-}
-
-/** Either the input or that version may have been at fault, so a shadow run comes first (docs/PROTOCOL.md §6). */
-function isOfEarlierVersion({ logs, application }: AdmissionContext, { requestId }: MalformedSignature): boolean {
-  const learnedUnder = logs.malformed(requestId)?.applicationVersion;
-  return learnedUnder !== undefined && learnedUnder !== application.version;
 }
 
 /** Refuses the request. If the request itself was invalid or unauthorised, logs it in L1. */

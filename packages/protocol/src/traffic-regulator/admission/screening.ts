@@ -14,7 +14,6 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
-import type { MalformedSignature, Quarantine } from "../attribution/index.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
 import { endUserClient, hasRole } from "./end-users.ts";
@@ -124,14 +123,6 @@ export function screenText(application: RegulatedApplication, request: AdmitRequ
   const errors = application.validate(request.operation, inputText);
   if (errors.length === 0) return undefined;
   return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
-}
-
-/** Returns the signature of a known malformed request that this one matches, if any. */
-export function screenContent(
-  quarantine: Quarantine,
-  request: { readonly operation: string; readonly inputDigest: Digest },
-): MalformedSignature | undefined {
-  return quarantine.match(request);
 }
 
 export interface Load {

@@ -25,7 +25,7 @@ export interface AdmissionContext
   extends Pick<BaseContext, "step" | "records" | "traffic" | "dependencies" | "settings" | "application"> {
   readonly admission: AdmissionState;
   readonly logs: RequestLogs;
-  readonly attribution: Pick<AttributionState, "quarantine" | "lateness">;
+  readonly attribution: Pick<AttributionState, "quarantine" | "harmlessCopies" | "inGoodStanding" | "lateness">;
   readonly lifecycle: Pick<LifecycleState, "quorum" | "quota">;
 }
 

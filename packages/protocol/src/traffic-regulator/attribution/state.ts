@@ -14,6 +14,7 @@ import { Audits } from "./misbehaviour/audits.ts";
 import { Equivocations } from "./misbehaviour/divergence.ts";
 import { Inquiries } from "./misbehaviour/inquiry-state.ts";
 import { MisbehaviourLedger } from "./misbehaviour/misbehaviour.ts";
+import { HarmlessCopies } from "./sanctions/harmless-copies.ts";
 import { Quarantine } from "./sanctions/quarantine.ts";
 import { Suspects } from "./sanctions/suspects.ts";
 import { ShadowRuns } from "./shadow-runs/registry.ts";
@@ -34,6 +35,7 @@ export interface AttributionState {
   readonly callbacks: LifecycleCallbacks;
   readonly versions: VersionProgress;
   readonly quarantine: Quarantine;
+  readonly harmlessCopies: HarmlessCopies;
   readonly lateness: LatenessWatch;
   readonly breaker: Breaker;
   readonly misbehaviour: MisbehaviourLedger;
@@ -77,6 +79,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   shadows: new ShadowRuns(),
   dryRuns: new DryRuns(),
   recentFailures: new RecentFailures(),
+  harmlessCopies: new HarmlessCopies(),
   inGoodStanding: new Set(),
   recognised: new Set(),
   withheld: new Set(),

@@ -168,11 +168,21 @@ function endQuarantined(regulator: LifecycleContext, request: PendingRequest, ho
   }
   const answer = quarantineResponse(regulator, entry);
   noteAnswered(regulator, request, answer.status, hold ? "held" : "closed");
-  quarantineRequest(regulator, entry, request.trace.seen);
+  quarantineRequest(regulator, request.isCopyOfAttack ? asCopy(regulator, entry) : entry, request.trace.seen);
+  regulator.attribution.harmlessCopies.remove(record);
   // The same input may throw for everybody, and a signature would block them all.
   if (blamed && !spared && !entry.failure) learnExactSignature(regulator, entry);
-  if (blamed) noteAttack(regulator, request, entry);
+  if (blamed && !request.isCopyOfAttack) noteAttack(regulator, request, entry);
   for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
+}
+
+/** Ties a failed copy of an attack to its signature, so that a release of the attack lifts this block too. */
+function asCopy({ attribution }: LifecycleContext, entry: QuarantinedRecord): QuarantinedRecord {
+  const match = attribution.quarantine.match(entry);
+  if (!match || !entry.blamed || entry.failure) return entry;
+  const { signature, requestId } = match;
+  const detail = `learned from ${requestId}; it failed ${entry.check} for this client too`;
+  return { ...entry, reason: "signature", check: signature, detail, signature };
 }
 
 /**

@@ -80,6 +80,7 @@ export function makePending(
     withheldFor: undefined,
     fault: undefined,
     malformedAs: undefined,
+    isCopyOfAttack: false,
     verified: undefined,
     survivor: undefined,
     assigned: undefined,

@@ -243,6 +243,8 @@ export interface PendingRequest {
   withheldFor: string | undefined;
   /** A request with the same input that was malformed under an earlier application version. */
   malformedAs: RequestId | undefined;
+  /** It has the payload of another client's attack, and no shadow run has passed it yet. */
+  isCopyOfAttack: boolean;
   /** The application fault that it is waiting on, if any. */
   fault: ApplicationFault | undefined;
   /** Acceptance tests that crashed or gave no verdict on it since its last testable result. */

@@ -23,6 +23,8 @@ function checkStamps(observation: Observation): Violation[] {
   for (const [name, times] of effects)
     if (times > 1) violations.push({ invariant: "I4", detail: `${name}: ${times} effects of one request` });
   const stamped = new Set([...effects.keys()].map((name) => name.split(" in ")[0]));
+  // An attacker's copy of an answered request has the same stamp. An effect of its own would be a second one.
+  for (const { status, input } of observation.operations) if (status === 200) stamped.delete(input.stamp);
   for (const operation of observation.operations) {
     const { stamp } = operation.input;
     if ((operation.status === 403 || operation.status === 422) && stamped.has(stamp))

@@ -74,6 +74,13 @@ export const POISONING_WORLDS: Readonly<Record<string, (plan: WorldPlan) => Worl
   learning: (plan) => learning(plan, [negative, ...variants]),
   /** The input fails only for the attacker. */
   "poison-by-caller": (plan) => learning(plan, [overLimit]),
+  /** The attacker sends the very input that an honest client will send, and it fails only for the attacker. */
+  "poison-by-copy": (plan) => {
+    const world = learning(plan, []);
+    const copied = world.clients[0]?.script?.slice(-1) ?? [];
+    const script = copied.map((step) => ({ ...step, notBeforeMs: ATTACK_MS }));
+    return { ...world, clients: [...world.clients, { ...overLimit, script }] };
+  },
   /** The input fails only on an account that the attacker has prepared. */
   "poison-by-state": (plan) =>
     learning(plan, [

@@ -31,7 +31,8 @@ export function isWithheld(regulator: AttributionContext, request: PendingReques
   const { breaker, inGoodStanding, recognised } = regulator.attribution;
   const { clientId } = request.record;
   const circuit = circuitOf(request, fault.check);
-  const standing = inGoodStanding.has(clientId) && !recognised.has(clientId) && !request.cameSuspect;
+  const isSuspect = recognised.has(clientId) || request.cameSuspect || request.isCopyOfAttack;
+  const standing = inGoodStanding.has(clientId) && !isSuspect;
   const unproven = isUnproven(regulator, request);
   const { withhold, tripped, since } = breaker.count(
     {
@@ -208,15 +209,16 @@ const isOfOperation = ({ record }: PendingRequest, { applicationVersion, operati
 
 /**
  * True if a shadow run must precede the attempt: a check of the operation is suspect, the input was malformed under
- * another version, or the principal's last call of the operation exceeded a limit or threw.
+ * another version or for another client, or the principal's last call of the operation exceeded a limit or threw.
  */
 export const needsShadowRunFirst = (
   { attribution: { breaker, recentFailures }, step: { now, wall } }: AttributionContext,
-  { record, hasPassedShadowRun, internal, malformedAs }: PendingRequest,
+  { record, hasPassedShadowRun, internal, malformedAs, isCopyOfAttack }: PendingRequest,
 ): boolean =>
   !hasPassedShadowRun &&
   !internal &&
   (malformedAs !== undefined ||
+    isCopyOfAttack ||
     recentFailures.has(record, now) ||
     breaker.isSuspect(record.applicationVersion, record.operation, wall));
 

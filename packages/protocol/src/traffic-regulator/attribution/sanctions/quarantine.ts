@@ -1,6 +1,6 @@
 /**
  * The blocked principals and addresses, and the signatures of malformed requests. A signature is exact: it matches the
- * same operation with the same canonical input, from any client. Another kind of signature would be a further member of
+ * same operation with the same canonical input. Another kind of signature would be a further member of
  * {@link MalformedSignature} with its own matcher.
  */
 import { type Digest, type RequestId, unreachable } from "@redoubt/shared";

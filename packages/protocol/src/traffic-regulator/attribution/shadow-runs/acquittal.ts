@@ -40,6 +40,8 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
   request.untestable = 0;
   clearSuspicion(regulator, request);
   regulator.attribution.recentFailures.remove(record);
+  if (request.isCopyOfAttack) regulator.attribution.harmlessCopies.add(record);
+  request.isCopyOfAttack = false;
   forgiveEarlier(regulator, request);
   regulator.attribution.callbacks.advance(request, "innocent");
 }

@@ -1,0 +1,30 @@
+/** Decides what happens to a request that has the payload of a known attack (docs/PROTOCOL.md §6). */
+import { isEndUser } from "@redoubt/shared";
+import type { MalformedSignature } from "../attribution/index.ts";
+import type { AdmittedRecord } from "../types.ts";
+import type { AdmissionContext } from "./state.ts";
+
+export interface ExactMatch {
+  readonly signature: MalformedSignature;
+  /** Both tests are a shadow run before the attempt. */
+  readonly action: "reject" | "test-under-this-version" | "test-for-this-client";
+}
+
+/** Undefined if the request goes on like any other. */
+export function screenExact(
+  { logs, application, attribution }: AdmissionContext,
+  record: AdmittedRecord,
+): ExactMatch | undefined {
+  const { clientId } = record;
+  // The same input means something different for each end user, so one user must not get it refused for all.
+  const signature = isEndUser(clientId) ? undefined : attribution.quarantine.match(record);
+  if (!signature) return undefined;
+  const attack = logs.malformed(signature.requestId);
+  // Either the input or that version may have been at fault.
+  if (attack && attack.applicationVersion !== application.version)
+    return { signature, action: "test-under-this-version" };
+  if (attack?.clientId === clientId || !attribution.inGoodStanding.has(clientId))
+    return { signature, action: "reject" };
+  // Otherwise an attacker could get a client blocked, by sending a request that only that client may make.
+  return attribution.harmlessCopies.has(record) ? undefined : { signature, action: "test-for-this-client" };
+}
