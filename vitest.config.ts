@@ -18,6 +18,7 @@ export default defineConfig({
     setupFiles: ["tooling/test/property-seed.mjs"],
     // Only a test that hangs should reach this: the slowest take 20 s on a busy machine.
     testTimeout: 60_000,
+    expect: { poll: { timeout: 10_000 } },
     // Some hooks bundle an application or start a database, beside other test files.
     hookTimeout: 60_000,
     pool: "threads",

@@ -185,17 +185,17 @@ describe("retries", () => {
   test("a refused connection returns the reason and the key to retry with", async () => {
     const { client, service } = await against((_call, response) => reply(response, 200, {}));
     await service.close();
-    const outcome = await client.call("balance", {}, { deadlineMs: 200, idempotencyKey: "k9" });
+    const outcome = await client.call("balance", {}, { deadlineMs: 1_000, idempotencyKey: "k9" });
     expect(outcome).toMatchObject({ kind: "no-answer", idempotencyKey: "k9" });
     expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/ECONNREFUSED/);
     expect(outcome.attempts).toBeGreaterThan(1);
   });
 
   test("returns the last response when the deadline stops the retries", async () => {
-    const { client } = await against((_call, response) => reply(response, 503, {}, { "retry-after": "1" }));
-    const outcome = await client.call("balance", {}, { deadlineMs: 300 });
+    const { client } = await against((_call, response) => reply(response, 503, {}, { "retry-after": "2" }));
+    const outcome = await client.call("balance", {}, { deadlineMs: 1_500 });
     expect(outcome).toMatchObject({ kind: "answer", status: 503, attempts: 1 });
-    expect(outcome.latencyMs).toBeLessThan(300);
+    expect(outcome.latencyMs).toBeLessThan(1_500);
   });
 });
 

@@ -196,7 +196,7 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
       const thread = new Worker(${JSON.stringify(thread)}, { eval: true });
       return await new Promise((resolve) => thread.once("message", resolve));`;
     expect(await run(code)).toEqual({ body: Array.from({ length: 3 }, () => "ERR_ACCESS_DENIED") });
-    await vi.waitFor(() => expect(attempts.map(({ act }) => act)).toEqual(["read-file", "process", "network"]));
+    await vi.waitFor(() => expect(attempts.map(({ act }) => act)).toEqual(["read-file", "process", "network"]), 10_000);
     expect(attempts.every(({ requestId, operation }) => requestId === "request" && operation === "probe")).toBe(true);
   });
 

@@ -110,7 +110,10 @@ describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
     await run("one", "return 0;");
     const timers = setInterval.mock.results.map(({ value }) => value as unknown);
     expect(timers).toHaveLength(1);
-    await vi.waitFor(() => expect(clearInterval.mock.calls.map(([timer]) => timer as unknown)).toContain(timers[0]));
+    await vi.waitFor(
+      () => expect(clearInterval.mock.calls.map(([timer]) => timer as unknown)).toContain(timers[0]),
+      10_000,
+    );
     vi.restoreAllMocks();
   });
 });

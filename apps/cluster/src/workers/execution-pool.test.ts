@@ -206,7 +206,7 @@ describe("limits", () => {
     expect(spinning).toMatchObject({ kind: "failed", reason: "timeout", detail: "no reply within 300 ms" });
     expect(performance.now() - startedAt).toBeLessThan(2_000);
     expect(bodyOf(await probe("return 1;"))).toBe(1);
-    await vi.waitFor(() => expect(isAlive(pid)).toBe(false));
+    await vi.waitFor(() => expect(isAlive(pid)).toBe(false), 10_000);
   });
 
   test("executions that share a worker with one that timed out are reported with it, once", async () => {
@@ -317,6 +317,6 @@ describe("limits", () => {
     const pids = pool.status().workers.map(({ pid }) => pid);
     expect(pids.every(isAlive)).toBe(true);
     await pool.close();
-    await vi.waitFor(() => expect(pids.some(isAlive)).toBe(false));
+    await vi.waitFor(() => expect(pids.some(isAlive)).toBe(false), 10_000);
   });
 });

@@ -70,8 +70,9 @@ test("decodes a long plain string in linear time", () => {
     decodedForms([text], []);
     return performance.now() - began;
   };
-  of(20_000);
-  const [short, long] = [Math.max(of(20_000), 1), of(200_000)];
+  // The fastest of several runs, because any one of them may be interrupted.
+  const best = (length: number): number => Math.min(...Array.from({ length: 5 }, () => of(length)));
+  const [short, long] = [Math.max(best(20_000), 1), best(200_000)];
   expect(long / short).toBeLessThan(100);
 });
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect as connectTcp, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect, type TLSSocket } from "node:tls";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
 import { waitUntil } from "../testing/wait.ts";
@@ -184,12 +184,15 @@ describe("a link server", () => {
   });
 
   it("counts every attempt without a certificate but rate-limits the reports", async () => {
+    const clock = vi.spyOn(performance, "now").mockReturnValue(5_000);
+    onTestFinished(() => clock.mockRestore());
     const attempts = Array.from({ length: 60 }, () => dialRaw(undefined));
     await Promise.all(attempts.map(closed));
     await waitUntil(() => server.statistics.violations === 60, "all are counted");
-    expect(violations.length).toBeGreaterThanOrEqual(10);
-    // The attempts take less than two seconds; a slower machine may see another second begin or two.
-    expect(violations.length).toBeLessThanOrEqual(40);
+    expect(violations).toHaveLength(10);
+    clock.mockReturnValue(6_000);
+    await closed(dialRaw(undefined));
+    await waitUntil(() => violations.length === 11, "a report in the next second");
   });
 
   it("lets one server hold only a few connections", async () => {
@@ -255,10 +258,8 @@ describe("dialling", () => {
     const { peers } = dial(identity);
     const timer = setInterval(() => peers.send("state-replica-1", Buffer.from("x")), 1);
     const startedAt = performance.now();
-    await waitUntil(() => performance.now() - startedAt > 1_000, "a second of attempts").finally(() =>
-      clearInterval(timer),
-    );
-    expect(peers.statistics.dials).toBeGreaterThan(2);
-    expect(peers.statistics.dials).toBeLessThan(12);
+    await waitUntil(() => peers.statistics.dials >= 8, "eight attempts").finally(() => clearInterval(timer));
+    // Seven delays, which double from 40 to 250 ms, and of which jitter takes at most half.
+    expect(performance.now() - startedAt).toBeGreaterThan(500);
   });
 });

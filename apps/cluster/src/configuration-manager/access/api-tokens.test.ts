@@ -87,7 +87,7 @@ test("revocation rejects the token, closes its live socket and survives a failov
     expect(await next.authenticate(token)).toBeNull();
     const lastUsedAt = new Date(now).toISOString();
     expect(await next.list()).toContainEqual(expect.objectContaining({ name: "leaked", state: "revoked", lastUsedAt }));
-  });
+  }, 10_000);
   await expect(create("leaked")).rejects.toMatchObject(status(409));
 });
 

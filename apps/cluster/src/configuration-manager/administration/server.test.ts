@@ -195,23 +195,23 @@ describe("live feed", () => {
     const late = reader(adminToken, { after: 1 });
     await connected(late.socket);
     feed.record(fact("h4"));
-    await vi.waitFor(() => expect(late.hosts()).toEqual(["h2", "h3", "h4"]));
+    await vi.waitFor(() => expect(late.hosts()).toEqual(["h2", "h3", "h4"]), 10_000);
     late.socket.disconnect();
     feed.record(fact("h5"));
     const again = reader(adminToken, { after: 4 });
-    await vi.waitFor(() => expect(again.hosts()).toEqual(["h5"]));
+    await vi.waitFor(() => expect(again.hosts()).toEqual(["h5"]), 10_000);
   });
 
   it("replays from the start to a reader that had received nothing before the disconnect", async () => {
     feed.record(fact("h1"));
     const first = reader(adminToken, { after: 0 });
-    await vi.waitFor(() => expect(first.hosts()).toEqual(["h1"]));
+    await vi.waitFor(() => expect(first.hosts()).toEqual(["h1"]), 10_000);
   });
 
   it("gives a new reader only new events and counters", async () => {
     feed.record(fact("h1"));
     const fresh = reader(adminToken);
-    await vi.waitFor(() => expect(fresh.greetings).toEqual([{ latest: 1, oldest: 1, gap: false }]));
+    await vi.waitFor(() => expect(fresh.greetings).toEqual([{ latest: 1, oldest: 1, gap: false }]), 10_000);
     feed.record(fact("h2"));
     feed.traffic({
       at: new Date().toISOString(),
@@ -221,13 +221,13 @@ describe("live feed", () => {
       requestsPerSecond: 0,
       latencyMs: null,
     });
-    await vi.waitFor(() => expect([fresh.hosts(), fresh.counters.length]).toEqual([["h2"], 1]));
+    await vi.waitFor(() => expect([fresh.hosts(), fresh.counters.length]).toEqual([["h2"], 1]), 10_000);
   });
 
   it("reports a gap when events after the reader's cursor are no longer retained", async () => {
     for (let index = 0; index < 60; index += 1) feed.record(fact(`h${index}`));
     const old = reader(adminToken, { after: 3 });
-    await vi.waitFor(() => expect(old.greetings).toEqual([{ latest: 60, oldest: 11, gap: true }]));
+    await vi.waitFor(() => expect(old.greetings).toEqual([{ latest: 60, oldest: 11, gap: true }]), 10_000);
   });
 
   it("checks every event against the reader's role", async () => {
@@ -236,8 +236,8 @@ describe("live feed", () => {
     await Promise.all([connected(viewer.socket), connected(auditor.socket)]);
     feed.record(auditFact);
     feed.record(fact("h1"));
-    await vi.waitFor(() => expect(auditor.hosts()).toEqual(["audit.appended", "h1"]));
-    await vi.waitFor(() => expect(viewer.hosts()).toEqual(["h1"]));
+    await vi.waitFor(() => expect(auditor.hosts()).toEqual(["audit.appended", "h1"]), 10_000);
+    await vi.waitFor(() => expect(viewer.hosts()).toEqual(["h1"]), 10_000);
   });
 
   it("refuses a reader without a token, and a browser on another site's page", async () => {

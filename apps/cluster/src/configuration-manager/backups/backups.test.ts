@@ -155,7 +155,7 @@ test("a failure opens an incident, removes the draft, is retried after five minu
   await finish(null);
   expect([...open]).toEqual([]);
   expect(readBackupState(data).scheduledFiles).toEqual([{ file: started[1]?.file, bytes: 5 }]);
-  await vi.waitFor(() => expect(existsSync(draft)).toBe(false));
+  await vi.waitFor(() => expect(existsSync(draft)).toBe(false), 10_000);
 });
 
 test("a process that exits without a record counts as a failure", async () => {

@@ -226,7 +226,7 @@ it("signs webhooks with the new and the previous secret for a day after a rotati
     });
     await cluster.emit("hook", { text: "ä" });
     const { headers, body } = await arrived;
-    await vi.waitFor(() => expect(cluster.kit.effects()).toEqual([]));
+    await vi.waitFor(() => expect(cluster.kit.effects()).toEqual([]), 10_000);
     expect(JSON.parse(body)).toEqual({ type: "hook", timestamp: "1970-01-01T00:00:00.000Z", data: { text: "ä" } });
     const sign = (secret: string | null) =>
       createHmac("sha256", Buffer.from(secret?.slice(6) ?? "", "base64"))

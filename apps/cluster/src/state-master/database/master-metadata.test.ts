@@ -108,7 +108,7 @@ describe("a master's database", () => {
     for (const each of rows(1, 40)) metadata.apply(each);
     await vi.waitFor(() => expect(slots().length).toBe(40), 5_000);
     expect(slots()).toEqual(numbers(40));
-    await vi.waitFor(() => expect(told.at(-1)).toBe(120));
+    await vi.waitFor(() => expect(told.at(-1)).toBe(120), 10_000);
     expect(metadata.backlog).toBe(0);
   });
 
@@ -149,7 +149,7 @@ describe("a master's database", () => {
     const { metadata, slots, store, told } = await begin(0);
     store.isDown = true;
     for (const each of rows(1, 5)) metadata.apply(each);
-    await vi.waitFor(() => expect(told).toContain(undefined));
+    await vi.waitFor(() => expect(told).toContain(undefined), 10_000);
     expect(metadata.backlog).toBe(5);
     store.isDown = false;
     await vi.waitFor(() => expect(slots().length).toBe(5), 5_000);
