@@ -89,9 +89,9 @@ async function addScreening(name, ruleCount, signatureCount) {
   }
 }
 
-/** @param {string} name @param {object} transfer */
-async function statusOf(name, transfer) {
-  const { url, key } = session.system(name);
+/** @param {string} name @param {object} transfer @param {string} [key] of another client than the load's */
+async function statusOf(name, transfer, key = session.system(name).key) {
+  const { url } = session.system(name);
   const headers = { authorization: `Bearer ${key}`, "content-type": "application/json" };
   const answer = await fetch(`${url}/v1/operations/transfer`, {
     method: "POST",
@@ -102,9 +102,9 @@ async function statusOf(name, transfer) {
   return answer.status;
 }
 
-/** Makes sure that what is measured is in force. @param {keyof typeof STOPPED} what */
-async function expectStopped(what) {
-  const status = await statusOf("screened", STOPPED[what]);
+/** Makes sure that what is measured is in force. @param {keyof typeof STOPPED} what @param {string} [key] */
+async function expectStopped(what, key) {
+  const status = await statusOf("screened", STOPPED[what], key);
   if (status !== 403) throw new Error(`a request that matches one ${what} got ${status} instead of 403`);
 }
 
@@ -164,14 +164,15 @@ try {
   await start("screened", "peerPortBase");
   await addScreening("plain", 0, 0);
   await addScreening("screened", rules, signatures);
+  // An exact signature rejects at once only a client without a verified request.
+  const newcomer = await redoubtOn(join(folderOf("screened"), "cluster"))("client", "add", "newcomer");
   if (rules >= 2) await expectStopped("rule");
   if (signatures >= 1) await expectStopped("learned signature");
   const pids = await Promise.all(NAMES.map(regulatorPid));
   /** @type {Record<string, Awaited<ReturnType<typeof measure>>>} */
   const operations = {};
   for (const workload of WORKLOADS) operations[workload] = await measure(pids, workload);
-  // Last, because an exact signature blocks the client.
-  if (signatures >= 2) await expectStopped("exact signature");
+  if (signatures >= 2) await expectStopped("exact signature", newcomer.key);
   process.stdout.write(
     `The regulator's CPU µs per request, without and with ${signatures} signatures and ${rules} rules:\n`,
   );
