@@ -23,6 +23,8 @@ export function screenExact(
   // Either the input or that version may have been at fault.
   if (attack && attack.applicationVersion !== application.version)
     return { signature, action: "test-under-this-version" };
+  // A reviewer confirmed what a rule had stopped, which no acceptance test may be able to see.
+  if (attack?.reason === "rule") return { signature, action: "reject" };
   if (attack?.clientId === clientId || !attribution.inGoodStanding.has(clientId))
     return { signature, action: "reject" };
   // Otherwise an attacker could get a client blocked, by sending a request that only that client may make.

@@ -62,6 +62,16 @@ describe("actions", () => {
     expect(countsOf(stage)).toMatchObject([{ hits: 1 }]);
   });
 
+  test("the payload of a held request that is confirmed as an attack is rejected from every client, without a test", () => {
+    const stage = configure(new Stage(), rule("hold"));
+    stage.answerAll(stage.dispatch("bob", { object: "b" }));
+    const requestId = idOf(stage, stage.admit("alice", A));
+    stage.message(MANAGER, { kind: "quarantineOrder", order: "o", action: { kind: "confirm", requestId } });
+    configure(stage);
+    expect(stage.status(stage.admit("bob", A, { address: "127.9.0.8" }))).toBe(403);
+    expect(stage.factsOf("quarantined").at(-1)).toMatchObject({ reason: "signature", clientId: "bob" });
+  });
+
   test("a full review queue answers 429 and quarantines nothing more", () => {
     const stage = configure(new Stage(), rule("hold"));
     const statuses = Array.from({ length: 20 }, () => stage.status(stage.admit("alice", A)));
