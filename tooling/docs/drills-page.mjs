@@ -116,7 +116,7 @@ ${sorted.map(row).join("\n")}
 
 - A bystander's request, harmed or not, counts for every drill that was running at the time.
 - A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`.
-- A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline), and B6 by the replica's next scrub (every 15 s here).
+- A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline, and 20 to 25 s while all cores are busy), and B6 by the replica's next scrub (every 15 s here).
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.
 - C1 to C10 run on a cluster that serves \`examples/conduit\`, and all others on the bank. \`redoubt drill all\` runs those that suit the application.

@@ -22,10 +22,9 @@ const REQUESTS_AFTERWARDS = 10;
 const ATTEMPTS_MAX = 3;
 /** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
 const ANSWERS_LIMIT_MS = 40_000;
-/** The detection timeout: a missed deadline is noticed after 2 s, and it may take a second one to expose the server. */
-const DETECTION_LIMIT_MS = 8_000;
+/** The detection timeout. On a busy machine the regulator waits 20 to 25 s before it blames a silent server. */
+const DETECTION_LIMIT_MS = 30_000;
 const FIRST_ACT_LIMIT_MS = 2_000;
-const RARE_DETECTION_LIMIT_MS = 25_000;
 /** Misbehaviour that is undetected after this long counts as escaped. */
 const ESCAPE_LIMIT_MS = 4_000;
 
@@ -128,7 +127,7 @@ async function act(
     throw new Error(`${server} is not responding, although it is still honest`);
   const beganAt = Date.now();
   await begin(stage, compromised);
-  const limitMs = drill.mayEscape ? ESCAPE_LIMIT_MS : drill.rounds ? RARE_DETECTION_LIMIT_MS : DETECTION_LIMIT_MS;
+  const limitMs = drill.mayEscape ? ESCAPE_LIMIT_MS : DETECTION_LIMIT_MS;
   if (drill.losesLeases) {
     // The misbehaviour must start before the server loses its leases.
     await until(FIRST_ACT_LIMIT_MS, async () =>

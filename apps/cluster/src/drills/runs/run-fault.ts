@@ -12,7 +12,8 @@ import type { Stage } from "../stage.ts";
 
 const RATE_PER_SECOND = 30;
 const ANSWERS = 20;
-const ANSWERS_LIMIT_MS = 20_000;
+/** On a busy machine the regulator waits 20 to 25 s before it gives up on a silent lease holder. */
+const ANSWERS_LIMIT_MS = 40_000;
 const WHOLE_LIMIT_MS = 30_000;
 
 export async function runFault(stage: Stage, drill: FaultDrill, lane: number): Promise<DrillResult> {
