@@ -75,6 +75,7 @@ export function createRegulatorState(
       advance: (request, event) => advance(regulator, request, event),
       wait: (request) => enterWaiting(regulator, request),
       dispatchWaiting: () => dispatchWaiting(regulator),
+      hasSurvivors: (domain) => regulator.lifecycle.survivors.holdsUp(domain),
       exonerated: (requestId) => withdrawLessons(regulator, requestId),
     }),
     learning: createLearningState(),

@@ -1,7 +1,7 @@
 /** The state that fault attribution owns, and the parts of the regulator that it needs. */
 import type { RequestId } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";
-import type { LeasesState } from "../leases/index.ts";
+import type { Domain, LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
 import { BatchFates } from "./batch-fates.ts";
 import { Breaker } from "./circuit-breaker/breaker.ts";
@@ -27,6 +27,8 @@ export interface LifecycleCallbacks {
   wait(request: PendingRequest): void;
   /** Dispatches waiting requests, because capacity may have become free. */
   dispatchWaiting(): void;
+  /** True while batches that survived the domain's last settlement are neither verified nor aborted. */
+  hasSurvivors(domain: Domain): boolean;
   /** A quarantined request has turned out to be no attack. */
   exonerated(requestId: RequestId): void;
 }

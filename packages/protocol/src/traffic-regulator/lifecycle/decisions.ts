@@ -245,4 +245,5 @@ function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): vo
   if (lifecycle.survivors.holdsUp(survivor)) return;
   repeatSplit(regulator);
   dispatchWaiting(regulator);
+  startRuns(regulator);
 }

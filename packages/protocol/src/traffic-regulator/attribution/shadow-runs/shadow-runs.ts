@@ -3,10 +3,10 @@
  * result, which is then discarded (docs/PROTOCOL.md §6). This file queues runs and handles their verdicts, failures and
  * timeouts; `attribution.ts` judges them.
  */
-import { type ExecutionFailedMessage, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";
+import { type ExecutionFailedMessage, epochOf, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
 import { digestTicket } from "../../../digests.ts";
-import { type ExecutionServer, isQuorumReachable } from "../../leases/index.ts";
+import { domainOf, type ExecutionServer, isQuorumReachable, isUsable } from "../../leases/index.ts";
 import { note, type PendingRequest } from "../../logs/index.ts";
 import type { TrafficRegulatorInput } from "../../types.ts";
 import { judgeShadow } from "../attribution.ts";
@@ -152,6 +152,10 @@ function conclude(regulator: AttributionContext, run: ShadowRun, timedOut: boole
   const { needed, testers, votes, failure, failureDetail } = run;
   const judgement = judgeShadow({ needed, testers, votes, timedOut, failureDetail, ...(failure ? { failure } : {}) });
   if (judgement.kind === "pending") return;
+  if (judgement.kind === "malformed" && failure === undefined && mayHaveReadFailedBatch(regulator, run)) {
+    again(regulator, run, 0);
+    return;
+  }
   noteJudgement(regulator, run, judgement);
   noteShadowRun(regulator, run, judgement);
   if (judgement.kind === "untestable" && ++run.request.untestable < UNTESTABLE_MAX) {
@@ -177,6 +181,13 @@ function conclude(regulator: AttributionContext, run: ShadowRun, timedOut: boole
     classifyFailure(regulator, run.request, judgement);
   else regulator.attribution.shadows.queue.add(run.request);
   startRuns(regulator);
+}
+
+/** A run on the newest versions sees unverified batches. One that fails its tests ends the epoch, and explains the run's failure. */
+function mayHaveReadFailedBatch(regulator: AttributionContext, { request, order }: ShadowRun): boolean {
+  if (order.reads.length > 0) return false;
+  const domain = domainOf(regulator, request);
+  return !isUsable(regulator, domain) || domain.epoch !== epochOf(order.ticket.body);
 }
 
 /**

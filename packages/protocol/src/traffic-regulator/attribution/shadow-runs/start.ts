@@ -34,6 +34,9 @@ export function startRun(
   const { shadows } = regulator.attribution;
   const domain = domainOf(regulator, request);
   if (!wanted || !isUsable(regulator, domain)) return "waiting";
+  const reads = request.blame?.reads ?? [];
+  // A run on the newest versions would read those of a surviving batch, which may be an attack's.
+  if (reads.length === 0 && regulator.attribution.callbacks.hasSurvivors(domain)) return "waiting";
   const fresh = regulator.leases.servers.live.filter(
     ({ server, incarnation }) => !request.strikes.has(`${server} ${incarnation}`),
   );
@@ -61,7 +64,6 @@ export function startRun(
     testers,
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
   });
-  const reads = request.blame?.reads ?? [];
   const order = { kind: "shadowRun", run, ticket, input: record.inputText, reads } as const;
   shadows.queue.delete(request);
   shadows.active.set(run, {
