@@ -26,6 +26,13 @@ test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
   expect(results.flatMap(({ violations }) => violations)).toEqual([]);
 });
 
+test.each([
+  [530, "a backup regulator reuses the number of an attempt that failed on another server"],
+  [859, "a bystander's shadow runs begin while an attack's batch is a survivor"],
+])("nobody is wrongly blamed in seed %i, where %s", (seed) => {
+  expect(runSeed(seed, nodeHasher).violations).toEqual([]);
+});
+
 test("seeds of composed behaviours hold all invariants, with several active in one process", {
   timeout: 180_000,
 }, () => {

@@ -37,8 +37,8 @@ export type Answer = {
   /** This member knew the request id from another attempt: the answer is a hint about that one. */
   readonly known: boolean;
   /**
-   * The change stems from an earlier admission of the request. A regulator that lost that admission in a power cut
-   * renumbers its attempts, and must not blame a current server for the change.
+   * The change stems from an earlier admission of the request, or from an earlier regulator's ticket. A regulator that
+   * has lost those in a power cut or a takeover reuses attempt numbers, and must not blame a current server for the change.
    */
   readonly isEarlier?: true;
 };

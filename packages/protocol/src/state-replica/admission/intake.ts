@@ -16,12 +16,12 @@ import type { RecordNumber } from "../../core.ts";
 import { digestTicket, summarize } from "../../digests.ts";
 import { findBatchFlaw } from "../../well-formed.ts";
 import { answerBatch, composeAnswer, describeBatch, sendAnswers } from "../answers/answer-messages.ts";
-import { answerAccepted, type AskedAttempt, relationTo, withEntry } from "../answers/answers.ts";
+import { type AskedAttempt, answerAccepted, relationTo, withEntry } from "../answers/answers.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { storedBatch } from "../storage/stored-batch.ts";
 import { type Admission, type AdmissionView, admit, type HoldReason } from "./admission.ts";
-import { examineBatch, type ExaminedBatch } from "./examination.ts";
+import { type ExaminedBatch, examineBatch } from "./examination.ts";
 import { type HeldChange, HOLD_MS, holdKeyOf } from "./held-changes.ts";
 import { type RefusedDigests, refuseRepeat, sendRefusal } from "./refusals.ts";
 
@@ -114,9 +114,10 @@ function judge(
       else hold(replica, step, change, admission.until);
       return [];
     case "refuse": {
-      const { requestId, attempt, now: admittedAt } = ticketAt(change.batch, admission.index);
+      const { requestId, attempt, now: admittedAt, regulatorEpoch } = ticketAt(change.batch, admission.index);
       refuseExamined(replica, step, view, change, admission);
-      if (admission.reason === "obsolete-request") hintAtKnown(replica, step, requestId, { attempt, admittedAt });
+      if (admission.reason === "obsolete-request")
+        hintAtKnown(replica, step, requestId, { attempt, admittedAt, regulatorEpoch });
       if (!admission.inTurn) return [];
       replica.refused.add(change.summary.digest);
       return passBy(replica, change.summary);

@@ -5,15 +5,15 @@
 import { type Answer, type Draft, LIMITS, type NotPassed, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { faultsToleratedBy, weakQuorum } from "../../quorum.ts";
+import { namesLength } from "../../well-formed.ts";
 import type { Replica, Step } from "../context.ts";
 import type { ChangeEntry, StoredBatch } from "../storage/stored-batch.ts";
-import { namesLength } from "../../well-formed.ts";
 
 export interface AnswerOptions {
   readonly withReply: boolean;
   /** The regulator asked about another attempt. */
   readonly known: boolean;
-  /** The attempt number is the same, but the change stems from an earlier admission. */
+  /** The attempt number is the same, but the change stems from an earlier admission or regulator. */
   readonly isEarlier?: boolean;
 }
 

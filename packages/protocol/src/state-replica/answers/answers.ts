@@ -8,8 +8,8 @@ import { withRecords } from "../storage/record-reads.ts";
 import type { ChangeEntry, StoredBatch } from "../storage/stored-batch.ts";
 import { isHomeMember, startTests } from "./acceptance-tests.ts";
 import {
-  answerBatch,
   type AnswerOptions,
+  answerBatch,
   type BatchAnswer,
   composeAnswer,
   describeBatch,
@@ -49,15 +49,17 @@ export function withEntry(
 export interface AskedAttempt {
   readonly attempt: number;
   readonly admittedAt?: number | undefined;
+  readonly regulatorEpoch?: number | undefined;
 }
 
-/** Whether the stored change is from another attempt, or has the same number from an earlier admission. */
+/** Whether the stored change is from another attempt, or has the same number from an earlier admission or regulator. */
 export function relationTo(
-  { attempt, now }: Pick<TicketBody, "attempt" | "now">,
+  { attempt, now, regulatorEpoch }: Pick<TicketBody, "attempt" | "now" | "regulatorEpoch">,
   asked: AskedAttempt,
 ): Pick<AnswerOptions, "known" | "isEarlier"> {
   const known = attempt !== asked.attempt;
-  return { known, isEarlier: !known && asked.admittedAt !== undefined && now !== asked.admittedAt };
+  const isSame = now === (asked.admittedAt ?? now) && regulatorEpoch === (asked.regulatorEpoch ?? regulatorEpoch);
+  return { known, isEarlier: !known && !isSame };
 }
 
 /** Answers about requests that are in memory share a message, and work on a batch is done once for all its entries. */

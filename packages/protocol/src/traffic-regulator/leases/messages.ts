@@ -20,6 +20,7 @@ export function askMember(regulator: LeasesContext, member: ServerName, ask: Ask
   asks.set(ask.requestId, {
     ...ask,
     ...(pending === undefined ? {} : { admittedAt: pending.record.admittedAt }),
+    ...(pending?.current?.dispatch ? { regulatorEpoch: pending.current.dispatch.ticket.body.regulatorEpoch } : {}),
     ...(pending?.current?.divergence === undefined ? { undisputed: true } : {}),
     test: ask.test || other?.test === true,
     reply: ask.reply || other?.reply === true,

@@ -93,7 +93,7 @@ function voteOf(message: Answer, before: Vote | undefined): Vote {
   const verdict = message.verdict ?? earlier?.verdict;
   const notPassed = message.notPassed ?? earlier?.notPassed;
   const vote: Draft<Vote> = { changeDigest, replyDigest, index, notPassed, follows, durable };
-  if (message.isEarlier) vote.isEarlier = true;
+  if (message.isEarlier || earlier?.isEarlier) vote.isEarlier = true;
   if (verdict) vote.verdict = verdict;
   const kept = reads && reads.length <= READS_MAX ? reads : before?.reads;
   if (kept) vote.reads = kept;
