@@ -1,4 +1,4 @@
-import { wrongReplyRightState, type SeededAdversaryFactory } from "@redoubt/adversary";
+import { type SeededAdversaryFactory, wrongReplyRightState } from "@redoubt/adversary";
 import { expect, test } from "vitest";
 import { nodeHasher } from "./hasher.test-support.ts";
 import { runSeed } from "./scenario.ts";
@@ -29,6 +29,7 @@ test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
 test.each([
   [530, "a backup regulator reuses the number of an attempt that failed on another server"],
   [859, "a bystander's shadow runs begin while an attack's batch is a survivor"],
+  [1373, "a bystander's shadow runs read an attack's writes before those have failed their test"],
 ])("nobody is wrongly blamed in seed %i, where %s", (seed) => {
   expect(runSeed(seed, nodeHasher).violations).toEqual([]);
 });

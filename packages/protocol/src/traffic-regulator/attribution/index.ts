@@ -48,8 +48,8 @@ export { judgeLate, type Lateness, maintainLateness, noteInTime, noteStarved, pr
 export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./misbehaviour/audits.ts";
 export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
 export { isFlooding, isInvented } from "./misbehaviour/fabrications.ts";
-export { noteMember, noteMisbehaviour } from "./misbehaviour/misbehaviour.ts";
 export { continueInquiries } from "./misbehaviour/inquiries.ts";
+export { noteMember, noteMisbehaviour } from "./misbehaviour/misbehaviour.ts";
 export { checkReplyText, compareVotes, noteVerdict, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
 export { loseAttempt, loseAttempts, startRuns } from "./rescheduling.ts";
 export { block, review, unblock } from "./sanctions/exoneration.ts";

@@ -1,6 +1,6 @@
 import type { Verdict } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { type Dispatched, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
+import { type Dispatched, PACING_MS, PASS, Stage } from "../stage.test-support.ts";
 
 const DIED: Verdict = { kind: "unable", detail: "the acceptance test did not end within 500 ms" };
 

@@ -32,3 +32,15 @@ test("failed tests do not count if the epoch has ended since the run began", () 
   expect(stage.shadowRuns).toHaveLength(1);
   expect(stage.sentOf("close")).toEqual([]);
 });
+
+test("a failed test counts once the writes that were under way have passed theirs", () => {
+  const stage = new Stage();
+  crashed(stage);
+  const write = stage.dispatch("alice", { object: "a" });
+  stage.shadowVerdicts(stage.shadowRuns.shift() as Dispatched, fails());
+  stage.pass(150);
+  expect(stage.shadowRuns).toEqual([]);
+  stage.answerAll(write);
+  stage.pass(150);
+  expect(stage.shadowRuns).toMatchObject([{ attempt: 3 }]);
+});

@@ -16,6 +16,8 @@ export interface ShadowRun {
   readonly votes: Map<ServerName, ShadowVote>;
   failure: ExecutionFailedMessage["reason"] | undefined;
   failureDetail: string;
+  /** When its test failed, if it ran on the newest versions. */
+  failedTestAt?: number;
   /** The message as sent, for retransmission until there is a response. */
   readonly order: ShadowRunMessage;
   againAt: number;

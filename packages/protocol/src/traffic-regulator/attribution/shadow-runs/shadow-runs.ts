@@ -3,10 +3,10 @@
  * result, which is then discarded (docs/PROTOCOL.md §6). This file queues runs and handles their verdicts, failures and
  * timeouts; `attribution.ts` judges them.
  */
-import { type ExecutionFailedMessage, epochOf, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";
+import { type ExecutionFailedMessage, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
 import { digestTicket } from "../../../digests.ts";
-import { domainOf, type ExecutionServer, isQuorumReachable, isUsable } from "../../leases/index.ts";
+import { type ExecutionServer, isQuorumReachable } from "../../leases/index.ts";
 import { note, type PendingRequest } from "../../logs/index.ts";
 import type { TrafficRegulatorInput } from "../../types.ts";
 import { judgeShadow } from "../attribution.ts";
@@ -23,6 +23,7 @@ import type { AttributionContext } from "../state.ts";
 import { detectorOf, isStruckOut, strikeKind, UNTESTABLE_MAX } from "../strikes.ts";
 import { noteJudgement, noteShadowRun } from "../trail.ts";
 import { acquit } from "./acquittal.ts";
+import { judgeReads } from "./newest-versions.ts";
 import { classifyFailure } from "./outcomes.ts";
 import type { ShadowRun } from "./registry.ts";
 import { PROCESS_GONE } from "./start.ts";
@@ -119,7 +120,7 @@ export function expireRuns(regulator: AttributionContext): void {
   for (const run of [...regulator.attribution.shadows.active.values()]) {
     if (regulator.step.now < run.deadlineAt) {
       if (run.failure === undefined) orderAgain(regulator, run);
-    } else if (run.failure !== undefined) conclude(regulator, run, false);
+    } else if (run.failure !== undefined || run.failedTestAt !== undefined) conclude(regulator, run, false);
     else if (!isQuorumReachable(regulator, run.testers, run.needed)) again(regulator, run, 0);
     else if (!hasWitnesses(regulator, run)) orderAgain(regulator, run);
     else if (isRunLate(regulator, run)) conclude(regulator, run, true);
@@ -152,10 +153,10 @@ function conclude(regulator: AttributionContext, run: ShadowRun, timedOut: boole
   const { needed, testers, votes, failure, failureDetail } = run;
   const judgement = judgeShadow({ needed, testers, votes, timedOut, failureDetail, ...(failure ? { failure } : {}) });
   if (judgement.kind === "pending") return;
-  if (judgement.kind === "malformed" && failure === undefined && mayHaveReadFailedBatch(regulator, run)) {
-    again(regulator, run, 0);
-    return;
-  }
+  const reads = judgement.kind === "malformed" && failure === undefined ? judgeReads(regulator, run) : "sound";
+  if (reads === "doubtful") again(regulator, run, 0);
+  if (reads === "undecided") run.deadlineAt = regulator.step.now;
+  if (reads !== "sound") return;
   noteJudgement(regulator, run, judgement);
   noteShadowRun(regulator, run, judgement);
   if (judgement.kind === "untestable" && ++run.request.untestable < UNTESTABLE_MAX) {
@@ -181,13 +182,6 @@ function conclude(regulator: AttributionContext, run: ShadowRun, timedOut: boole
     classifyFailure(regulator, run.request, judgement);
   else regulator.attribution.shadows.queue.add(run.request);
   startRuns(regulator);
-}
-
-/** A run on the newest versions sees unverified batches. One that fails its tests ends the epoch, and explains the run's failure. */
-function mayHaveReadFailedBatch(regulator: AttributionContext, { request, order }: ShadowRun): boolean {
-  if (order.reads.length > 0) return false;
-  const domain = domainOf(regulator, request);
-  return !isUsable(regulator, domain) || domain.epoch !== epochOf(order.ticket.body);
 }
 
 /**

@@ -1,0 +1,23 @@
+/**
+ * A shadow run on the newest versions also sees batches that are not verified yet. One of them may be an attack's, and
+ * the cause of the run's failed test. The failure therefore counts only once those batches have passed their own tests.
+ */
+import { epochOf } from "@redoubt/shared";
+import { domainOf, isUsable } from "../../leases/index.ts";
+import type { AttributionContext } from "../state.ts";
+import type { ShadowRun } from "./registry.ts";
+
+/** `doubtful`: the epoch has ended, as it does when a batch fails. `undecided`: ask again later. */
+export function judgeReads(regulator: AttributionContext, run: ShadowRun): "sound" | "undecided" | "doubtful" {
+  if (run.order.reads.length > 0) return "sound";
+  const epoch = epochOf(run.order.ticket.body);
+  const domain = domainOf(regulator, run.request);
+  if (!isUsable(regulator, domain) || domain.epoch !== epoch) return "doubtful";
+  run.failedTestAt ??= regulator.step.now;
+  for (const { current, state, readOnly } of regulator.logs.inProgress()) {
+    const isUndecided = state === "running" || state === "doomed";
+    if (isUndecided && !readOnly && current?.epoch === epoch && current.startedAt <= run.failedTestAt)
+      return "undecided";
+  }
+  return "sound";
+}
