@@ -1,6 +1,6 @@
 import type { Decision } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { changeOf, fails, MEMBERS, PASS, PACING_MS, Stage, TESTERS } from "./stage.test-support.ts";
+import { changeOf, fails, MEMBERS, PACING_MS, PASS, Stage, TESTERS } from "./stage.test-support.ts";
 
 describe("the paper's scenarios, as transcripts", () => {
   test("all members healthy: the reply is logged in L2, then released without a decision of the masters", () => {
@@ -55,7 +55,7 @@ describe("the paper's scenarios, as transcripts", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { address: "127.9.0.7" });
     const bystander = stage.dispatch("bob", { object: "b" });
-    stage.answerAll(request, { verdict: fails(), reads: [{ object: "a", number: 1, epoch: 1, c1: "1".repeat(64) }] });
+    stage.answerAll(request, { verdict: fails(), reads: [{ object: "a", number: 1, epoch: 1, c1: ZERO_DIGEST }] });
     for (let run = stage.shadowRuns.shift(); run; run = stage.shadowRuns.shift()) stage.shadowVerdicts(run, fails());
     expect(stage.status(request.exchange)).toBeUndefined();
     stage.decide({ kind: "closed", requestId: request.requestId, home: request.ticket.body.home });
