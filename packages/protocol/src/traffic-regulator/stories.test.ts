@@ -1,4 +1,4 @@
-import type { Decision } from "@redoubt/shared";
+import { type Decision, ZERO_DIGEST } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { changeOf, fails, MEMBERS, PACING_MS, PASS, Stage, TESTERS } from "./stage.test-support.ts";
 
