@@ -82,8 +82,15 @@ export const scripts = {
     prepares: "itself",
     program: ["tooling/test/run.mjs", "--full"],
     about: {
-      does: "Runs the whole test suite, including the long parts.",
-      flags: { parts: "<a,b>  run only these parts" },
+      does: "Runs the whole test suite, including the long parts, and records each part's result with its commit in .test-full/results.json. Exits with 1 if a part failed, and with 3 if some have not run yet.",
+      flags: {
+        parts: "<a,b>  run only these parts, in this order",
+        resume: "run only the parts that have no result on this commit",
+        "not-passed": "run only the parts that have not passed on this commit",
+        minutes: "<n>  start no further part after this time",
+        list: "only print the parts that would run",
+        report: "only print the recorded results",
+      },
     },
   },
   simulate: { prepares: "no-console", program: [redoubt, "simulate"] },

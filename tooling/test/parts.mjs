@@ -2,7 +2,7 @@
  * The parts of the test suite, in order. Each has its own timeout and returns a count. A part whose program is missing
  * fails, because a suite that silently skips something proves nothing.
  */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runSteps } from "../check/check.mjs";
@@ -11,15 +11,16 @@ import { requireBrowser } from "../setup/browser.mjs";
 import { prepare } from "../setup/prepare.mjs";
 import { closeScratch, openScratch, redoubtProgram, scratchEnvironment, scratchFlags } from "../setup/scratch.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
-import { countFromLastLine, sum } from "./count.mjs";
+import { countFromLastLine } from "./count.mjs";
 import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./long-tests.mjs";
+import { countMutants } from "./mutants.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
 import { countSimulation } from "./simulation.mjs";
 import { countTorture } from "./torture.mjs";
 
 /** @typedef {import("./count.mjs").Count} Count */
-/** @typedef {{ name: string, limitMs: number, run: (limitMs: number) => Promise<Count> }} Part */
+/** @typedef {{ name: string, group?: string, limitMs: number, run: (limitMs: number) => Promise<Count> }} Part */
 
 const minuteMs = 60_000;
 const playwright = "node_modules/@playwright/test/cli.js";
@@ -83,21 +84,26 @@ function clusterTests(path, name, options = {}) {
 }
 
 /**
- * Files of e2e/hosts, each in a scratch folder of its own.
- * @param {number} limitMs
- * @param {string} [ending] of their names
- * @returns {Promise<Count>}
+ * A file of e2e/hosts. `--parts hosts` runs all of them.
+ * @param {string} name of the part
+ * @param {string} file without its ending
+ * @param {number} minutes
+ * @returns {Part}
  */
-async function runHostTests(limitMs, ending = ".e2e.ts") {
-  const endsAtMs = performance.now() + limitMs;
-  const counts = [];
-  for (const file of readdirSync(join(projectRoot, "e2e/hosts")).filter((name) => name.endsWith(ending)))
-    counts.push(await clusterTests(`e2e/hosts/${file}`, "hosts")(Math.max(1, endsAtMs - performance.now())));
-  const total = sum(counts);
-  const skipped = total.passed + total.failed === 0 && "skipped, because test hosts need root and Linux namespaces";
-  const reason = counts.find((count) => count.reason !== undefined)?.reason ?? skipped;
-  const failures = counts.flatMap((count) => count.failures ?? []);
-  return { ...total, ...(reason && { reason }), ...(failures.length > 0 && { failures }) };
+function hostPart(name, file, minutes) {
+  /** @type {Part["run"]} */
+  const run = async (limitMs) => {
+    const count = await clusterTests(`e2e/hosts/${file}.e2e.ts`, "hosts")(limitMs);
+    if (count.passed + count.failed > 0) return count;
+    return { reason: "skipped, because test hosts need root and Linux namespaces", ...count };
+  };
+  return { name, group: "hosts", limitMs: minutes * minuteMs, run };
+}
+
+/** @param {number} limitMs @returns {Promise<Count>} */
+async function runMutants(limitMs) {
+  const { code, output, reason } = await runGroup(process.execPath, ["tooling/mutants/run.mjs"], { limitMs });
+  return countMutants(output, code, reason);
 }
 
 /**
@@ -164,8 +170,7 @@ const runLongBrowserTests = (limitMs) => runBrowserTests(limitMs, { REDOUBT_LONG
 
 /** @param {string[]} files @param {number} limitMs @returns {Promise<Count>} */
 function runLongUnitTests(files, limitMs) {
-  process.env.REDOUBT_LONG_TESTS = "yes";
-  return runVitest({ args: files, limitMs });
+  return runVitest({ args: files, limitMs, environment: { ...process.env, REDOUBT_LONG_TESTS: "yes" } });
 }
 
 /** @type {Part[]} what `npm test` runs */
@@ -178,7 +183,7 @@ export const usualParts = [
   { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
-  { name: "hosts-short", limitMs: 5 * minuteMs, run: (limitMs) => runHostTests(limitMs, "short.e2e.ts") },
+  hostPart("hosts-short", "short", 5),
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
@@ -211,8 +216,12 @@ export const furtherParts = [
     limitMs: 8 * minuteMs,
     run: clusterTests("e2e/cluster/suites/separation.e2e.ts", "separation"),
   },
-  { name: "test-hosts", limitMs: 3 * minuteMs, run: clusterTests("e2e/hosts/network.e2e.ts", "test-hosts") },
-  { name: "hosts", limitMs: 60 * minuteMs, run: runHostTests },
+  hostPart("test-hosts", "network", 3),
+  hostPart("hosts-five", "five-hosts", 15),
+  hostPart("hosts-failover", "failover", 25),
+  hostPart("hosts-replace", "replace", 12),
+  hostPart("hosts-backup", "backup", 12),
+  hostPart("hosts-growth", "growth", 20),
   { name: "kubernetes", limitMs: 45 * minuteMs, run: clusterTests("e2e/kubernetes/kubernetes.e2e.ts", "kubernetes") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
@@ -302,5 +311,6 @@ export const furtherParts = [
   },
   { name: "busy", limitMs: 12 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 25 * minuteMs, run: tortureCycles(100) },
+  { name: "mutants", limitMs: 60 * minuteMs, run: runMutants },
   { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 1001) },
 ];

@@ -1,25 +1,36 @@
 /**
- * `npm test`: runs the parts in order, each within its own time and within the time left for all, continues after a
+ * `npm test` and `npm run test:full`: runs the parts in order, each within its own time limit, continues after a
  * failure, and ends with the one line `N passed, N failed` (with `--json`: the same as JSON, with the parts).
- * Flags: `--full` adds the long parts, `--parts a,b` runs only those, `--json`.
+ * `test:full` records each result, and its totals include the recorded results of the parts that it did not repeat.
  */
+import { join } from "node:path";
+import { prepare } from "../setup/prepare.mjs";
+import { projectRoot } from "../setup/workspaces.mjs";
 import { describeFailures, sum } from "./count.mjs";
 import { furtherParts, usualParts } from "./parts.mjs";
+import { partsNamed, partsToRun, readFlags, SET_UP } from "./plan.mjs";
+import { currentCommit, RESULTS_FILE, readResults, recordResult, resultTable, statusOn } from "./results.mjs";
 
 /** @typedef {import("./count.mjs").Count} Count */
 /** @typedef {import("./parts.mjs").Part} Part */
+/** @typedef {import("./plan.mjs").Flags} Flags */
+/** @typedef {import("./results.mjs").PartResult} PartResult */
 
 const usualLimitMs = 29.5 * 60_000;
+const resultsFile = join(projectRoot, RESULTS_FILE);
+
+/** @param {string} line */
+const print = (line) => process.stdout.write(`${line}\n`);
 
 /**
  * @param {Part} part
  * @param {number} leftMs
- * @returns {Promise<Count & { name: string, seconds: number }>}
+ * @returns {Promise<PartResult>}
  */
 async function runPart(part, leftMs) {
   const startedAtMs = performance.now();
   const limitMs = Math.min(part.limitMs, leftMs);
-  process.stdout.write(`\n== ${part.name} (at most ${Math.round(limitMs / 1000)} s)\n`);
+  print(`\n== ${part.name} (at most ${Math.round(limitMs / 1000)} s)`);
   /** @type {Count} */
   let count;
   try {
@@ -27,34 +38,10 @@ async function runPart(part, leftMs) {
   } catch (error) {
     count = { passed: 0, failed: 1, reason: /** @type {Error} */ (error).message };
   }
-  const seconds = (performance.now() - startedAtMs) / 1000;
+  const seconds = Math.round((performance.now() - startedAtMs) / 1000);
   const why = count.reason === undefined ? "" : `: ${count.reason}`;
-  process.stdout.write(
-    `== ${part.name}: ${count.passed} passed, ${count.failed} failed in ${seconds.toFixed(0)} s${why}\n`,
-  );
-  return { ...count, name: part.name, seconds: Math.round(seconds) };
-}
-
-/**
- * @param {string[]} args
- * @returns {{ parts: Part[], isFull: boolean, isJson: boolean }}
- * @throws {Error} naming what is not known
- */
-function readFlags(args) {
-  const all = [...usualParts, ...furtherParts];
-  const partsAt = args.indexOf("--parts");
-  const names = partsAt === -1 ? undefined : (args[partsAt + 1] ?? "").split(",");
-  const unknownName = names?.find((name) => !all.some((part) => part.name === name));
-  if (unknownName !== undefined) {
-    throw new Error(`unknown part "${unknownName}"; expected one of ${all.map(({ name }) => name).join(", ")}`);
-  }
-  const known = new Set(["--full", "--json", "--parts"]);
-  const unknownFlag = args.find((arg, index) => !known.has(arg) && (partsAt === -1 || index !== partsAt + 1));
-  if (unknownFlag !== undefined)
-    throw new Error(`unknown flag ${unknownFlag}; expected one of ${[...known].join(", ")}`);
-  const isFull = args.includes("--full");
-  const parts = names === undefined ? (isFull ? all : usualParts) : all.filter(({ name }) => names.includes(name));
-  return { parts, isFull, isJson: args.includes("--json") };
+  print(`== ${part.name}: ${count.passed} passed, ${count.failed} failed in ${seconds} s${why}`);
+  return { ...count, name: part.name, seconds };
 }
 
 let isInterrupted = false;
@@ -65,38 +52,80 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
 }
 
 /**
- * @param {string[]} args
- * @returns {Promise<number>} exit code
+ * @param {Part[]} parts
+ * @param {Flags} flags
+ * @param {string} commit
+ * @returns {Promise<PartResult[]>}
  */
-async function main(args) {
-  const { parts, isFull, isJson } = readFlags(args);
+async function runParts(parts, { isFull, minutes }, commit) {
+  if (!parts.some(({ name }) => name === SET_UP)) await prepare(projectRoot, "all");
   const startedAtMs = performance.now();
   const results = [];
   for (const part of parts) {
-    if (isInterrupted) break;
-    const leftMs = isFull ? Number.POSITIVE_INFINITY : usualLimitMs - (performance.now() - startedAtMs);
-    results.push(await runPart(part, leftMs));
+    const elapsedMs = performance.now() - startedAtMs;
+    if (isInterrupted || elapsedMs > minutes * 60_000) break;
+    const result = await runPart(part, isFull ? Number.POSITIVE_INFINITY : usualLimitMs - elapsedMs);
+    results.push(result);
+    if (!isFull || isInterrupted) continue;
+    if (currentCommit(projectRoot) === commit) recordResult(resultsFile, result, commit);
+    else print(`== ${part.name}: not recorded, because the sources have changed since this run began`);
   }
-  const total = sum(results);
+  return results;
+}
+
+/**
+ * @param {Part[]} wanted
+ * @param {PartResult[]} known
+ * @param {Flags} flags
+ * @returns {number} exit code: 1 if a part failed, 3 if none failed but some have not run
+ */
+function summarize(wanted, known, { isJson }) {
+  const total = sum(known);
   if (isInterrupted) total.failed += 1;
-  process.stdout.write("\n");
-  for (const line of results.flatMap((result) => describeFailures(result.name, result)))
-    process.stdout.write(`${line}\n`);
-  for (const { name, passed, failed, seconds } of results) {
-    process.stdout.write(
-      `${name.padEnd(14)} ${String(passed).padStart(5)} passed ${String(failed).padStart(3)} failed ${seconds} s\n`,
-    );
+  const notRun = wanted.map(({ name }) => name).filter((name) => !known.some((result) => result.name === name));
+  for (const line of known.flatMap((result) => describeFailures(result.name, result))) print(line);
+  if (notRun.length > 0) print(`Not run on this commit: ${notRun.join(", ")}`);
+  print(isJson ? JSON.stringify({ ...total, parts: known, notRun }) : `${total.passed} passed, ${total.failed} failed`);
+  if (total.failed > 0) return 1;
+  return notRun.length > 0 ? 3 : 0;
+}
+
+/**
+ * @param {Flags} flags
+ * @returns {Promise<number>} exit code
+ */
+async function main(flags) {
+  const all = [...usualParts, ...furtherParts];
+  const wanted = flags.names ? partsNamed(all, flags.names) : flags.isFull ? all : usualParts;
+  const commit = currentCommit(projectRoot);
+  const recorded = flags.isFull ? readResults(resultsFile) : {};
+  const due = partsToRun(wanted, flags.selection, recorded, commit);
+  /** @param {Part[]} parts */
+  const namesOf = (parts) => parts.map(({ name }) => name);
+  /** @param {string} name */
+  const recordedOnCommit = (name) => (statusOn(recorded[name], commit) === "not run" ? [] : (recorded[name] ?? []));
+
+  if (flags.action === "list") {
+    print(flags.isJson ? JSON.stringify({ parts: namesOf(due) }) : namesOf(due).join("\n"));
+    return 0;
   }
-  if (isJson) process.stdout.write(`${JSON.stringify({ ...total, parts: results })}\n`);
-  else process.stdout.write(`${total.passed} passed, ${total.failed} failed\n`);
-  return total.failed === 0 ? 0 : 1;
+  if (flags.action === "report") {
+    print(`${resultTable(namesOf(wanted), recorded)}\n\nThe current commit is ${commit}.`);
+    return summarize(wanted, namesOf(wanted).flatMap(recordedOnCommit), flags);
+  }
+  const fresh = await runParts(due, flags, commit);
+  const known = wanted.flatMap(({ name }) => fresh.find((result) => result.name === name) ?? recordedOnCommit(name));
+  print("");
+  for (const { name, passed, failed, seconds } of known)
+    print(`${name.padEnd(18)} ${String(passed).padStart(5)} passed ${String(failed).padStart(3)} failed ${seconds} s`);
+  return summarize(wanted, known, flags);
 }
 
 try {
-  process.exitCode = await main(process.argv.slice(2));
+  process.exitCode = await main(readFlags(process.argv.slice(2)));
 } catch (error) {
   const { message } = /** @type {Error} */ (error);
   process.stderr.write(`npm test: ${message}\n`);
-  if (process.argv.includes("--json")) process.stdout.write(`${JSON.stringify({ error: message })}\n`);
+  if (process.argv.includes("--json")) print(JSON.stringify({ error: message }));
   process.exitCode = 2;
 }

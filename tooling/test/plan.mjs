@@ -1,0 +1,82 @@
+/** Decides from the flags and the recorded results which parts of the suite run. */
+import { parseArgs } from "node:util";
+import { statusOn } from "./results.mjs";
+
+/**
+ * @typedef {object} Flags
+ * @property {string[] | undefined} names of parts or groups
+ * @property {"all" | "resume" | "not-passed"} selection
+ * @property {"run" | "list" | "report"} action
+ * @property {number} minutes no part starts after this time
+ * @property {boolean} isFull
+ * @property {boolean} isJson
+ */
+
+/** Every other part needs it, and it takes under a second when nothing has changed. */
+export const SET_UP = "set-up";
+
+/**
+ * @param {string[]} args
+ * @returns {Flags}
+ * @throws {Error} naming the wrong flag
+ */
+export function readFlags(args) {
+  const flag = /** @type {const} */ ({ type: "boolean", default: false });
+  const text = /** @type {const} */ ({ type: "string" });
+  const { values } = parseArgs({
+    args,
+    options: {
+      full: flag,
+      json: flag,
+      resume: flag,
+      "not-passed": flag,
+      list: flag,
+      report: flag,
+      parts: text,
+      minutes: text,
+    },
+  });
+  if (values.resume && values["not-passed"]) throw new Error("--resume and --not-passed cannot be combined");
+  const minutes = Number(values.minutes ?? Number.POSITIVE_INFINITY);
+  if (!(minutes > 0)) throw new Error(`--minutes: expected a number above 0, got "${values.minutes}"`);
+  return {
+    names: values.parts?.split(","),
+    selection: values.resume ? "resume" : values["not-passed"] ? "not-passed" : "all",
+    action: values.report ? "report" : values.list ? "list" : "run",
+    minutes,
+    isFull: values.full,
+    isJson: values.json,
+  };
+}
+
+/**
+ * @template {{ name: string, group?: string }} Part
+ * @param {Part[]} parts
+ * @param {string[]} names of parts or groups
+ * @returns {Part[]} in the order of the names
+ * @throws {Error} for an unknown name
+ */
+export function partsNamed(parts, names) {
+  const found = names.flatMap((name) => {
+    const matches = parts.filter((part) => part.name === name || part.group === name);
+    if (matches.length > 0) return matches;
+    throw new Error(`unknown part "${name}"; expected one of ${parts.map((part) => part.name).join(", ")}`);
+  });
+  return [...new Set([...found.filter(({ name }) => name === SET_UP), ...found])];
+}
+
+/**
+ * @template {{ name: string }} Part
+ * @param {Part[]} parts
+ * @param {Flags["selection"]} selection
+ * @param {import("./results.mjs").Results} results
+ * @param {string} commit
+ * @returns {Part[]}
+ */
+export function partsToRun(parts, selection, results, commit) {
+  if (selection === "all") return parts;
+  return parts.filter(({ name }) => {
+    const status = statusOn(results[name], commit);
+    return name === SET_UP || (selection === "resume" ? status === "not run" : status !== "passed");
+  });
+}
