@@ -129,6 +129,8 @@ export interface DefenceSwitches {
   readonly isBlockingPaused: boolean;
   /** The cluster was set up without generalisation. */
   readonly isExactOnly?: boolean;
+  /** The first proved attack blocks an end user, as it does a client with a key. Otherwise sanctions grow in steps. */
+  readonly isStrictForEndUsers?: boolean;
 }
 
 export type SignatureQuestion =
