@@ -7,6 +7,7 @@ import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/
 import { LIMITS } from "@redoubt/shared";
 import { createHasher } from "../runtime/hasher.ts";
 import { createApplicationPort } from "./application-port.ts";
+import { inputFormsOf } from "./input-forms.ts";
 import type { LoadedApplication } from "./load-application.ts";
 import { fieldsOf } from "./operation-fields.ts";
 import { openApiOf } from "./openapi.ts";
@@ -39,6 +40,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
           allow,
           ...fields,
           hasSecrets: operation.secrets !== undefined,
+          secretFields: operation.secrets?.fields ?? [],
           ...hold,
           ...(cpuMs === undefined ? {} : { cpuMs }),
         },
@@ -54,6 +56,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
   };
   const regulated: RegulatedApplication = {
     ...createApplicationPort(application, hasher),
+    ...inputFormsOf(contract),
     operationOf,
     hasUsers: contract.users !== undefined,
     validate: (operation, inputText) =>

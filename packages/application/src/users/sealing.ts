@@ -48,6 +48,20 @@ export function replaceSecrets(
   return sealed;
 }
 
+/** Has the form of a digest, and is that of no secret. */
+const DUMMY_DIGEST = "5d41c0de7be2a9f36180c4e7b95a2d03f8671ce4ab09d52e3c7f18a6b40e9d25";
+
+/** A sealed input with dummies for its secrets. Equal secrets stay equal, and different ones different. */
+export function withDummySecrets({ secrets }: OperationContract, sealed: unknown): unknown {
+  if (!secrets) return sealed;
+  const dummies = new Map([[OMITTED_PASSWORD, OMITTED_PASSWORD]]);
+  return replaceSecrets(secrets, sealed, (text) => {
+    const dummy = dummies.get(text) ?? dummies.size.toString(16).padStart(8, "0") + DUMMY_DIGEST.slice(8);
+    dummies.set(text, dummy);
+    return dummy;
+  });
+}
+
 function replaceAt(value: unknown, [step, ...rest]: readonly string[], replace: (text: string) => string): unknown {
   if (step === undefined) return typeof value === "string" ? replace(value) : value;
   if (step === "[]") return Array.isArray(value) ? value.map((item) => replaceAt(item, rest, replace)) : value;

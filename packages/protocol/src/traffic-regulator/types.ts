@@ -310,6 +310,8 @@ export interface RegulatedOperation {
   readonly cpuMs?: number;
   /** Its input has secret fields, which the driver replaces. */
   readonly hasSecrets?: boolean;
+  /** Their paths, such as `user.password` or `cards[].number`. */
+  readonly secretFields?: readonly string[];
   /** The field names that its input schema declares, at any depth. */
   readonly fields?: readonly string[];
   /** The plain fields of the objects that it may write. */
@@ -322,6 +324,10 @@ export interface RegulatedApplication extends ApplicationPort {
   operationOf(name: string): RegulatedOperation | undefined;
   /** The contract violations in an input (canonical JSON text); empty if it is valid. */
   validate(operation: string, inputText: string): readonly FieldProblem[];
+  /** The input (canonical JSON text) as handlers see it: trimmed, with defaults, and so on. An invalid one is unchanged. */
+  normaliseInput?(operation: string, inputText: string): string;
+  /** The input with a dummy for each sealed secret, so that a dry run can use it without anybody's secret. */
+  withDummySecrets?(operation: string, inputText: string): string;
   /** The roles "user" and "anonymous" are those of end users. */
   readonly hasUsers?: boolean;
   /** Names of the contract's initial objects. */

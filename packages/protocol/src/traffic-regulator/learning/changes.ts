@@ -76,7 +76,8 @@ export function noteVerified(
     return;
   learning.share.verified++;
   learning.standings.countVerified(record.clientId);
-  if (!application.operationOf(record.operation)?.hasSecrets) learning.sample.add(record, status >= 400);
+  const inputText = application.withDummySecrets?.(record.operation, record.inputText) ?? record.inputText;
+  learning.sample.add(inputText === record.inputText ? record : { ...record, inputText }, status >= 400);
 }
 
 /** Takes a token from the named rate limit. */

@@ -1,5 +1,6 @@
 /** Reads the verified traffic of an operation in short slices, so that requests are served in between. */
 import type { LoggedInput, SignaturePattern } from "@redoubt/shared";
+import { normalInputOf, probeInputOf } from "../input-forms.ts";
 import type { VerifiedExample } from "./learner/index.ts";
 import { matchesPattern } from "./patterns/index.ts";
 import type { LearningContext } from "./state.ts";
@@ -37,7 +38,7 @@ function* scan(
 const isRefusal = ({ logs }: LearningContext, { requestId }: LoggedInput): boolean =>
   (logs.verified(requestId)?.status ?? 0) >= 400;
 
-/** The sample that no caller can flood, followed by recent requests. */
+/** The sample that no caller can flood, followed by recent requests: as handlers see them, with dummy secrets. */
 export function* examplesOf(regulator: LearningContext, operation: string): Sliced<VerifiedExample[]> {
   const logged: LoggedInput[] = [];
   yield* scan(regulator, operation, (input) => logged.push(input) < 0);
@@ -55,6 +56,7 @@ export function* examplesOf(regulator: LearningContext, operation: string): Slic
   const roles = new Map(regulator.wanted?.clients.map(({ id, roles: own }) => [id, own.toSorted().join()]));
   return [...regulator.learning.sample.of(operation), ...recent.reverse()].map((example) => ({
     ...example,
+    inputText: probeInputOf(regulator.application, operation, example.inputText),
     roles: roles.get(example.principal) ?? "",
   }));
 }
@@ -66,7 +68,8 @@ export function* findVerifiedMatch(
   attacker: string,
 ): Sliced<boolean> {
   return yield* scan(regulator, pattern.operation, (logged) => {
-    const { operation, clientId: principal, inputText } = logged;
+    const { operation, clientId: principal } = logged;
+    const inputText = normalInputOf(regulator.application, logged);
     const isMatch = matchesPattern(pattern, { operation, principal, input: JSON.parse(inputText) });
     return isMatch && !(principal === attacker && isRefusal(regulator, logged));
   });
