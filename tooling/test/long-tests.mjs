@@ -7,6 +7,7 @@ export const ATTACK_TESTS = ["examples/bank/attack.test.ts", "examples/conduit/a
 export const SLOW_UNIT_TESTS = [
   "apps/cluster/src/adapters/postgres/start-postgres.test.ts",
   "apps/cluster/src/applications/bundle-application.test.ts",
+  "apps/cluster/src/applications/queries-against-postgres.test.ts",
   "apps/cluster/src/backup/hosts/backup-of-hosts.test.ts",
   "apps/cluster/src/launch/prepare.test.ts",
   "apps/cluster/src/state-master/database/metadata-retention.test.ts",

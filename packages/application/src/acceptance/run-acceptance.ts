@@ -104,7 +104,9 @@ function checkedScope(
   const scope = checkScope({ contract, operation, input: meant.input }, stored);
   if ("check" in scope) return scope;
   const isOwn = ({ object }: { readonly object: string }): boolean => !isIndexObject(object);
-  const record = { ...meant, reads: meant.reads.filter(isOwn), writes: meant.writes.filter(isOwn) };
+  // Rows that a query only compared are not the request's to see.
+  const reads = meant.reads.filter(({ object }) => scope.access.has(object));
+  const record = { ...meant, reads, writes: meant.writes.filter(isOwn) };
   return { operation, access: [...scope.access.values()], record, results: scope.results };
 }
 

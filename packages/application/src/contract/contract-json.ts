@@ -23,9 +23,21 @@ export type DeclaredMode = AccessMode | "upsert" | "delete";
 /** A constant, or a path in braces: into the input, into an earlier result, or `{$user}`, `{$new}`, `{$now}`. */
 export type FilterValue = string | number | boolean | null;
 
+/** How the values of a field compare. `plain`: strings by code point. The others: by the time that they stand for. */
+export type CollationName = "plain" | "time" | "zoned-time";
+
+export interface DistinctContract {
+  readonly index: string;
+  readonly limit: number;
+  /** Absent in older bundles, which return index keys (data/legacy-scan.ts). */
+  readonly exact?: true;
+}
+
 export interface QueryContract {
   readonly where: Readonly<Record<string, FilterValue>>;
   readonly order: readonly string[];
+  /** One for each `order` field. Absent in older bundles, which compare index keys (data/legacy-scan.ts). */
+  readonly collations?: readonly CollationName[];
   readonly limit?: number | string;
   readonly offset?: number | string;
   readonly after?: string;
@@ -53,7 +65,7 @@ export interface AccessTemplate {
   readonly unless?: string;
   readonly find?: Pick<QueryContract, "where">;
   readonly query?: QueryContract;
-  readonly distinct?: { readonly index: string; readonly limit: number };
+  readonly distinct?: DistinctContract;
 }
 
 /** A business refusal: a normal reply, always the same problem document, proved by the acceptance test. */

@@ -7,7 +7,9 @@ import type {
   ObjectContract,
 } from "../contract/contract-json.ts";
 import type { ObjectDefinition } from "../contract/define-contract.ts";
+import { alternativesOf, typesOf } from "../contract/http-contract.ts";
 import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema/schema-path.ts";
+import { hasSeveralSpellings } from "./collation.ts";
 import { orderPath } from "./index-entries.ts";
 import { deriveIndexWrites } from "./index-writes.ts";
 import { isReserved } from "./names.ts";
@@ -48,7 +50,11 @@ export function compileIndexes(
     const reportIndex = (message: string): void => report("indexes", `${name}: ${message}`);
     if (!INDEX_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
     const fields = [...by, ...order.map(orderPath)];
-    if (schema) checkFields(schema, fields, by, reportIndex);
+    if (schema) {
+      checkFields(schema, fields, by, reportIndex);
+      checkEquality(schema, by, reportIndex);
+      checkOrder(schema, order.map(orderPath), reportIndex);
+    }
     for (const { field } of object.confidential ?? [])
       if (fields.includes(field))
         reportIndex(`"${field}" is confidential, but index pages store their values in clear text`);
@@ -57,6 +63,7 @@ export function compileIndexes(
   for (const fields of unique) {
     if (fields.length === 0) report("unique", "each entry must name at least one field");
     if (schema) checkFields(schema, fields, [], (message) => report("unique", message));
+    if (schema) checkEquality(schema, fields, (message) => report("unique", message));
   }
   const indexCount = Object.keys(indexes).length;
   if (indexCount + unique.length > INDEXES_MAX)
@@ -90,6 +97,36 @@ function checkFields(
       if (items && ++arrays > 1) report("at most one field may be an array");
       if (!isScalarSchema(items ?? found.value.schema)) report(`"${field}" must be a string, a number or a boolean`);
     }
+  }
+}
+
+/** Groups and unique values are stored by their spelling. */
+function checkEquality(schema: JsonSchema, fields: readonly string[], report: (message: string) => void): void {
+  for (const field of fields) {
+    const found = objectField(schema, field);
+    if (found.ok && hasSeveralSpellings(itemsOf(found.value.schema) ?? found.value.schema))
+      report(
+        `"${field}" allows several spellings of one time, which would count as different values; allow only one, as z.iso.datetime({ precision: 3 }) does, or store a number`,
+      );
+  }
+}
+
+/** Formats whose values do not sort as their text does. */
+const UNORDERED_FORMATS: ReadonlySet<unknown> = new Set(["duration", "ipv4", "ipv6", "cidrv4", "cidrv6"]);
+
+function checkOrder(schema: JsonSchema, fields: readonly string[], report: (message: string) => void): void {
+  for (const field of fields) {
+    const found = objectField(schema, field);
+    if (!found.ok) continue;
+    const format = alternativesOf(found.value.schema).find((each) => UNORDERED_FORMATS.has(each.format))?.format;
+    if (format)
+      report(
+        `"${field}" has the format ${format}, which cannot be sorted; store a number, or use z.string() to sort it as text`,
+      );
+    const types = typesOf(found.value.schema);
+    const kinds = [types.has("string"), types.has("boolean"), types.has("number") || types.has("integer")];
+    if (kinds.filter(Boolean).length > 1)
+      report(`"${field}" has values of several types, which cannot be sorted; allow only one`);
   }
 }
 

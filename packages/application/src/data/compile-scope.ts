@@ -7,7 +7,9 @@ import type { AccessTemplate, JsonSchema, ObjectContract } from "../contract/con
 import type { AccessDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
+import { collationOf } from "./collation.ts";
 import { objectField } from "./compile-indexes.ts";
+import { orderPath } from "./index-entries.ts";
 import { typeOfObject } from "./names.ts";
 import { parseExpression } from "./plan.ts";
 import { findIndex } from "./query.ts";
@@ -162,11 +164,17 @@ class EntryCompiler {
     for (const [key, bound] of Object.entries({ min, max })) {
       if (bound === undefined) continue;
       if (first === undefined) this.#report(`${key} needs an index with an order`);
-      else if (this.#compared(key, bound, first.replace(/^-/, ""), type)?.isMany)
-        this.#report(`${key} takes one value`);
+      else if (this.#compared(key, bound, orderPath(first), type)?.isMany) this.#report(`${key} takes one value`);
     }
     this.#requireExisting(entry.mode);
-    return [{ query: { where, order: order ?? [], limit, offset, after, min, max, count } }, listOf(type.schema)];
+    const collations = (order ?? []).map((field) => {
+      const found = objectField(type.schema, orderPath(field));
+      return found.ok ? collationOf(found.value.schema) : "plain";
+    });
+    return [
+      { query: { where, order: order ?? [], collations, limit, offset, after, min, max, count } },
+      listOf(type.schema),
+    ];
   }
 
   distinct({ field = "", limit }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
@@ -176,7 +184,7 @@ class EntryCompiler {
     else this.#paging("limit", limit, LIMITS.queryRowsMax);
     const found = objectField(type.schema, field);
     const schema = found.ok ? (itemsOf(found.value.schema) ?? found.value.schema) : {};
-    return [{ distinct: { index, limit: Number(limit ?? LIMITS.queryRowsDefault) } }, listOf(schema)];
+    return [{ distinct: { index, limit: Number(limit ?? LIMITS.queryRowsDefault), exact: true } }, listOf(schema)];
   }
 
   #requireExisting(mode: AccessDefinition["mode"]): void {

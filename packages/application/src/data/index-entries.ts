@@ -10,7 +10,7 @@ export type Entry = readonly Scalar[];
 export type CompareEntries = (left: Entry, right: Entry) => number;
 
 /**
- * Prefix of a string by which an index sorts, so that a page always fits into an object.
+ * Prefix of a string that an index stores, so that a page always fits into an object. Queries read the rest from the objects.
  * @limit Contracts and queries
  */
 const TEXT_LENGTH_MAX = 128;
@@ -35,7 +35,13 @@ export function groupValue(value: unknown): Scalar {
   return value.slice(0, TEXT_LENGTH_MAX) + sha256(JSON.stringify(value)).slice(0, 40);
 }
 
-/** An `order` value. Long strings are ordered by a prefix. */
+export const isHashed = (stored: Scalar): stored is string =>
+  typeof stored === "string" && stored.length > TEXT_LENGTH_MAX;
+
+export const mayBeCut = (stored: Scalar | undefined): boolean =>
+  typeof stored === "string" && stored.length >= TEXT_LENGTH_MAX;
+
+/** An `order` value. Long strings are cut to a prefix. */
 export const orderValue = (value: unknown): Scalar =>
   typeof value === "string" ? value.slice(0, TEXT_LENGTH_MAX) : scalarOf(value);
 
@@ -61,7 +67,7 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
 const RANKS: Readonly<Record<string, number>> = { object: 0, boolean: 1, number: 2, string: 3 };
 
 /** Null, then booleans, numbers and strings; strings by UTF-16 code unit. */
-function compareScalars(left: Scalar, right: Scalar): number {
+export function compareScalars(left: Scalar, right: Scalar): number {
   if (left === right) return 0;
   if (left === null || right === null || typeof left !== typeof right)
     return (RANKS[typeof left] ?? 0) - (RANKS[typeof right] ?? 0);

@@ -81,7 +81,7 @@ function reachOf({ entry, type, template, isStatic }: Step): Reach[] {
   const isWrite = entry.mode !== "read";
   const indexes = type.indexes || type.unique ? indexPrefixesOf(type.type) : [];
   const reach: Reach[] = [];
-  if (!isStatic && !entry.distinct)
+  if (!isStatic && (!entry.distinct || entry.distinct.exact))
     reach.push({ object: `${type.type}/`, mode: isWrite ? "write" : "read", prefix: "query" });
   for (const object of indexes) {
     if (isWrite) reach.push({ object, mode: "write", prefix: "index" });

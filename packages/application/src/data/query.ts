@@ -1,19 +1,12 @@
 /** Runs one query over an index: which keys are on the page, how many rows match, and where the next page begins. */
 import { LIMITS } from "@redoubt/shared";
-import type { IndexContract, ObjectContract } from "../contract/contract-json.ts";
-import { encodeCursor } from "./cursor.ts";
-import {
-  comparatorOf,
-  type Entry,
-  groupValue,
-  indexComparator,
-  isDescending,
-  orderValue,
-  type Scalar,
-} from "./index-entries.ts";
-import { type EntryRange, scanGroups, scanRange } from "./index-scan.ts";
+import type { CollationName, IndexContract, ObjectContract } from "../contract/contract-json.ts";
+import { encodeCursor, restoredCursor, shortened } from "./cursor.ts";
+import { type Entry, groupValue, isDescending, type Scalar, scalarOf } from "./index-entries.ts";
+import { legacyRows, type Rows } from "./legacy-scan.ts";
 import { countName, treeName } from "./names.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
+import { type Position, positionOf, type SortedRange, SortedScan } from "./sorted-scan.ts";
 
 export interface Paging {
   readonly limit: number;
@@ -25,6 +18,7 @@ export interface Query extends Paging {
   /** By field: the values it may have. */
   readonly where: ReadonlyMap<string, readonly unknown[]>;
   readonly order: readonly string[];
+  readonly collations: readonly CollationName[] | undefined;
   /** Inclusive bounds of the first order field. */
   readonly min: unknown;
   readonly max: unknown;
@@ -57,26 +51,42 @@ export function runQuery(reader: ObjectReader, type: ObjectContract, query: Quer
   if (!found) throw new Error(`${type.type} has no index for this query`);
   const [name, index] = found;
   const groups = groupsOf(index, query);
-  const compare = comparatorOf(index.order.map(isDescending));
-  const scan = (after: Entry | undefined, wanted: number): Entry[] | undefined =>
-    scanGroups(
-      (group, each) => scanRange(reader, treeName(type.type, name), rangeOf(index, group, query, after), each),
-      groups,
-      compare,
-      wanted,
-    );
-  const end = query.offset + query.limit;
-  const entries = scan(query.after, end + 1);
-  let count: number | undefined;
-  if (query.count) {
-    const isBounded = query.min !== undefined || query.max !== undefined;
-    count = isBounded ? scan(undefined, LIMITS.queryOffsetMax)?.length : sumOfCounts(reader, type.type, name, groups);
-    if (count === undefined) return undefined;
-  }
-  if (!entries) return undefined;
-  const page = entries.slice(query.offset, end);
-  const last = entries.length > end ? page.at(-1) : undefined;
-  return { keys: page.map((entry) => String(entry.at(-1))), count, next: last ? encodeCursor(last) : null };
+  const { collations } = query;
+  const rows = collations
+    ? sortedRows(reader, { type: type.type, name, index, collations, groups }, query)
+    : legacyRows(reader, treeName(type.type, name), index, groups, query);
+  const page = rows.page();
+  if (!query.count) return page && { ...page, count: undefined };
+  const isBounded = query.min !== undefined || query.max !== undefined;
+  const count = isBounded ? rows.count(LIMITS.queryOffsetMax) : sumOfCounts(reader, type.type, name, groups);
+  return page && count !== undefined ? { ...page, count } : undefined;
+}
+
+function sortedRows(reader: ObjectReader, source: Omit<SortedRange, "first" | "last" | "after">, query: Query): Rows {
+  const { collations, index } = source;
+  const bound = (value: unknown): Position => (value === undefined ? [] : positionOf(collations, [scalarOf(value)]));
+  // A bound excludes null, and false is the least value besides it.
+  const [min, max] = [bound(query.min ?? (query.max === undefined ? undefined : false)), bound(query.max)];
+  const [first, last] = isDescending(index.order[0] ?? "") ? [max, min] : [min, max];
+  const scanAfter = (after: Position | undefined): SortedScan =>
+    new SortedScan(reader, { ...source, first, last, after });
+  return {
+    count: (most) => scanAfter(undefined).take(most, most)?.length,
+    page() {
+      const after = query.after && restoredCursor(reader, source, query.after);
+      if (query.after && !after) return undefined;
+      const scan = scanAfter(after && positionOf(collations, after));
+      const end = query.offset + query.limit;
+      const rows = scan.take(end + 1, query.offset);
+      if (!rows) return undefined;
+      const page = rows.slice(query.offset, end);
+      const keys = page.map(({ values }) => String(values.at(-1)));
+      const lastRow = rows.length > end ? page.at(-1) : undefined;
+      if (!lastRow) return { keys, next: null };
+      const values = scan.valuesOf(lastRow);
+      return values && { keys, next: encodeCursor(shortened(values)) };
+    },
+  };
 }
 
 function groupsOf(index: IndexContract, { where }: Query): Entry[] {
@@ -88,17 +98,6 @@ function groupsOf(index: IndexContract, { where }: Query): Entry[] {
     groups = groups.flatMap((group) => values.map((value) => [...group, value]));
   }
   return groups;
-}
-
-function rangeOf(index: IndexContract, group: Entry, { min, max }: Query, after: Entry | undefined): EntryRange {
-  const compare = indexComparator(index);
-  const bound = (value: unknown): Entry => (value === undefined ? group : [...group, orderValue(value)]);
-  const [first, last] = isDescending(index.order[0] ?? "") ? [bound(max), bound(min)] : [bound(min), bound(max)];
-  const cursor = after && [...group, ...after];
-  return {
-    isBefore: (entry) => compare(entry, first) < 0 || (cursor !== undefined && compare(entry, cursor) <= 0),
-    isPast: (entry) => compare(entry, last) > 0,
-  };
 }
 
 function sumOfCounts(reader: ObjectReader, type: string, index: string, groups: readonly Entry[]): number | undefined {

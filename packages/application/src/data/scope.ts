@@ -8,9 +8,10 @@ import type { ObjectAccess } from "../contract/access.ts";
 import type { ContractJson, DeclaredMode, OperationContract } from "../contract/contract-json.ts";
 import { describe, type FieldProblem, type PathStep, type Template } from "../contract/template.ts";
 import { decodeCursor } from "./cursor.ts";
+import { runDistinct } from "./distinct.ts";
 import { type Scalar, scalarOf } from "./index-entries.ts";
-import { scanDistinct } from "./index-scan.ts";
 import { type DataFailure, failureOf } from "./index-writes.ts";
+import { scanDistinct } from "./legacy-scan.ts";
 import { escapeKey, treeName, uniqueName, userOf } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
 import { fieldsOf, namesFrom, valuesAt } from "./paths.ts";
@@ -49,7 +50,7 @@ export interface Scope {
   readonly kind: "scope";
   /** The application's objects, by name. */
   readonly access: ReadonlyMap<string, ScopedAccess>;
-  /** Those objects and the index objects that led to them. */
+  /** Those objects, and the index objects and rows that were compared to find them. */
   readonly reads: readonly string[];
   /** While any are missing, the rest is incomplete. */
   readonly missing: readonly string[];
@@ -150,13 +151,18 @@ class Resolver {
     const { template, type, entry } = step;
     if (template) return this.#objects(step, template);
     if (entry.distinct) {
-      const values = scanDistinct(reader, treeName(type.type, entry.distinct.index), entry.distinct.limit);
+      const { index, limit, exact } = entry.distinct;
+      const values = exact
+        ? runDistinct(reader, type, entry.distinct)
+        : scanDistinct(reader, treeName(type.type, index), limit);
       return values ? { kind: "values", values } : "pending";
     }
     const where = new Map<string, readonly unknown[]>();
     for (const [field, expression] of step.where) {
       const values = this.#select(expression);
-      if (isKnown(values)) where.set(field, values);
+      // As in a join, a null that is stored in one object does not refer to the nulls of others.
+      const skipsNull = entry.query?.collations && this.#named.has(stepsOf(expression)[0]?.name ?? "");
+      if (isKnown(values)) where.set(field, skipsNull ? values.filter((value) => value !== null) : values);
       // A query drops a filter whose input is absent.
       else if (values === "pending" || entry.find) return values;
     }
@@ -167,8 +173,10 @@ class Resolver {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
     if (bounds.includes("pending")) return "pending";
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
-    const { order = [], count = false } = step.entry.query ?? {};
-    const page = runQuery(reader, step.type, { ...this.#paging(step), where, order, min, max, count });
+    const { order = [], collations, count = false } = step.entry.query ?? {};
+    // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
+    if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
+    const page = runQuery(reader, step.type, { ...this.#paging(step), where, order, collations, min, max, count });
     if (!page) return "pending";
     const objects = page.keys.map((key) => `${step.type.type}/${key}`);
     return { kind: "page", objects, count: page.count, next: page.next };

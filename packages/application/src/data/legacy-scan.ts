@@ -1,20 +1,82 @@
 /**
- * Reads ranges of an index. When a page is missing the scan goes on as if it were full, so that one pass names many of the
- * pages that are needed and a cold scan takes few round trips.
+ * Queries of bundles whose contract names no collations. They compare index keys instead of values. A bundle's workers contain
+ * the query code that it was built with, and the servers around them must read exactly the same objects, so this cannot change.
  */
-import type { CompareEntries, Entry, Scalar } from "./index-entries.ts";
+import type { IndexContract } from "../contract/contract-json.ts";
+import { encodeCursor } from "./cursor.ts";
+import {
+  type CompareEntries,
+  comparatorOf,
+  type Entry,
+  indexComparator,
+  isDescending,
+  orderValue,
+  type Scalar,
+} from "./index-entries.ts";
 import { asPage, INNER_SIZE_MAX, LEAF_SIZE_MAX, ROOT } from "./index-tree.ts";
 import type { ObjectReader } from "./object-reader.ts";
 
-export interface EntryRange {
+/** The rows that match a query. Both methods return undefined when objects are missing. */
+export interface Rows {
+  page(): { readonly keys: readonly string[]; readonly next: string | null } | undefined;
+  count(most: number): number | undefined;
+}
+
+interface Window {
+  readonly limit: number;
+  readonly offset: number;
+  readonly after: Entry | undefined;
+  readonly min: unknown;
+  readonly max: unknown;
+}
+
+export function legacyRows(
+  reader: ObjectReader,
+  tree: string,
+  index: IndexContract,
+  groups: readonly Entry[],
+  window: Window,
+): Rows {
+  const scan = (after: Entry | undefined, wanted: number): Entry[] | undefined =>
+    scanGroups(
+      (group, each) => scanRange(reader, tree, rangeOf(index, group, window, after), each),
+      groups,
+      comparatorOf(index.order.map(isDescending)),
+      wanted,
+    );
+  return {
+    count: (most) => scan(undefined, most)?.length,
+    page() {
+      const end = window.offset + window.limit;
+      const entries = scan(window.after, end + 1);
+      if (!entries) return undefined;
+      const page = entries.slice(window.offset, end);
+      const last = entries.length > end ? page.at(-1) : undefined;
+      return { keys: page.map((entry) => String(entry.at(-1))), next: last ? encodeCursor(last) : null };
+    },
+  };
+}
+
+function rangeOf(index: IndexContract, group: Entry, { min, max }: Window, after: Entry | undefined): EntryRange {
+  const compare = indexComparator(index);
+  const bound = (value: unknown): Entry => (value === undefined ? group : [...group, orderValue(value)]);
+  const [first, last] = isDescending(index.order[0] ?? "") ? [bound(max), bound(min)] : [bound(min), bound(max)];
+  const cursor = after && [...group, ...after];
+  return {
+    isBefore: (entry) => compare(entry, first) < 0 || (cursor !== undefined && compare(entry, cursor) <= 0),
+    isPast: (entry) => compare(entry, last) > 0,
+  };
+}
+
+interface EntryRange {
   /** True up to the start of the range. */
   isBefore(entry: Entry): boolean;
   /** True from the end of the range on. */
   isPast(entry: Entry): boolean;
 }
 
-/** The first `wanted` entries of the range; undefined when pages are missing. */
-export function scanRange(reader: ObjectReader, tree: string, range: EntryRange, wanted: number): Entry[] | undefined {
+/** The first `wanted` entries of the range; undefined when pages are missing. A missing page is taken to be full. */
+function scanRange(reader: ObjectReader, tree: string, range: EntryRange, wanted: number): Entry[] | undefined {
   const found: Entry[] = [];
   let assumed = 0;
   const wantsMore = (): boolean => found.length + assumed < wanted;
@@ -49,7 +111,7 @@ export function scanRange(reader: ObjectReader, tree: string, range: EntryRange,
  * The first `wanted` entries of several groups in one order, without their group columns. It takes a few entries of each
  * group and then twice as many of those groups that may still contribute. Undefined when pages are missing.
  */
-export function scanGroups(
+function scanGroups(
   scan: (group: Entry, wanted: number) => Entry[] | undefined,
   groups: readonly Entry[],
   compare: CompareEntries,
