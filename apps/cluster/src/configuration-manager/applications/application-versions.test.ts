@@ -24,7 +24,7 @@ beforeAll(async () => {
     memory,
     database: { answering: async () => undefined as never },
     membership: { version: 1, applicationsChanged: () => undefined },
-    registry: { nodes: [], servers: [] },
+    registry: { node: () => undefined, nodes: [], servers: [] },
     // A regulator that activates the configured version immediately.
     regulator: {
       configure() {

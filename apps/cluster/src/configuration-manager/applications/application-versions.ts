@@ -69,7 +69,7 @@ export interface ApplicationVersionsParts {
   readonly memory: Pick<MemoryFile, "value" | "write">;
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly membership: Pick<Membership, "version" | "applicationsChanged">;
-  readonly registry: Pick<Registry, "nodes" | "servers">;
+  readonly registry: Pick<Registry, "node" | "nodes" | "servers">;
   readonly regulator: Pick<RegulatorLink, "configure">;
   readonly feed: Pick<ManagerFeed, "record">;
 }

@@ -16,7 +16,7 @@ const SERVING: ReadonlySet<string> = new Set([
 
 interface LoadingParts {
   readonly membership: Pick<Membership, "version">;
-  readonly registry: Pick<Registry, "nodes" | "servers">;
+  readonly registry: Pick<Registry, "node" | "nodes" | "servers">;
 }
 
 export const pause = (): Promise<void> => new Promise((resume) => setTimeout(resume, POLL_MS));
@@ -28,9 +28,12 @@ export function loadedBy(
 ): { readonly loaded: ServerName[]; readonly missing: ServerName[] } {
   const loaded: ServerName[] = [];
   const missing: ServerName[] = [];
-  for (const { server, component, report, health, state } of registry.servers) {
-    if (!SERVING.has(component) || report?.state !== "running" || state === "discarded" || state === "down") continue;
-    const isOfIt = health?.incarnation === report.incarnation && health.applications?.includes(hash);
+  for (const { server, component, node, report, health, state } of registry.servers) {
+    if (!SERVING.has(component) || state === "discarded" || state === "down") continue;
+    // A server whose agent has not reported to this manager may be serving.
+    const mayRun = report ? report.state === "running" : health !== undefined || registry.node(node)?.state !== "down";
+    if (!mayRun) continue;
+    const isOfIt = (!report || health?.incarnation === report.incarnation) && health?.applications?.includes(hash);
     (isOfIt ? loaded : missing).push(server);
   }
   return { loaded, missing };
@@ -40,7 +43,10 @@ export function loadedBy(
 export async function untilLoaded(parts: LoadingParts, hash: string): Promise<void> {
   const { registry, membership } = parts;
   const behind = () =>
-    registry.nodes.filter(({ state, membershipVersion }) => state === "up" && membershipVersion !== membership.version);
+    registry.nodes.filter(
+      ({ state, membershipVersion }) =>
+        (state === "up" || state === "suspect") && membershipVersion !== membership.version,
+    );
   const limit = performance.now() + LOAD_LIMIT_MS;
   while (loadedBy(parts, hash).missing.length > 0 || behind().length > 0) {
     if (performance.now() > limit) {

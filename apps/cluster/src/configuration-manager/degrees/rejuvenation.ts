@@ -292,6 +292,10 @@ export class Rejuvenation {
       return;
     }
     const { component, report } = view;
+    if (report === undefined) {
+      this.#postponed = `the agent of ${view.node} has not reported yet`;
+      return;
+    }
     // A server that is not yet a member makes the group weaker than it looks.
     const waitsFor = await seating.waitsFor(component);
     if (waitsFor !== undefined) {
@@ -300,7 +304,7 @@ export class Rejuvenation {
     }
     if ((await this.#guard.checkNow({ name: server, component, node: view.node })) !== undefined) return;
     this.#forget(server);
-    const incarnation = report?.incarnation ?? "";
+    const { incarnation } = report;
     this.#renewal = { server, component, incarnation, since: performance.now(), isTold: false };
     log.info({ server, startedAt: startedAtOf(incarnation) }, "replacing the server's process");
     const isDrained = component === "execution-server";

@@ -2,14 +2,7 @@
  * The registry of nodes and servers: the latest report of each agent and server, and the status derived from them. It
  * only observes and notifies; it issues no commands.
  */
-import {
-  type EndedProcess,
-  endedBetween,
-  judgeServer,
-  livenessAfter,
-  ObserverClock,
-  type ServerComponent,
-} from "@redoubt/protocol";
+import { type EndedProcess, endedBetween, judgeServer, ObserverClock, type ServerComponent } from "@redoubt/protocol";
 import type {
   AttemptReport,
   HealthReportMessage,
@@ -28,6 +21,7 @@ import { nodesOf } from "../nodes/node-list.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
+import { judgeSilentNode } from "./node-liveness.ts";
 
 const TICK_MS = 500;
 /** `redoubt join` starts the agent only after the node has been admitted. */
@@ -107,6 +101,7 @@ export class Registry {
   readonly #rest: () => void;
   readonly #self: ServerName | undefined;
   #listener: RegistryListener | undefined;
+  #hasHeardAnAgent = false;
   #lostData: ReadonlySet<ServerName> = new Set();
 
   /** @param self this manager */
@@ -228,6 +223,10 @@ export class Registry {
     if (!node || message.node !== from) return;
     const isNewAgent = !isOfSameAgent(node, message);
     node.heardAtMs = this.#clock.at(performance.now());
+    // The other agents' silence counts from the moment when one could be heard.
+    if (!this.#hasHeardAnAgent)
+      for (const other of this.#nodes.values()) other.heardAtMs = Math.max(other.heardAtMs, node.heardAtMs);
+    this.#hasHeardAnAgent = true;
     node.lastReportAt = Date.now();
     node.clockOffsetMs = message.at - node.lastReportAt;
     node.heartbeats.beat(node.lastReportAt);
@@ -279,10 +278,13 @@ export class Registry {
   #tick(): void {
     const now = this.#clock.beat(performance.now());
     for (const node of this.#nodes.values()) {
-      const silentMs = now - node.heardAtMs;
-      const liveness = livenessAfter(silentMs, REPORT_PERIOD_MS);
-      if (liveness !== "up")
-        this.#enterNode(node, liveness, `its agent has been silent for ${(silentMs / 1000).toFixed(1)} s`);
+      const heard = this.servers.filter((view) => view.node === node.name && view.health !== undefined);
+      const verdict = judgeSilentNode({
+        agentSilentMs: now - node.heardAtMs,
+        serversSilentMs: now - Math.max(...heard.map(({ healthAtMs }) => healthAtMs)),
+        hasHeardAnAgent: this.#hasHeardAnAgent,
+      });
+      if (verdict) this.#enterNode(node, verdict.state, verdict.cause);
     }
     for (const view of this.#servers.values()) this.#judge(view);
   }
@@ -295,10 +297,12 @@ export class Registry {
       this.#enterServer(view, "up", "answers");
       return;
     }
-    const isOfProcess = health !== undefined && health.incarnation === report?.incarnation;
+    // Until its agent reports, a server's own report shows that it runs.
+    const running = report ?? (health && { state: "running" as const, incarnation: health.incarnation });
+    const isOfProcess = health !== undefined && health.incarnation === running?.incarnation;
     const verdict = judgeServer({
-      report,
-      discarded: report !== undefined && this.#memory.value.discarded.includes(`${view.server} ${report.incarnation}`),
+      report: running,
+      discarded: this.#memory.value.discarded.includes(`${view.server} ${running?.incarnation}`),
       health: isOfProcess
         ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: REPORT_PERIOD_MS }
         : undefined,
@@ -341,6 +345,7 @@ export class Registry {
   }
 
   #enterNode(node: NodeView, to: NodeState, cause: string): void {
+    if (node.state === to) node.cause = cause;
     if (node.state === to || (node.state === "down" && to === "suspect")) return;
     // Before the first report of a new cluster's node there is nothing to suspect.
     if (node.state === "unknown" && to === "suspect") return;

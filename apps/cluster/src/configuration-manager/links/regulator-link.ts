@@ -31,11 +31,10 @@ import type { Registry, ServerView } from "../health/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
+import { ExecutionList } from "./execution-list.ts";
 import { Questions } from "./questions.ts";
 
 const REPEAT_MS = 2_000;
-/** A new manager waits this long for reports from agents and servers before it announces which are available. */
-const SETTLE_MS = 4_000;
 const LOG_PATIENCE_MS = 3_000;
 /** The canary period of an operation in a new version ends after this many completed requests. */
 const TRIAL_ANSWERS = 20;
@@ -47,7 +46,8 @@ const REPLAY_TIMEOUT_MS = 45_000;
 const REPLAY_REPEAT_MS = 1_000;
 
 type LogPage = Extract<ToConfigurationManager, { kind: "logPage" }>;
-type Clients = RegulatorConfigurationMessage["clients"];
+type Content = Omit<RegulatorConfigurationMessage, "kind" | "version">;
+type Clients = Content["clients"];
 
 /** An older regulator ignores the part of a query that it does not know. */
 function supported<Answer>(answer: Answer | undefined): Answer {
@@ -64,15 +64,13 @@ export class RegulatorLink {
   readonly #memory: MemoryFile;
   readonly #membership: Membership;
   readonly #registry: Registry;
-  readonly #startedAt = Date.now();
+  readonly #executionList: ExecutionList;
   readonly #rest: () => void;
   readonly #pages = new Questions<LogPage>();
   readonly replays = new Questions<DryRunOutcome>();
   readonly #waiting = new Set<(fact: RegulatorFact) => void>();
   /** Servers that get no more work, and state replicas that are to leave their group, because they are about to be stopped. */
   readonly #drained = new Set<ServerName>();
-  /** Processes that have been ready at least once. */
-  readonly #warm = new Map<ServerName, string>();
   #clients: Clients | undefined;
   #rules: readonly ActiveRule[] = [];
   #soon: NodeJS.Immediate | undefined;
@@ -94,6 +92,7 @@ export class RegulatorLink {
     this.#memory = parts.memory;
     this.#membership = parts.membership;
     this.#registry = parts.registry;
+    this.#executionList = new ExecutionList(parts.registry, parts.memory);
     this.#rest = inStep(() => this.#repeat(), REPEAT_MS);
   }
 
@@ -158,8 +157,10 @@ export class RegulatorLink {
 
   /** Sends the configuration if anything in it changed. */
   configure(): void {
-    if (!this.#clients || !this.#membership.isPlaced || !this.#isSettled()) return;
-    const content = this.#content(this.#clients);
+    if (!this.#clients || !this.#membership.isPlaced) return;
+    const executionServers = this.#executionList.update(this.#drained);
+    if (!executionServers) return;
+    const content = this.#content(this.#clients, executionServers);
     const text = JSON.stringify(content);
     if (this.#told?.text === text) return;
     const version = nextVersion(this.#memory.value.configurationVersion);
@@ -306,14 +307,6 @@ export class RegulatorLink {
     });
   }
 
-  /** True once all execution servers have reported, or the live ones have had enough time to. */
-  #isSettled(): boolean {
-    if (Date.now() - this.#startedAt > SETTLE_MS) return true;
-    return this.#registry
-      .of("execution-server")
-      .every(({ report, health }) => report !== undefined && (report.state !== "running" || health !== undefined));
-  }
-
   #repeat(): void {
     this.configure();
     const acknowledged = this.#registry.server(this.name)?.health?.counters.configurationVersion;
@@ -326,21 +319,14 @@ export class RegulatorLink {
       this.#server.send(this.name, this.#told.message);
   }
 
-  #content(clients: Clients): Omit<RegulatorConfigurationMessage, "kind" | "version"> {
+  #content(clients: Clients, executionServers: Content["executionServers"]): Content {
     const { profile, strictPaper, development, settings } = this.#cluster;
     const names = (component: Parameters<Membership["of"]>[0]): ServerName[] =>
       this.#membership.of(component).map(({ server }) => server);
     const members = names("state-replica").filter((server) => !this.#drained.has(server));
     return {
       clients,
-      executionServers: this.#registry
-        .of("execution-server")
-        .filter((view) => this.#canWork(view))
-        .map(({ server, report }) => ({
-          server,
-          incarnation: report?.incarnation ?? "",
-          publicKey: report?.evidenceKeyPem ?? "",
-        })),
+      executionServers,
       acceptanceTestServers: profile === "basic" ? names("acceptance-test-server") : [],
       members,
       masters: names("state-master"),
@@ -371,15 +357,5 @@ export class RegulatorLink {
     if (!choice) return {};
     const { order, current, replaces, trialRequests } = choice;
     return { application: { order, current, trialRequests, ...(replaces === undefined ? {} : { replaces }) } };
-  }
-
-  #canWork({ server, state, report, health }: ServerView): boolean {
-    if (report?.state !== "running" || report.evidenceKeyPem === "" || this.#drained.has(server)) return false;
-    if (state === "discarded" || state === "down") return false;
-    // Once ready, a process stays listed until it exits: removing it would abort the requests it holds.
-    if (this.#warm.get(server) === report.incarnation) return true;
-    const isReady = health?.incarnation === report.incarnation && health.ready;
-    if (isReady) this.#warm.set(server, report.incarnation);
-    return isReady;
   }
 }

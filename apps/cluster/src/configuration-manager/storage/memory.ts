@@ -56,6 +56,10 @@ const memorySchema = z.object({
   revoked: z.record(z.string(), z.number()),
   /** `server incarnation` of processes that were ordered to be discarded. */
   discarded: z.array(z.string()),
+  /** The execution servers that the regulator was last given. */
+  executionServers: z
+    .array(z.object({ server: z.string(), incarnation: z.string(), publicKey: z.string() }))
+    .optional(),
   /** The published application versions; absent before the first deploy. */
   applications: z
     .object({
