@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { NO_PRIVATE_MOUNTS, openPrivateMounts } from "../../../../tooling/test/private-mounts.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { readProcessIdentity } from "../adapters/supervisor/index.ts";
@@ -46,6 +46,17 @@ test("a stop interrupts a start in progress, and waits until it has cleaned up",
   await first.ended;
   unlock();
   expect(existsSync(lock())).toBe(false);
+});
+
+test("a stop kills a start that ignores the interruption", async () => {
+  const first = await holder("up");
+  process.kill(first.pid, "SIGSTOP");
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const locked = lockFolder(scratch.path, "down", ignore);
+  vi.advanceTimersByTime(31_000);
+  (await locked)();
+  expect(await first.ended).toEqual([null, "SIGKILL"]);
 });
 
 test("a start waits for the stop before it, and does not interrupt it", async () => {

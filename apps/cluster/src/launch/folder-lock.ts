@@ -20,7 +20,9 @@ const DOING: Readonly<Record<Purpose, readonly [string, string]>> = {
 
 const LOOK_MS = 100;
 /** Longer than any stop, since each process is killed after its grace period. */
-const STOP_LIMIT_MS = 120_000;
+const STOP_LIMIT_MS = 180_000;
+/** A start that has not ended this long after its interruption is killed. The stop cleans up in its place. */
+const INTERRUPT_LIMIT_MS = 30_000;
 
 /** Creates the folder if needed. Returns the function that releases the lock. */
 export async function lockFolder(data: string, command: Purpose, say: (line: string) => void): Promise<() => void> {
@@ -34,6 +36,7 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
   }
   const limit = performance.now() + STOP_LIMIT_MS;
   let told: number | undefined;
+  let killAt = Number.POSITIVE_INFINITY;
   for (;;) {
     const attempt = attemptLock(join(run, "launch.lock"), command);
     if (attempt.taken) return attempt.release;
@@ -45,11 +48,18 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
         `a cluster is being started on ${data} by another command (pid ${holder.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
     if (performance.now() > limit)
-      throw new RefusedError(`process ${holder.pid}, which ${does} the cluster, does not exit`);
+      throw new RefusedError(
+        `process ${holder.pid}, which ${does} the cluster, has not exited within ${STOP_LIMIT_MS / 1000} s`,
+      );
     if (told !== holder.pid) {
       told = holder.pid;
       say(`waiting for process ${holder.pid}, which ${isDoing} the cluster`);
-      if (isStart) interrupt(holder);
+      if (isStart) signal(holder, "SIGTERM");
+      killAt = isStart ? performance.now() + INTERRUPT_LIMIT_MS : Number.POSITIVE_INFINITY;
+    } else if (performance.now() > killAt) {
+      killAt = Number.POSITIVE_INFINITY;
+      say(`killing process ${holder.pid}, which has not exited within ${INTERRUPT_LIMIT_MS / 1000} s`);
+      signal(holder, "SIGKILL");
     }
     await new Promise((resume) => setTimeout(resume, LOOK_MS));
   }
@@ -67,10 +77,10 @@ function attemptLock(path: string, command: Purpose): LockAttempt {
   }
 }
 
-/** The holder stops what it has started and then releases the lock. */
-function interrupt(holder: LockHolder): void {
+/** On SIGTERM, the holder stops what it has started and then releases the lock. */
+function signal(holder: LockHolder, name: "SIGTERM" | "SIGKILL"): void {
   try {
-    if (isSameProcess(holder)) process.kill(holder.pid, "SIGTERM");
+    if (isSameProcess(holder)) process.kill(holder.pid, name);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ESRCH") return;
     throw new RefusedError(

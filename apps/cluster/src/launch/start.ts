@@ -22,6 +22,7 @@ import { readNodeFile } from "../runtime/configuration/node-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { buildFile, recordBuild } from "./build.ts";
+import { probe } from "./readiness/probe.ts";
 import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
 /** The recorded agents of a data folder, and their keeper. */
@@ -49,12 +50,12 @@ export async function endDeadCluster(data: string, say: (line: string) => void):
   sayEnding(data);
   const { ended, surviving } = await endLeftovers(dataLayout(data).run, { graceMs: 3_000 });
   if (ended.length > 0) say(`killed ${ended.length} processes left over from a crashed cluster`);
-  if (surviving.length > 0) {
-    throw new RefusedError(
-      `these processes of the previous cluster cannot be stopped: ${surviving.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ")}`,
-    );
-  }
+  if (surviving.length > 0)
+    throw new RefusedError(`these processes of the previous cluster cannot be stopped: ${namesOf(surviving)}`);
 }
+
+const namesOf = (records: readonly ProcessRecord[]): string =>
+  records.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ");
 
 /** The agents of one folder restart each other. The only agent of a host needs a keeper instead. */
 export function agentStarts(data: string, cluster: ClusterFile, logLevel: "info" | "debug"): ProcessStart[] {
@@ -124,31 +125,23 @@ export async function awaitReady(
     const startedAt = performance.now();
     let lookedAt = startedAt;
     let toldAt = startedAt;
-    while (!(await answers(url))) {
+    for (let answer = await probe(url, interrupted); answer !== 200; answer = await probe(url, interrupted)) {
       interrupted.throwIfAborted();
       if (runningAgents(data).length === 0) throw new RefusedError("all node agents exited");
       await new Promise((resume) => setTimeout(resume, POLL_MS));
       const now = performance.now();
       const pressure = processorPressure();
-      used += patienceUsed(now - lookedAt, pressure);
+      // A process that answers with an internal error is not merely slow.
+      used += patienceUsed(now - lookedAt, answer === 500 ? 0 : pressure);
       lookedAt = now;
+      const last = `${url} gave ${typeof answer === "number" ? `status ${answer}` : answer}`;
       if (used > READY_LIMIT_MS)
-        throw new RefusedError(`the ${what} was not ready within ${Math.round((now - startedAt) / 1000)} s`);
+        throw new RefusedError(`the ${what} was not ready within ${Math.round((now - startedAt) / 1000)} s (${last})`);
       if (now - toldAt < TELL_PERIOD_MS) continue;
       toldAt = now;
-      say(stillAt(`waiting for the ${what}`, startedAt, pressure));
+      say(`${stillAt(`waiting for the ${what}`, startedAt, pressure)}; ${last}`);
     }
     say(`${what} ready (${((performance.now() - startedAt) / 1000).toFixed(1)} s)`);
-  }
-}
-
-async function answers(url: string): Promise<boolean> {
-  try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(5_000), redirect: "manual" });
-    await response.arrayBuffer();
-    return response.status === 200;
-  } catch {
-    return false;
   }
 }
 
@@ -164,8 +157,10 @@ export async function stopCluster(data: string): Promise<number> {
   let count = agents.length;
   // A process that was starting while the others were stopped is caught in the next round.
   for (let round = 1; round <= ENDING_ROUNDS_MAX; round++) {
-    const { ended } = await endLeftovers(layout.run, { graceMs: 15_000 });
+    const { ended, surviving } = await endLeftovers(layout.run, { graceMs: 15_000 });
     count += ended.length;
+    if (ended.length === 0 && surviving.length > 0)
+      throw new RefusedError(`these processes have not exited although they were killed: ${namesOf(surviving)}`);
     if (ended.length === 0) break;
   }
   for (const file of [layout.endpoints, layout.lastGoodCertificate]) tryWrite(() => rmSync(file, { force: true }));

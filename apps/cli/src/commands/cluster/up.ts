@@ -240,10 +240,11 @@ export function launch(
       output += chunk;
     });
     child.once("error", failed);
-    child.once("close", (code) => {
+    child.once("close", (code, signal) => {
       interrupted?.removeEventListener("abort", interrupt);
       if (code === 0) done(JSON.parse(output));
-      else failed(new CommandFailure("", code === 2 ? 2 : 1));
+      else
+        failed(new CommandFailure(signal === null ? "" : `the launcher was killed by ${signal}`, code === 2 ? 2 : 1));
     });
   });
 }
