@@ -24,7 +24,6 @@ import { applicationPorts, createApplicationPort } from "../applications/applica
 import type { ServerEnvironment } from "../env.ts";
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import { Driver } from "../runtime/driver.ts";
-import { inStep } from "../runtime/in-step.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import {
@@ -36,6 +35,7 @@ import {
 } from "../server-base/component.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
+import { watchTransfer } from "./transfer-log.ts";
 
 /** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "state-replica 3";
@@ -45,8 +45,6 @@ const CHECKPOINT_OWNER = "state-replica 3";
  */
 const CHECKPOINT_RECORDS_MIN = 2_000;
 const CHECKPOINT_GROWTH_SHARE = 8;
-const WATCH_MS = 2_000;
-const STABLE_TIMES = 2;
 const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
 
 const retentionSettings = z.object({
@@ -88,22 +86,6 @@ function scrubCounters({ scrub, transfer }: StateReplica): Record<string, number
     transferBytes: transfer.bytes,
     ...(transfer.gatheredInMs === undefined ? {} : { transferMs: Math.round(transfer.gatheredInMs) }),
   };
-}
-
-/** Logs when a replica that started without a journal has become a stable member. */
-function watchTransfer(core: StateReplica, log: ServerProcess["log"]): () => void {
-  let told: number | undefined;
-  let seen: number | undefined;
-  let seenTimes = 0;
-  return inStep(() => {
-    const { state, changes, bytes, gatheredInMs } = core.transfer;
-    seenTimes = gatheredInMs === seen ? seenTimes + 1 : 0;
-    seen = gatheredInMs;
-    // While old decisions are replayed, the replica passes through its former states again.
-    if (state !== "member" || gatheredInMs === undefined || gatheredInMs === told || seenTimes < STABLE_TIMES) return;
-    told = gatheredInMs;
-    log.info({ changes, bytes, ms: Math.round(gatheredInMs) }, "caught up; this replica is a member again");
-  }, WATCH_MS);
 }
 
 /** Old segments are compressed, and deleted only behind a snapshot (I1). Throws an error that names the setting. */

@@ -133,7 +133,7 @@ export function createStateReplica(
       return replica.journal.identity;
     },
     get transfer() {
-      return replica.transfer.view(replica.store.clusters);
+      return replica.transfer.view(replica.store.clusters, replica.stream.slots.size);
     },
     get scrub() {
       return replica.scrub.view(replica);

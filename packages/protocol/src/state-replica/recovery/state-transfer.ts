@@ -18,6 +18,8 @@ export interface TransferView {
   /** Changes fetched from other members since this journal began, and their bytes. */
   readonly changes: number;
   readonly bytes: number;
+  /** Decisions that wait for changes from other members. */
+  readonly queuedSlots: number;
   /**
    * Time from starting without a journal to becoming a member; undefined if it started with its journal. Applying old
    * decisions briefly restores old memberships, so only the final value counts.
@@ -62,11 +64,12 @@ export class Transfer {
     this.#wasMember = isMember;
   }
 
-  view(clusters: ClusterTable): TransferView {
+  view(clusters: ClusterTable, queuedSlots: number): TransferView {
     return {
       state: clusters.isMember() ? "member" : "gathering",
       changes: this.#changes,
       bytes: this.#bytes,
+      queuedSlots,
       gatheredInMs: this.#gatheredInMs,
     };
   }
