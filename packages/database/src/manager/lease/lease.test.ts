@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connectClient } from "../../connection.ts";
 import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../../testing/test-postgres.ts";
 import { fencedUrl, type LeaseClaim, LeaseStore } from "./lease.ts";
@@ -47,6 +47,19 @@ test("of simultaneous claims one is granted, and the others learn its holder", a
   expect(await leases.renew(epoch, HOUR_MS)).toBeUndefined();
   expect(await claim("cut off", { reachesMajority: false })).toEqual({ isGranted: false, holder: undefined });
   expect(await acquire("d")).toBeGreaterThan(epoch);
+});
+
+test("a renewal that takes five seconds still counts", async () => {
+  const epoch = await acquire("a");
+  const blocker = await connect(url);
+  await blocker.query(`BEGIN; SELECT FROM "ManagerLease" FOR UPDATE`);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const renewal = leases.renew(epoch, HOUR_MS);
+  while ((await blocker.query("SELECT FROM pg_locks WHERE NOT granted")).rowCount === 0);
+  vi.advanceTimersByTime(5_000);
+  vi.useRealTimers();
+  await blocker.query("COMMIT");
+  expect(await renewal).toBeDefined();
 });
 
 test("a manager's writes to any table are refused once its lease is over", async () => {

@@ -7,6 +7,8 @@ import { Pool } from "../../connection.ts";
 import { APPLICATION_PREFIX, INSTALL_ROUTINES } from "./lease-sql.ts";
 
 const TIMEOUT_MS = 3_000;
+/** A renewal helps as long as the lease lasts, and on a busy machine it can take seconds. */
+const RENEWAL_TIMEOUT_MS = 6_000;
 const CONNECTIONS_MAX = 4;
 const NEWEST = `(SELECT max(epoch) FROM "ManagerLease")`;
 
@@ -72,6 +74,7 @@ export class LeaseStore {
       `UPDATE "ManagerLease" SET "expiresAt" = greatest("expiresAt", clock_timestamp() + ${interval(lastsMs)})
        WHERE epoch = ${epoch} AND NOT "isReplaced" AND "expiresAt" > clock_timestamp()
        RETURNING extract(epoch FROM clock_timestamp() - "backupReadyAt") * 1000 AS ago`,
+      RENEWAL_TIMEOUT_MS,
     );
     return row && { backupReadyAgoMs: Number(row.ago ?? Number.POSITIVE_INFINITY) };
   }
@@ -115,14 +118,18 @@ export class LeaseStore {
   }
 
   /** Sends a whole transaction at once, and returns the rows of its last statement. */
-  async #run<Row extends pg.QueryResultRow>(statements: string): Promise<Row[]> {
-    const results = await this.#query(`BEGIN ISOLATION LEVEL READ COMMITTED; ${statements}; COMMIT`);
+  async #run<Row extends pg.QueryResultRow>(statements: string, timeoutMs = TIMEOUT_MS): Promise<Row[]> {
+    const results = await this.#query(`BEGIN ISOLATION LEVEL READ COMMITTED; ${statements}; COMMIT`, [], timeoutMs);
     return (results as unknown as pg.QueryResult<Row>[]).at(-2)?.rows ?? [];
   }
 
   /** The pool closes a connection whose query has failed or timed out. */
-  #query<Row extends pg.QueryResultRow>(text: string, values: unknown[] = []): Promise<pg.QueryResult<Row>> {
-    const query = { text, values, query_timeout: TIMEOUT_MS };
+  #query<Row extends pg.QueryResultRow>(
+    text: string,
+    values: unknown[] = [],
+    timeoutMs = TIMEOUT_MS,
+  ): Promise<pg.QueryResult<Row>> {
+    const query = { text, values, query_timeout: timeoutMs };
     return this.#pool.query<Row>(query);
   }
 }
