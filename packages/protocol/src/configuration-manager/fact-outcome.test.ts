@@ -110,9 +110,11 @@ describe("the outcome of a regulator event", () => {
     ["checksum-vote", "critical"],
     ["deadline", "warning"],
     ["crash", "warning"],
-  ])("a server confirmed faulty after the detector %s is %s", (detector, severity) => {
+  ])("a server at fault after the detector %s is %s", (detector, severity) => {
     const about = { server: "execution-server-1", incarnation: "1.a", requestId, evidence: "passed" };
     expect(outcome({ kind: "serverConvicted", ...about, detector }).events).toMatchObject([{ severity }]);
+    const text = outcome({ kind: "serverConvicted", ...about, detector }).close?.text;
+    expect(text).toContain(severity === "critical" ? "confirmed faulty" : "hung, crashed or unreachable");
   });
 
   test("a request that failed by itself exonerates the server that was discarded over it", () => {

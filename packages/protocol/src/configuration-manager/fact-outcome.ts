@@ -209,6 +209,10 @@ function discarded(fact: Extract<RegulatorFact, { kind: "discardServer" }>, { no
   return { events: [event], report };
 }
 
+/** A server that gave no result may only have lost its host or its network. */
+export const convictionWords = (severity: FeedSeverity): string =>
+  severity === "critical" ? "confirmed faulty" : "hung, crashed or unreachable";
+
 function convicted(
   fact: Extract<RegulatorFact, { kind: "serverConvicted" }>,
   { nodeOf }: FactSurroundings,
@@ -225,7 +229,7 @@ function convicted(
     verdict: "convicted",
     cause: sentenceText(evidence),
   };
-  const text = sentenceText(`confirmed faulty: ${evidence}; the process was replaced`);
+  const text = sentenceText(`${convictionWords(event.severity)}: ${evidence}; the process was replaced`);
   return { events: [event], close: { key: discardKey(server, incarnation), text } };
 }
 

@@ -1,5 +1,5 @@
 /** A feed event as a message: a subject and a few lines. Metadata only, like the feed itself. */
-import { checkFailure, subjectLine } from "@redoubt/protocol";
+import { checkFailure, convictionWords, subjectLine } from "@redoubt/protocol";
 import { type FeedEvent, formatDuration } from "@redoubt/shared";
 
 export interface AlertText {
@@ -9,7 +9,6 @@ export interface AlertText {
 
 const VERDICTS = {
   suspected: "suspected of a fault",
-  convicted: "confirmed faulty",
   exonerated: "exonerated",
 } as const;
 
@@ -21,7 +20,7 @@ function headline(event: FeedEvent): string {
     case "server.state":
       return `${event.server} is ${event.to} (was ${event.from}): ${event.cause}`;
     case "server.discarded":
-      return `${event.server} is ${VERDICTS[event.verdict]}: ${event.cause}`;
+      return `${event.server} is ${event.verdict === "convicted" ? convictionWords(event.severity) : VERDICTS[event.verdict]}: ${event.cause}`;
     case "server.misbehaved":
       return `${event.server}: ${event.act}, refused ${event.count} times so far: ${event.cause}`;
     case "server.replacement":

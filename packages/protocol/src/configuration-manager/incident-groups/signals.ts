@@ -1,6 +1,6 @@
 /** What a feed event means for incidents. Covers the whole catalogue: a new kind of event must be handled here. */
 import type { FeedEvent, FeedEventKind, FeedEventOf, FeedSeverity, QuarantineState } from "@redoubt/shared";
-import { DEADLINE_PASSED } from "../fact-outcome.ts";
+import { convictionWords, DEADLINE_PASSED } from "../fact-outcome.ts";
 import { adviceFor } from "./advice.ts";
 import type { Headline } from "./group.ts";
 
@@ -181,7 +181,7 @@ function discarded(event: FeedEventOf<"server.discarded">): Signal {
   const title = `${summary}: ${plain(cause.split(";")[0] ?? "", TITLE_MAX)}.`;
   return {
     ...replacement,
-    text: `${server} confirmed faulty: ${cause}`,
+    text: `${server} ${convictionWords(severity)}: ${cause}`,
     headline: { ...headline, weight: 3, title, summary, ...symptom },
     ...(isTimeout && { hostWaitMs: HOST_WAIT_MS }),
     isVerdict: true,
