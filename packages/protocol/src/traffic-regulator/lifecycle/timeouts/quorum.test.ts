@@ -102,6 +102,25 @@ describe("quorum is not lost with", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
+  test("a pause of the regulator itself, in which it could hear nobody", () => {
+    const stage = stageAtWork();
+    const waiting = stage.dispatch("alice", { object: "a" });
+    stage.now += MORE_THAN_STALLED_MS;
+    stage.input({ kind: "tick" });
+    expect(stage.core.isBelowQuorum).toBe(false);
+    expect(stage.responses.get(waiting.exchange)).toBeUndefined();
+    passWith(stage, STALLED_MS, [], true);
+    expect(stage.status(waiting.exchange)).toBe(503);
+  });
+
+  test.each([true, false])("a slow settlement with all members up, if the masters decide (%s)", (mastersDecide) => {
+    const stage = stageAtWork();
+    stage.dispatch("alice", { object: "a" });
+    stage.open("execution-server-2");
+    passWith(stage, MORE_THAN_STALLED_MS, ["state-replica-1", "state-replica-2", "state-replica-3"], mastersDecide);
+    expect(stage.core.isBelowQuorum).toBe(!mastersDecide);
+  });
+
   test("an idle hour without any requests", () => {
     const stage = stageAtWork();
     stage.pass(10 * STALLED_MS);

@@ -13,7 +13,11 @@ import type { LifecycleContext } from "../state.ts";
 
 /** Longer than an election plus a settlement with one member missing. */
 export const STALLED_MS = 2_500;
+/** A settlement may take this long on a saturated cluster in which all members answer and the masters decide. */
+const SLOW_SETTLEMENT_MS = 10_000;
 const PING_MS = 500;
+/** A longer gap between two checks means that the regulator itself was paused, and could hear nobody. */
+const PAUSE_MS = 1_000;
 const RETRY_AFTER_SECONDS = 2;
 
 export class QuorumWatch {
@@ -26,6 +30,9 @@ export class QuorumWatch {
   /** When all domains were last settled. No request can be dispatched in an unsettled domain. */
   settledAt = Number.NEGATIVE_INFINITY;
   pingedAt = Number.NEGATIVE_INFINITY;
+  checkedAt = Number.NEGATIVE_INFINITY;
+  /** The end of the regulator's last pause. */
+  resumedAt = Number.NEGATIVE_INFINITY;
 }
 
 /** Part of the periodic maintenance. */
@@ -43,7 +50,10 @@ export function watchQuorum(regulator: LifecycleContext): void {
   const stalledMs = oldest === undefined ? 0 : now - Math.max(quorum.progressAt, oldest.arrivedAt);
   if (stalledMs >= STALLED_MS / 2) pingAll(regulator);
   const wasMissing = quorum.isMissing;
-  quorum.isMissing = stalledMs >= STALLED_MS && isQuorumMissing(regulator);
+  if (now - quorum.checkedAt > PAUSE_MS) quorum.resumedAt = now;
+  quorum.checkedAt = now;
+  const hasListened = wasMissing || now - quorum.resumedAt >= STALLED_MS / 2;
+  quorum.isMissing = stalledMs >= STALLED_MS && hasListened && isQuorumMissing(regulator);
   if (quorum.isMissing && !wasMissing) for (const request of logs.inProgress()) answerBelowQuorum(regulator, request);
 }
 
@@ -73,9 +83,11 @@ function isQuorumMissing(regulator: LifecycleContext): boolean {
   if (!wanted) return false;
   const heard = wanted.members.filter((member) => isHeard(regulator, member)).length;
   if (heard < Math.min(wanted.faultsTolerated + 1, wanted.members.length)) return true;
-  if (now - quorum.settledAt >= STALLED_MS) return true;
-  // While every member is reachable, replies are released without the masters.
-  return heard < wanted.members.length && now - quorum.decidedAt >= STALLED_MS;
+  const unsettledMs = now - quorum.settledAt;
+  const areMastersStuck = now - quorum.decidedAt >= STALLED_MS;
+  if (heard < wanted.members.length) return unsettledMs >= STALLED_MS || areMastersStuck;
+  // While every member is reachable, only a settlement needs the masters.
+  return unsettledMs >= (areMastersStuck ? STALLED_MS : SLOW_SETTLEMENT_MS);
 }
 
 /** Pings all members, because a request that waits for an epoch contacts none. Any request serves as the probe. */
