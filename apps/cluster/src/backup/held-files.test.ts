@@ -127,6 +127,16 @@ test.each<[string, () => unknown, string]>([
   expect(check()).toEqual({ fatal: [], gaps: [expect.stringContaining(problem)], warnings: [] });
 });
 
+test.each([
+  [10, [expect.stringContaining("0000000001.segment is missing")]],
+  [50, []],
+])("a master's checkpoint at record %i excuses only the segments that it covers", (through, gaps) => {
+  const journal = "nodes/node-1/state-master-1/journal";
+  put(data, `${journal}/${String(through).padStart(16, "0")}.checkpoint`, "checkpoint");
+  rmSync(at(`${journal}/0000000001.segment`));
+  expect(check().gaps).toEqual(gaps);
+});
+
 test("a replica that is being rebuilt does not count towards the majority", () => {
   writeMemory(data, { "state-replica-2": "lost" });
   expect(check()).toMatchObject({ fatal: [], warnings: [expect.stringContaining("state-replica-2")] });
