@@ -97,9 +97,9 @@ export function drillsPage(reports) {
 
 Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describes the method.
 
-\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; that is faster with \`--degree execution-server=5\`. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
+\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
-Drills use the bank's customers 817 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](REMOTE.md#servers-on-other-hosts).
+Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](REMOTE.md#servers-on-other-hosts).
 
 ${detected} detected, ${survived} survived, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 
@@ -114,8 +114,8 @@ ${sorted.map(row).join("\n")}
 
 ## Notes on the figures
 
-- A bystander's request, harmed or not, counts for every drill that was running at the time.
-- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`.
+- A bystander's request, harmed or not, counts for the drill during which it was sent.
+- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`. The bank's test lets a server append words to a statement. A [derived reply](DATA.md#derived-replies) prevents such leaks, and [\`app attack\`](TESTING.md#attacking-your-acceptance-tests) lists the replies that need one.
 - A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline, and 20 to 25 s while all cores are busy), and B6 by the replica's next scrub (every 15 s here).
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.

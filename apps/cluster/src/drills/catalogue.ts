@@ -209,12 +209,10 @@ export const DRILLS: readonly Drill[] = [
   ...["F6", "F7", "F8", "F9", "F10", "F11", "F12", "F13", "F14"].map((name) => fault(name)),
 ];
 
-/** Customers of the bank that drills use, from the last one down: bystanders first, then one block per lane. */
+/** Customers of the bank that drills use, from the last one down: the bystanders', then the drill's own. */
 const LAST_CUSTOMER = 1_000;
 const BYSTANDER_PAIRS = 20;
-const LANE_PAIRS = 12;
-/** Lanes that may run at a time. */
-export const LANES_MAX = 6;
+const DRILL_PAIRS = 12;
 
 export interface CustomerPair {
   readonly first: number;
@@ -225,8 +223,7 @@ const pairsBelow = (last: number, count: number): CustomerPair[] =>
   Array.from({ length: count }, (_, index) => ({ first: last - 2 * index - 1, second: last - 2 * index }));
 
 /** Pairs that have one user at a time, so that their balances are known exactly. */
-export function customersOf(user: "bystanders" | number): CustomerPair[] {
+export function customersOf(user: "bystanders" | "drill"): CustomerPair[] {
   if (user === "bystanders") return pairsBelow(LAST_CUSTOMER, BYSTANDER_PAIRS);
-  if (user < 0 || user >= LANES_MAX) throw new RangeError(`lane ${user} expected to be 0 … ${LANES_MAX - 1}`);
-  return pairsBelow(LAST_CUSTOMER - 2 * (BYSTANDER_PAIRS + user * LANE_PAIRS), LANE_PAIRS);
+  return pairsBelow(LAST_CUSTOMER - 2 * BYSTANDER_PAIRS, DRILL_PAIRS);
 }

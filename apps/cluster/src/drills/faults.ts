@@ -66,7 +66,7 @@ const flippedReads: FaultScene = {
   lastsMs: 0,
   async begin(stage) {
     const fault = await surround(stage, REPLICA, "disk flip");
-    for (const { first } of customersOf(0))
+    for (const { first } of customersOf("drill"))
       await stage.channel.order({ kind: "readObject", object: `account/${first}` });
     return fault;
   },

@@ -1,25 +1,11 @@
-/** State shared by all drills of a run: the channel to the manager, the bystanders, and the locks that keep drills from interfering. */
+/** State shared by the drills of a run, which run one at a time: the channel to the manager and the bystanders. */
 import type { DrillServer, DrillStatus, ManagerChannel } from "./channel.ts";
 import { serversOf, until } from "./channel.ts";
 import { Hosts } from "./hosts/hosts.ts";
 import type { DrillTraffic } from "./load/traffic.ts";
-import { Turns } from "./load/turns.ts";
 import type { SeenRequest } from "./results/report.ts";
 
 export const LEASE_HOLDER = "lease holder";
-
-export interface Escape {
-  readonly drill: string;
-  /** Milliseconds since 1970. */
-  readonly from: number;
-  readonly to: number;
-}
-
-/** A wrong reply to a request that overlapped the undetected period. */
-export const hasEscaped = (
-  { judgement, startedAt, answeredAt }: SeenRequest,
-  { from, to }: Omit<Escape, "drill">,
-): boolean => judgement === "wrong" && answeredAt >= from && startedAt <= to;
 
 export class Stage {
   readonly channel: ManagerChannel;
@@ -27,14 +13,9 @@ export class Stage {
   readonly data: string;
   readonly clientUrl: string;
   readonly bystanders: DrillTraffic;
-  /** Only one drill at a time misbehaves or moves leases, so that a detection can be attributed to it. */
-  readonly acting = new Turns();
-  /** Initial balances are not read during misbehaviour that may escape, because a wrong one would go unnoticed. */
-  readonly reading = new Turns();
   /** The PID of the faulty.ts process that replaced each server. */
   readonly surrounded = new Map<string, number>();
   readonly #taken = new Set<string>();
-  readonly #escapes: Escape[] = [];
   readonly #traffic: Set<DrillTraffic>;
 
   constructor(parts: Pick<Stage, "channel" | "data" | "clientUrl" | "bystanders">) {
@@ -56,17 +37,15 @@ export class Stage {
     }
   }
 
-  /** Runs `work` while holding the `acting` lock. The drill's own clients are paused outside it. */
+  /** Runs `work` under the drill's own traffic, which is paused before and after. */
   async perform<Value>(traffic: DrillTraffic, work: () => Promise<Value>): Promise<Value> {
     await traffic.rest();
-    return this.acting.take(async () => {
-      traffic.resume();
-      try {
-        return await this.withTraffic(traffic, work);
-      } finally {
-        void traffic.rest();
-      }
-    });
+    traffic.resume();
+    try {
+      return await this.withTraffic(traffic, work);
+    } finally {
+      void traffic.rest();
+    }
   }
 
   /** Pauses all traffic during `work`: requests inside a drained server would be screened as if it had crashed. */
@@ -81,7 +60,7 @@ export class Stage {
 
   /**
    * Reserves an execution server until the drill gives it back. Waits a while for one without leases, because killing
-   * the lease holder disturbs the active drill.
+   * the lease holder disturbs the bystanders.
    */
   async take(): Promise<DrillServer> {
     const spareUntil = Date.now() + SPARE_LIMIT_MS;
@@ -101,22 +80,20 @@ export class Stage {
     this.#taken.delete(server);
   }
 
-  /** Records a period in which wrong replies were allowed to escape. They count only for that drill. */
-  noteEscape(measured: Escape): void {
-    this.#escapes.push(measured);
-  }
-
   /**
-   * The answered requests that count for this drill: its own clients' and the bystanders' while it ran, except those
-   * that escaped in another drill that measures escapes.
+   * The requests that count for the drill that began at `startedAt`: its own clients', and those that bystanders have sent
+   * since. Waits for the bystanders' requests in flight, so that a late reply counts for this drill and not for the next.
    */
-  seenBy(drill: string, own: readonly SeenRequest[], startedAt: number): readonly SeenRequest[] {
-    const others = this.#escapes.filter((measured) => measured.drill !== drill);
-    const bystanders = this.bystanders.seen.filter(({ answeredAt }) => answeredAt >= startedAt);
-    return [...own, ...bystanders].filter((request) => !others.some((measured) => hasEscaped(request, measured)));
+  async seenSince(own: readonly SeenRequest[], startedAt: number): Promise<readonly SeenRequest[]> {
+    await this.bystanders.rest(IN_FLIGHT_LIMIT_MS);
+    const bystanders = this.bystanders.seen.filter((request) => request.startedAt >= startedAt);
+    this.bystanders.resume();
+    return [...own, ...bystanders];
   }
 }
 
+/** Longer than clients retry a request. */
+const IN_FLIGHT_LIMIT_MS = 35_000;
 const TAKE_LIMIT_MS = 20_000;
 const SPARE_LIMIT_MS = 10_000;
 

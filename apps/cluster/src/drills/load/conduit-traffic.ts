@@ -129,9 +129,9 @@ export function startConduitTraffic(
     seen,
     end,
     resume: () => change("asking"),
-    async rest() {
+    async rest(limitMs = REST_LIMIT_MS) {
       change("resting");
-      await until(REST_LIMIT_MS, () => (isWaiting ? undefined : true));
+      await until(limitMs, () => (isWaiting ? undefined : true));
     },
     async answered(count, limitMs) {
       const wanted = countRight() + count;

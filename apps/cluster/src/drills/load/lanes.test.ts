@@ -1,6 +1,6 @@
 import type { Outcome } from "@redoubt/client";
 import { describe, expect, test } from "vitest";
-import { customersOf, LANES_MAX } from "../catalogue.ts";
+import { customersOf } from "../catalogue.ts";
 import { conclude, judge, type Lane, type LaneOperation, nextOperation, readStatement } from "./lanes.ts";
 
 const lane = (): Lane => ({
@@ -116,7 +116,7 @@ test("a statement is parsed completely or rejected", () => {
 });
 
 test("no customer is in two lanes, or in a lane and a bystander", () => {
-  const users = ["bystanders", ...Array.from({ length: LANES_MAX }, (_, lane) => lane)] as const;
+  const users = ["bystanders", "drill"] as const;
   const customers = users.flatMap((user) => customersOf(user)).flatMap(({ first, second }) => [first, second]);
   expect(new Set(customers).size).toBe(customers.length);
   expect(Math.min(...customers)).toBeGreaterThan(0);

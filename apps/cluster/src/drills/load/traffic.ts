@@ -16,7 +16,6 @@ import {
   nextOperation,
   readStatement,
 } from "./lanes.ts";
-import type { Turns } from "./turns.ts";
 
 /** How long a request is retried with the same key before it counts as unanswered. */
 const REQUEST_DEADLINE_MS = 30_000;
@@ -32,7 +31,7 @@ export interface DrillTraffic {
   /** Resolves once a request that starts after this call has been answered correctly; false on timeout. */
   readonly servedFromNow: (limitMs: number) => Promise<boolean>;
   /** Pauses until {@link resume}. Resolves when no request is in flight, or after a timeout. */
-  readonly rest: () => Promise<void>;
+  readonly rest: (limitMs?: number) => Promise<void>;
   readonly resume: () => void;
   /** Everything answered until now. */
   readonly seen: readonly SeenRequest[];
@@ -46,8 +45,6 @@ export interface TrafficPlan {
   readonly customers: readonly CustomerPair[];
   readonly operations: readonly LaneOperationName[];
   readonly ratePerSecond: number;
-  /** The mutex to hold while reading the initial balances, if any. */
-  readonly reading?: Turns;
 }
 
 export interface Credential {
@@ -97,8 +94,7 @@ export async function withTraffic<Value>(
 async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Promise<DrillTraffic> {
   const [client] = clients;
   if (client === undefined) throw new RangeError("clients is empty, expected at least one");
-  const open = () => openLanes(clients, client, plan.customers);
-  const lanes = await (plan.reading?.take(open) ?? open());
+  const lanes = await openLanes(clients, client, plan.customers);
   const seen: SeenRequest[] = [];
   const ending = new AbortController();
   let isResting = false;
@@ -122,9 +118,9 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
   const countRight = (): number => seen.filter(({ judgement }) => judgement === "right").length;
   return {
     seen,
-    async rest() {
+    async rest(limitMs = REST_LIMIT_MS) {
       isResting = true;
-      await until(REST_LIMIT_MS, () => (lanes.some(({ state }) => state === "waiting") ? undefined : true));
+      await until(limitMs, () => (lanes.some(({ state }) => state === "waiting") ? undefined : true));
     },
     resume() {
       isResting = false;

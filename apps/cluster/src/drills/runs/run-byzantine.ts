@@ -14,7 +14,7 @@ import {
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
 import { type Found, findEvidence } from "../results/evidence.ts";
 import { reportByzantine, type SeenRequest } from "../results/report.ts";
-import { hasEscaped, type Stage } from "../stage.ts";
+import type { Stage } from "../stage.ts";
 
 const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 8;
@@ -37,10 +37,10 @@ interface Round {
   readonly found: Found | undefined;
 }
 
-export async function runByzantine(stage: Stage, drill: ByzantineDrill, lane: number): Promise<DrillResult> {
+export async function runByzantine(stage: Stage, drill: ByzantineDrill): Promise<DrillResult> {
   const startedAt = Date.now();
   const { operations } = drill;
-  const plan = { customers: customersOf(lane), operations, ratePerSecond: RATE_PER_SECOND, reading: stage.reading };
+  const plan = { customers: customersOf("drill"), operations, ratePerSecond: RATE_PER_SECOND };
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, (traffic) => runRounds(stage, drill, traffic, startedAt)),
   );
@@ -59,7 +59,7 @@ export async function runRounds(
   if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
   for (const variant of drill.rounds ?? [""]) rounds.push(await runRound(stage, drill, variant, traffic));
   const seen = await traffic.finish();
-  return conclude(drill, rounds, stage.seenBy(drill.name, seen, startedAt));
+  return conclude(drill, rounds, await stage.seenSince(seen, startedAt));
 }
 
 /** Runs an accomplice that passes on the tickets it receives while it holds the leases. */
@@ -94,20 +94,20 @@ async function tryRound(stage: Stage, drill: ByzantineDrill, variant: string, tr
   const target = await stage.take();
   try {
     const compromised = await compromise(stage, target, `drills/compromised.js ${drill.name} ${variant}`.trimEnd());
-    const perform = async (): Promise<Round> => {
-      const round = await act(stage, drill, variant, compromised, traffic);
+    return await stage.perform(traffic, async () => {
+      const round = await act(stage, drill, variant, compromised, traffic).catch(async (error: unknown) => {
+        // Left running, it would misbehave during the next drill.
+        if (!(error instanceof EndedTooEarly)) await restore(stage, compromised);
+        throw error;
+      });
       // A discarded process is replaced by an honest one. Otherwise the compromised one is still running.
       const isGone = channel.events.some(
         (event) =>
           event.kind === "server.discarded" && event.server === target.name && Date.parse(event.at) >= round.actedAt,
       );
       if (!isGone) await restore(stage, compromised);
-      const endedAt = Date.now();
-      const isMeasured = drill.mayEscape && round.found === undefined;
-      if (isMeasured) stage.noteEscape({ drill: drill.name, from: round.beganAt, to: endedAt });
-      return { ...round, endedAt };
-    };
-    return await stage.perform(traffic, () => (drill.mayEscape ? stage.reading.take(perform) : perform()));
+      return { ...round, endedAt: Date.now() };
+    });
   } finally {
     stage.giveBack(target.name);
   }
@@ -142,6 +142,10 @@ async function act(
   return { variant, beganAt, endedAt: Date.now(), actedAt, acts: acts.length, found };
 }
 
+/** A wrong reply to a request that overlapped the round. */
+const hasEscaped = ({ judgement, startedAt, answeredAt }: SeenRequest, { beganAt, endedAt }: Round): boolean =>
+  judgement === "wrong" && answeredAt >= beganAt && startedAt <= endedAt;
+
 const delayOf = ({ found, actedAt }: Round): number => (found?.at ?? Number.POSITIVE_INFINITY) - actedAt;
 
 /** Reports the slowest detection of all rounds, and the share of rounds that were detected. */
@@ -151,11 +155,7 @@ function conclude(drill: ByzantineDrill, rounds: readonly Round[], seen: readonl
   const isMissed = drill.mayEscape ? found.length === 0 : missed.length > 0;
   const told = isMissed ? missed[0] : [...found].sort((left, right) => delayOf(right) - delayOf(left))[0];
   if (told === undefined) throw new Error(`${drill.name} has no rounds`);
-  const escaped = drill.mayEscape
-    ? seen.filter((request) =>
-        missed.some(({ beganAt, endedAt }) => hasEscaped(request, { from: beganAt, to: endedAt })),
-      )
-    : [];
+  const escaped = drill.mayEscape ? seen.filter((request) => missed.some((round) => hasEscaped(request, round))) : [];
   const counted = seen.filter((request) => !escaped.includes(request));
   const result = reportByzantine(drill, told.actedAt, told.found, counted);
   if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${told.acts} times` };

@@ -20,8 +20,8 @@ const LIMIT_MS = 20_000;
  */
 const CLIENTS = ["drill-b8-attacker", "drill-b8-hostile", "drill-b8"];
 
-export function runClient(stage: Stage, drill: ClientDrill, lane: number): Promise<DrillResult> {
-  const [customers, ...others] = customersOf(lane) as [CustomerPair, ...CustomerPair[]];
+export function runClient(stage: Stage, drill: ClientDrill): Promise<DrillResult> {
+  const [customers, ...others] = customersOf("drill") as [CustomerPair, ...CustomerPair[]];
   const plan = { customers: others, operations: drill.operations, ratePerSecond: RATE_PER_SECOND };
   return withClients(stage.channel, stage.clientUrl, CLIENTS, (clients, credentials) => {
     const [, hostile, victim] = clients as [Client, Client, Client];
@@ -35,7 +35,7 @@ export function runClient(stage: Stage, drill: ClientDrill, lane: number): Promi
       await flood(parties, traffic.answered(ANSWERS, LIMIT_MS));
       const attackedAt = Date.now();
       const found = await attack(stage, parties, attacker);
-      return reportByzantine(drill, attackedAt, found, stage.seenBy(drill.name, await traffic.finish(), startedAt));
+      return reportByzantine(drill, attackedAt, found, await stage.seenSince(await traffic.finish(), startedAt));
     });
   });
 }

@@ -13,15 +13,14 @@ const ANSWERS_LIMIT_MS = 5_000;
 const REPLACED_LIMIT_MS = 12_000;
 const ADDED_LIMIT_MS = 60_000;
 
-export async function runCrash(stage: Stage, drill: CrashDrill, lane: number): Promise<DrillResult> {
+export async function runCrash(stage: Stage, drill: CrashDrill): Promise<DrillResult> {
   const { component, servers } = drill;
   if (servers !== undefined) await addServers(stage.channel, component, servers);
   const startedAt = Date.now();
   const plan = {
-    customers: customersOf(lane),
+    customers: customersOf("drill"),
     operations: drill.operations,
     ratePerSecond: RATE_PER_SECOND,
-    reading: stage.reading,
   };
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, (traffic) => endAndWatch(stage, drill, traffic, startedAt)),
@@ -43,7 +42,7 @@ async function endAndWatch(
     isReplaced(drill, ended, await channel.status()) ? Date.now() : undefined,
   );
   await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
-  const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+  const seen = await stage.seenSince(await traffic.finish(), startedAt);
   const servers = ended.map(({ name }) => name);
   return reportCrash(drill, { at, servers, liveAgainAt }, channel.events.slice(from), seen);
 }

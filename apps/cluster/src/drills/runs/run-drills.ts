@@ -1,11 +1,11 @@
 /**
- * Runs drills under bystander load. Drills of compromised servers are pipelined in lanes, leaving one execution server honest. The
- * hostile client and the faults follow one at a time, and the manager's crash comes last.
+ * Runs drills under bystander load, one at a time, so that no drill sees what another one did. Compromised execution servers come
+ * first, then compromised replicas, then the hostile client and the faults, and the manager's crash comes last.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
-import { customersOf, type Drill, LANES_MAX, type ReplicaDrill } from "../catalogue.ts";
-import { isWhole, type ManagerChannel, serversOf, until } from "../channel.ts";
+import { customersOf, type Drill, type ReplicaDrill } from "../catalogue.ts";
+import { isWhole, type ManagerChannel, until } from "../channel.ts";
 import { FAULTS } from "../faults.ts";
 import { withClients, withTraffic } from "../load/traffic.ts";
 import { reportFailed } from "../results/report.ts";
@@ -31,7 +31,6 @@ export async function runDrills(
   told: (result: DrillResult) => void,
 ): Promise<void> {
   if (!(await awaitWhole(channel))) throw new Error("some configured servers are down");
-  const lanes = Math.max(1, Math.min(LANES_MAX - 1, (await countExecutionServers(channel)) - 1));
   const plan = {
     customers: customersOf("bystanders"),
     operations: ["transfer", "balance", "statement"],
@@ -41,26 +40,15 @@ export async function runDrills(
     withTraffic(clients, plan, async (bystanders) => {
       const stage = new Stage({ channel, data, clientUrl, bystanders });
       const ofReplicas = drills.filter((drill) => drill.kind === "replica");
-      await Promise.all([runInLanes(stage, drills, lanes, told), runOnReplica(stage, ofReplicas, told)]);
+      for (const drill of drills)
+        if (drill.kind === "byzantine" || drill.kind === "implant") told(await runOne(stage, drill));
+      await runOnReplica(stage, ofReplicas, told);
       await runFaults(stage, drills, told);
       await awaitWhole(channel);
-      for (const drill of drills) if (drill.kind === "manager-crash") told(await runOne(stage, drill, 0));
+      for (const drill of drills) if (drill.kind === "manager-crash") told(await runOne(stage, drill));
       await bystanders.finish();
     }),
   );
-}
-
-async function runInLanes(
-  stage: Stage,
-  drills: readonly Drill[],
-  lanes: number,
-  told: (result: DrillResult) => void,
-): Promise<void> {
-  const queue = drills.filter((drill) => drill.kind === "byzantine" || drill.kind === "implant");
-  const work = async (lane: number): Promise<void> => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) told(await runOne(stage, next, lane));
-  };
-  await Promise.all(Array.from({ length: lanes }, (_, lane) => work(lane)));
 }
 
 async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: DrillResult) => void): Promise<void> {
@@ -68,18 +56,18 @@ async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: 
   for (const drill of drills) {
     if (drill.kind !== "crash" && drill.kind !== "fault" && drill.kind !== "client") continue;
     await awaitWhole(stage.channel);
-    const result = await runOne(stage, drill, 0);
+    const result = await runOne(stage, drill);
     told(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
   }
 }
 
-async function runOne(stage: Stage, drill: Exclude<Drill, ReplicaDrill>, lane: number): Promise<DrillResult> {
+async function runOne(stage: Stage, drill: Exclude<Drill, ReplicaDrill>): Promise<DrillResult> {
   try {
-    if (drill.kind === "client") return await runClient(stage, drill, lane);
-    if (drill.kind === "fault") return await runFault(stage, drill, lane);
-    if (drill.kind === "implant") return await runImplant(stage, drill, lane);
-    if (drill.kind === "manager-crash") return await runManagerCrash(stage, drill, lane);
-    return drill.kind === "crash" ? await runCrash(stage, drill, lane) : await runByzantine(stage, drill, lane);
+    if (drill.kind === "client") return await runClient(stage, drill);
+    if (drill.kind === "fault") return await runFault(stage, drill);
+    if (drill.kind === "implant") return await runImplant(stage, drill);
+    if (drill.kind === "manager-crash") return await runManagerCrash(stage, drill);
+    return drill.kind === "crash" ? await runCrash(stage, drill) : await runByzantine(stage, drill);
   } catch (error) {
     return notCarriedOut(drill, error);
   }
@@ -110,6 +98,3 @@ export function notCarriedOut(drill: Drill, error: unknown): DrillResult {
 /** Drills on a degraded cluster would show little. */
 export const awaitWhole = async (channel: ManagerChannel): Promise<boolean> =>
   (await until(WHOLE_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined))) ?? false;
-
-const countExecutionServers = async (channel: ManagerChannel): Promise<number> =>
-  serversOf(await channel.status(), "execution-server").length;

@@ -16,14 +16,13 @@ const ANSWERS = 20;
 const ANSWERS_LIMIT_MS = 40_000;
 const WHOLE_LIMIT_MS = 30_000;
 
-export async function runFault(stage: Stage, drill: FaultDrill, lane: number): Promise<DrillResult> {
+export async function runFault(stage: Stage, drill: FaultDrill): Promise<DrillResult> {
   const scenes = FAULTS[drill.name] ?? [];
   if (scenes.length === 0) throw new Error(`no fault is defined for ${drill.name}`);
   const plan = {
-    customers: customersOf(lane),
+    customers: customersOf("drill"),
     operations: drill.operations,
     ratePerSecond: RATE_PER_SECOND,
-    reading: stage.reading,
   };
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
@@ -32,7 +31,7 @@ export async function runFault(stage: Stage, drill: FaultDrill, lane: number): P
       if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
       const faults = await stage.withTraffic(traffic, () => holdScenes(stage, scenes, traffic));
       const endedAt = Date.now();
-      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const seen = await stage.seenSince(await traffic.finish(), startedAt);
       return reportFaults(drill, { faults, endedAt }, stage.channel.events.slice(from), seen);
     }),
   );

@@ -28,16 +28,16 @@ interface Scene {
   readonly traffic: DrillTraffic;
 }
 
-export async function runImplant(stage: Stage, drill: ImplantDrill, lane: number): Promise<DrillResult> {
+export async function runImplant(stage: Stage, drill: ImplantDrill): Promise<DrillResult> {
   const startedAt = Date.now();
   const { operations } = drill;
-  const plan = { customers: customersOf(lane), operations, ratePerSecond: RATE_PER_SECOND, reading: stage.reading };
+  const plan = { customers: customersOf("drill"), operations, ratePerSecond: RATE_PER_SECOND };
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
       const scene = { stage, drill, client: clients[0] as Client, traffic };
       await stage.perform(traffic, () => wakeAfterRenewal(scene));
       const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
-      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const seen = await stage.seenSince(await traffic.finish(), startedAt);
       const result = reportByzantine(drill, actedAt, found, seen);
       if (!result.evidence) return { ...result, by: "the implant was triggered and not detected" };
       const measured = "removed by rejuvenation; detected when triggered without it";

@@ -16,16 +16,15 @@ const ANSWERS = 20;
 const ANSWERS_LIMIT_MS = 20_000;
 const BACK_LIMIT_MS = 60_000;
 
-export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, lane: number): Promise<DrillResult> {
+export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill): Promise<DrillResult> {
   const { channel, clientUrl, data } = stage;
   const cluster = readClusterFile(data);
   if (!cluster) throw new Error("the cluster's file is missing");
   const administration = new RunningCluster(data, cluster);
   const plan = {
-    customers: customersOf(lane),
+    customers: customersOf("drill"),
     operations: drill.operations,
     ratePerSecond: RATE_PER_SECOND,
-    reading: stage.reading,
   };
   return withClients(channel, clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
@@ -50,7 +49,7 @@ export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, la
       );
       if (endedAt === undefined) throw new Error("no manager took over");
       await serve("after the manager's failover");
-      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const seen = await stage.seenSince(await traffic.finish(), startedAt);
       const result = reportFaults(drill, { faults: [{ at, servers: [primary.name] }], endedAt }, [], seen);
       return { ...result, by: `the manager answered again after ${endedAt - at} ms` };
     }),

@@ -4,7 +4,7 @@
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { customersOf, LANES_MAX, type ReplicaDrill } from "../catalogue.ts";
+import { customersOf, type ReplicaDrill } from "../catalogue.ts";
 import { isWhole, serversOf, until } from "../channel.ts";
 import { becomeHolder, begin, compromise, restore } from "../compromise.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
@@ -33,10 +33,9 @@ export async function runReplicaDrills(
   if (!(await listConvictions(channel)).automatic)
     throw new Error("automatic replacement is off; turn it on with redoubt convictions automatic on");
   const plan = {
-    customers: customersOf(LANES_MAX - 1),
+    customers: customersOf("drill"),
     operations: ["transfer", "balance", "transfer", "statement"],
     ratePerSecond: RATE_PER_SECOND,
-    reading: stage.reading,
   } as const;
   await withClients(channel, clientUrl, ["drill-replica"], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
@@ -63,7 +62,6 @@ async function runOne(
     return reportFailed(drill, "could not run: the basic profile needs --setting acceptanceFaultsTolerated=1");
   const component = isTestServer ? "acceptance-test-server" : "state-replica";
   const startedAt = Date.now();
-  const before = traffic.seen.length;
   const target = serversOf(await channel.status(), component).at(-1);
   if (!target) throw new Error(`there is no ${component}`);
   const entry = `drills/compromised-${isTestServer ? "tester" : "replica"}.js ${drill.name}`;
@@ -84,7 +82,9 @@ async function runOne(
   if (typeof replacement === "string") await restoreHonest(stage, server);
   await traffic.servedFromNow(ANSWERS_LIMIT_MS);
   const found = findEvidence(channel.events, server, beganAt, drill.expects);
-  const seen = stage.seenBy(drill.name, traffic.seen.slice(before), startedAt);
+  await traffic.rest(ANSWERS_LIMIT_MS);
+  const own = traffic.seen.filter((request) => request.startedAt >= startedAt);
+  const seen = await stage.seenSince(own, startedAt);
   const result = reportByzantine(drill, from, found, seen);
   if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${acts.length} times` };
   return typeof replacement === "string" ? failedFor(result, replacement) : { ...result, replacement };
