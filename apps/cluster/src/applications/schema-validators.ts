@@ -20,6 +20,8 @@ export function schemaCompiler(): (schema: JsonSchema) => SchemaValidator {
   const ajv = new Ajv2020({
     allErrors: true,
     strict: false,
+    // It would warn of formats that only zod knows, such as base64, which come with a pattern.
+    logger: false,
     verbose: true,
     ownProperties: true,
     validateSchema: false,

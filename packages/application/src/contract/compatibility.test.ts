@@ -144,3 +144,19 @@ test("an added field can be rolled back, with a note on what is lost; a changed 
   const changed = withAccount({ version: 2, schema: z.strictObject({ holder: z.string(), balance: z.string() }) });
   expect(compareContracts(before, changed)).toMatchObject({ problems: [], rollback: { isPossible: false } });
 });
+
+test.each<[z.ZodType, z.ZodType, string]>([
+  [z.object({ fee: z.int() }), z.object({}), "fee: was removed"],
+  [z.strictObject({ fee: z.int() }), z.strictObject({}), "fee: was removed"],
+  [z.object({ fee: z.int() }), z.object({ fee: z.int().optional() }), "fee: is now optional"],
+  [z.enum(["open"]), z.enum(["open", "paid"]), 'can now be "paid"'],
+  [z.string().max(5), z.string().max(9), "maxLength 5 became 9"],
+  [z.string().max(5), z.string(), "maxLength 5 was removed"],
+  [z.boolean(), z.string(), "boolean became string"],
+])("a changed reply is described from the old version to the new one (%#)", (older, newer, message) => {
+  const { problems } = compareContracts(
+    { ...withDeposit({ output: older }), version: 1 },
+    withDeposit({ output: newer }),
+  );
+  expect(problems).toEqual([{ where: "operation deposit", field: "output", message }]);
+});

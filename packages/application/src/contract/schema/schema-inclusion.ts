@@ -8,7 +8,10 @@ import type { JsonSchema } from "../contract-json.ts";
 /** Why the second schema rejects some values of the first: a field path and a message. */
 export interface Narrowing {
   readonly path: string;
+  /** Worded for a change from the first schema to the second. */
   readonly message: string;
+  /** Worded for a change from the second schema to the first. */
+  readonly reversed: string;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -41,14 +44,23 @@ export function narrowings(inner: JsonSchema, outer: JsonSchema, path = ""): Nar
   const allowed = alternativesOf(outer);
   if (allowed) {
     const found = allowed.map((each) => narrowings(inner, each, path));
-    return found.some((each) => each.length === 0) ? [] : [{ path, message: "is no longer one of the allowed values" }];
+    if (found.some((each) => each.length === 0)) return [];
+    return [{ path, message: "is no longer one of the allowed values", reversed: "can now have other values" }];
   }
   const values = valuesOf(inner);
   const others = valuesOf(outer);
   if (others) {
     const missing = values?.filter((value) => !others.includes(value));
-    if (missing === undefined) return [{ path, message: "was unrestricted and now allows only listed values" }];
-    return missing.length === 0 ? [] : [{ path, message: `${missing.join(", ")} is no longer allowed` }];
+    if (missing === undefined)
+      return [
+        {
+          path,
+          message: "was unrestricted and now allows only listed values",
+          reversed: "is no longer restricted to the listed values",
+        },
+      ];
+    const list = missing.join(", ");
+    return list === "" ? [] : [{ path, message: `${list} is no longer allowed`, reversed: `can now be ${list}` }];
   }
   return [
     ...ofType(inner, outer, path),
@@ -77,7 +89,8 @@ function ofType({ type }: JsonSchema, outer: JsonSchema, path: string): Narrowin
   const after: unknown[] = Array.isArray(outer.type) ? outer.type : [outer.type];
   const fits = (each: unknown) => after.includes(each) || (each === "integer" && after.includes("number"));
   if (before.length > 0 && before.every(fits)) return [];
-  return [{ path, message: `${before.join(" or ") || "anything"} became ${after.join(" or ")}` }];
+  const [first, second] = [before.join(" or ") || "anything", after.join(" or ")];
+  return [{ path, message: `${first} became ${second}`, reversed: `${second} became ${first}` }];
 }
 
 function ofBounds(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
@@ -86,6 +99,7 @@ function ofBounds(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing
     found.push({
       path,
       message: `${key} ${inner[key] === undefined ? "is new" : `${inner[key]} became`} ${outer[key]}`,
+      reversed: `${key} ${outer[key]} ${inner[key] === undefined ? "was removed" : `became ${inner[key]}`}`,
     });
   for (const key of LOWER) {
     const [before, after] = [inner[key], outer[key]];
@@ -104,21 +118,36 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
   const after = isFields(outer.properties) ? outer.properties : {};
   const required = listOf(inner.required);
   for (const name of listOf(outer.required))
-    if (!required.includes(name)) found.push({ path: `${path}/${String(name)}`, message: "is now required" });
+    if (!required.includes(name))
+      found.push({
+        path: `${path}/${String(name)}`,
+        message: "is now required",
+        reversed: Object.hasOwn(before, String(name)) ? "is now optional" : "was removed",
+      });
   for (const [name, schema] of Object.entries(before)) {
     const other = Object.hasOwn(after, name) ? after[name] : undefined;
     if (isFields(other)) found.push(...narrowings(schema as JsonSchema, other, `${path}/${name}`));
     else if (outer.additionalProperties === false)
-      found.push({ path: `${path}/${name}`, message: "is no longer allowed" });
+      found.push({ path: `${path}/${name}`, message: "is no longer allowed", reversed: "was added" });
   }
   const open = inner.type === "object" && inner.additionalProperties !== false;
   if (open && outer.type === "object" && outer.additionalProperties === false)
-    found.push({ path, message: "additional fields are no longer allowed" });
+    found.push({
+      path,
+      message: "additional fields are no longer allowed",
+      reversed: "can now have additional fields",
+    });
   if (isFields(outer.items))
     found.push(
       ...(isFields(inner.items)
         ? narrowings(inner.items, outer.items, `${path}/[]`)
-        : [{ path: `${path}/[]`, message: "items are now restricted by a schema" }]),
+        : [
+            {
+              path: `${path}/[]`,
+              message: "items are now restricted by a schema",
+              reversed: "items are no longer restricted by a schema",
+            },
+          ]),
     );
   return found;
 }
@@ -127,7 +156,7 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
 function ofRest(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
   return Object.keys(plain(outer))
     .filter((key) => !UNDERSTOOD.has(key) && textOf(inner[key]) !== textOf(outer[key]))
-    .map((key) => ({ path, message: `${key} changed` }));
+    .map((key) => ({ path, message: `${key} changed`, reversed: `${key} changed` }));
 }
 
 /**
@@ -141,7 +170,10 @@ export function projected(schema: JsonSchema, value: unknown): unknown {
 }
 
 /** Checks that every value of `newer`, minus the fields unknown to `older`, is valid under `older`. */
-export function readableBy(older: JsonSchema, newer: JsonSchema): Narrowing[] {
+export const readableBy = (older: JsonSchema, newer: JsonSchema): Pick<Narrowing, "path" | "message">[] =>
+  unreadable(older, newer).map(({ path, reversed }) => ({ path, message: reversed }));
+
+function unreadable(older: JsonSchema, newer: JsonSchema): Narrowing[] {
   const properties = isFields(older.properties) ? older.properties : undefined;
   if (!properties || older.additionalProperties !== false || !isFields(newer.properties))
     return narrowings(newer, older);
