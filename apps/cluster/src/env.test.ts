@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { readDatabaseEnvironment } from "./env.ts";
+import { inheritedEnvironment, readDatabaseEnvironment } from "./env.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -25,4 +25,13 @@ test.each<[string, Record<string, string>, string]>([
   ["one@db.example/bank?sslmode=disable&sslmode=require", {}, "one@db.example/bank?sslmode=require"],
 ])("postgresql://%s with %j is saved complete", (given, shell, expected) => {
   expect(saved(`postgresql://${given}`, shell)).toBe(`postgresql://${expected}`);
+});
+
+test("testers have the time zone and locale of a worker, whatever the host's are", () => {
+  vi.stubEnv("TZ", "Pacific/Chatham");
+  for (const name of ["LANG", "LC_ALL"]) vi.stubEnv(name, "de_DE.UTF-8");
+  for (const component of ["state-replica", "acceptance-test-server"]) {
+    const { TZ, LANG, LC_ALL } = inheritedEnvironment(component);
+    expect({ TZ, LANG, LC_ALL }).toEqual({ TZ: "UTC", LANG: undefined, LC_ALL: undefined });
+  }
 });

@@ -187,14 +187,21 @@ export function readProxyEnvironment(): { http: string; https: string; noProxy: 
 /** Where the Kubernetes client library finds the API server. */
 const API_SERVER_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"];
 
-/** PATH and the like for child processes; never our own variables or secrets. */
+/**
+ * The whole environment of a process that loads application code. Without a language, Node.js uses en-US. Without TZ, it
+ * would use the host's /etc/localtime.
+ */
+export const APPLICATION_ENVIRONMENT = { TZ: "UTC" } as const;
+
+/**
+ * PATH and the like for child processes; never our own variables or secrets. Acceptance tests run in threads, which have
+ * their process's time zone and locale, so these are the same as in a worker on every host.
+ */
 export function inheritedEnvironment(component = ""): Record<string, string> {
-  const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT };
+  const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT, ...APPLICATION_ENVIRONMENT };
   for (const name of [
     "PATH",
     "HOME",
-    "LANG",
-    "TZ",
     ...(INSIDE_ALONE.includes(component)
       ? []
       : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES, ...API_SERVER_VARIABLES]),

@@ -11,6 +11,7 @@ import type { ContractJson, ContractProblem } from "@redoubt/application";
 import { needsHandler, upgradeProblems } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
+import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 
@@ -85,7 +86,12 @@ async function evaluate(
 ): Promise<Result<string, readonly ContractProblem[]>> {
   const flags = nodePermissionFlags(work);
   try {
-    const options = { cwd: work, env: {}, timeout: EVALUATION_LIMIT_MS, maxBuffer: OUTPUT_BYTES_MAX };
+    const options = {
+      cwd: work,
+      env: APPLICATION_ENVIRONMENT,
+      timeout: EVALUATION_LIMIT_MS,
+      maxBuffer: OUTPUT_BYTES_MAX,
+    };
     const { stdout } = await run(process.execPath, [...flags, join(work, script)], options);
     // The result is the last line; anything that the application logs while loading precedes it.
     return ok(stdout.trimEnd().split("\n").at(-1) ?? "");

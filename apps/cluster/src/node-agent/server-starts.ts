@@ -1,5 +1,5 @@
 /** Everything that a server gets from its node agent, except its certificate: command, environment, directory and separation. */
-import { existsSync, readlinkSync, renameSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type DirectoryMessage, SEPARATED_COMPONENTS, type ServerOrder, type ServerReport } from "@redoubt/shared";
 import type { Logger } from "pino";
@@ -18,16 +18,6 @@ const CONSOLE_ENTRY = "console-host.js";
 const DIST = join(import.meta.dirname, "..");
 
 const isSeparated = (order: ServerOrder): boolean => isConsole(order) || SEPARATED_COMPONENTS.includes(order.component);
-
-/** A private file system has no /etc/localtime, and acceptance tests may depend on the time zone. */
-function hostTimeZone(): { TZ?: string } {
-  try {
-    const [, name] = readlinkSync("/etc/localtime").split("zoneinfo/");
-    return name ? { TZ: name } : {};
-  } catch {
-    return {};
-  }
-}
 
 export class ServerStarts {
   readonly #agent: ServerEnvironment;
@@ -111,7 +101,6 @@ export class ServerStarts {
     const { cluster, node, address, data, logLevel } = this.#agent;
     const given = this.#provisions.get(order.server)?.files;
     return {
-      ...(isSeparated(order) && hostTimeZone()),
       ...inheritedEnvironment(order.component),
       // Its user ID has no home, and the agent's must not be searched for database certificates.
       ...(given && { ...given.variables, HOME: given.folder }),

@@ -7,6 +7,7 @@ import { readFileSync, realpathSync } from "node:fs";
 import type { Socket } from "node:net";
 import { constants } from "node:os";
 import { LIMITS } from "@redoubt/shared";
+import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import type { ControlGroup } from "./control-groups.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
@@ -64,7 +65,11 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     memoryMegabytes: options.memoryMegabytes,
   });
   const stdin = input ? "pipe" : "ignore";
-  const child = spawn(command, words, { cwd: directory, env: {}, stdio: [stdin, "ignore", "ignore", "pipe"] });
+  const child = spawn(command, words, {
+    cwd: directory,
+    env: APPLICATION_ENVIRONMENT,
+    stdio: [stdin, "ignore", "ignore", "pipe"],
+  });
   const group = options.sandbox.group(options.memoryMegabytes);
   hold(group, child.pid);
   // A process that failed to start reads nothing; its exit is reported separately.

@@ -6,6 +6,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
+import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { codeRangeBytes } from "./code-range.ts";
 import { type ControlGroup, delegatedGroup, makeControlGroup, removeLeftovers } from "./control-groups.ts";
@@ -238,6 +239,7 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
   return [
     ...["--unshare-all", "--die-with-parent", "--new-session", "--as-pid-1", "--cap-drop", "ALL", "--clearenv"],
     ...["--uid", "65534", "--gid", "65534", "--hostname", "worker"],
+    ...Object.entries(APPLICATION_ENVIRONMENT).flatMap(([name, value]) => ["--setenv", name, value]),
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),
     ...["--proc", "/proc", "--dev", "/dev"],
     ...readable.flatMap((path) => ["--ro-bind", realpathSync(path), path]),

@@ -57,9 +57,11 @@ function readStatFromPs(pid: number): ProcessStat | undefined {
     const line = execFileSync("ps", ["-o", "stat=,lstart=", "-p", String(pid)], {
       encoding: "utf8",
       stdio: "pipe",
+      // Names of months would otherwise be in the user's language.
+      env: { PATH: "/usr/bin:/bin", LC_ALL: "C", TZ: "UTC" },
     }).trim();
     const space = line.indexOf(" ");
-    const startedAtMs = Date.parse(line.slice(space + 1));
+    const startedAtMs = Date.parse(`${line.slice(space + 1)} UTC`);
     return Number.isNaN(startedAtMs) ? undefined : { state: line.slice(0, 1), startTicks: startedAtMs / 1000 };
   } catch {
     return undefined;
