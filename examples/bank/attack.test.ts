@@ -36,6 +36,7 @@ describe("the bank under attack, by forged results and by mutants of its handler
     expect(new Set(report.survivors.map(({ operation, harm }) => `${operation} ${harm}`))).toEqual(
       new Set(["statement reply"]),
     );
+    expect(report.appendableReplies).toEqual([{ operation: "statement", field: "reply.text" }]);
     for (const { caughtBy } of report.survivors)
       expect(caughtBy.map(({ text }) => text).join()).toContain("reply.body.text === `Statement of ");
   });

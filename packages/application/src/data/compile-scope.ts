@@ -38,6 +38,8 @@ const TICKET_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
 
 /** False for an access list of plain templates over the input, which needs none of this. */
 export function isScoped({ access }: OperationDefinition, objects: Objects): boolean {
+  // Plain templates route a request by its objects, so an operation without any needs a scope.
+  if (access.length === 0) return true;
   return access.some(({ object, mode }, at) => {
     if (object === undefined || mode === undefined || Object.keys(access[at] ?? {}).some((key) => !PLAIN_KEYS.has(key)))
       return true;

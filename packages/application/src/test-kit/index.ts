@@ -1,4 +1,6 @@
 /** `redoubt/test`: tests and attacks an application without a cluster. */
+import { useClusterTimeZoneAndLocale } from "./env.ts";
+
 export * from "./arbitraries.ts";
 export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";
@@ -6,3 +8,6 @@ export type { Scenarios } from "./attack/scenarios.ts";
 export type * from "./attack/types.ts";
 export * from "./requests.ts";
 export * from "./test-kit.ts";
+
+// An application may compute dates or create formatters while it is imported.
+useClusterTimeZoneAndLocale();

@@ -9,6 +9,7 @@ import { publicUrlFields } from "../contract/http-contract.ts";
 import { inputProblems } from "../contract/input-problems.ts";
 import { fieldValue } from "../data/index-entries.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
+import { namesNoObject } from "./admission.ts";
 import type { ArbitraryOptions } from "./arbitraries.ts";
 import { arbitraryOf } from "./arbitraries.ts";
 import { withLeaf } from "./attack/leaves.ts";
@@ -74,10 +75,14 @@ export function inputsOf(
   const cursors = found.access.flatMap(({ query }) => placeOf(query?.after, 0)).map(({ steps }) => steps);
   const omitted = [...cursors, ...publicUrlFields(found.input).map((name) => [name])];
   const isValid = (input: unknown): boolean => inputProblems(contract, operation, input).length === 0;
-  return fc.tuple(arbitraryOf(found.input, options), picks).map(([generated, drawn]) => {
+  const inputs = fc.tuple(arbitraryOf(found.input, options), picks).map(([generated, drawn]) => {
     const input = omitted.reduce((value, path) => withLeaf(value, path, undefined), generated);
     return [withKeys(found, input, choices, drawn), input].find(isValid) ?? generated;
   });
+  if (found.access.some(({ object }) => !object.includes("[]"))) return inputs;
+  const namesObjects = (input: unknown): boolean => !namesNoObject(contract, operation, input);
+  // A filter that nothing passes would never end.
+  return fc.sample(inputs, { seed: 1, numRuns: 50 }).some(namesObjects) ? inputs.filter(namesObjects) : inputs;
 }
 
 /** An operation of the contract with an input for it, and the end user who calls it where the operation admits users. */

@@ -10,15 +10,15 @@ import type { AcceptanceOutcome, AcceptanceRecord } from "../acceptance/record.t
 import { runAcceptance } from "../acceptance/run-acceptance.ts";
 import type { ContractProblem } from "../contract/compile-contract.ts";
 import { compileContract } from "../contract/compile-contract.ts";
-import { type ContractJson, operationOf } from "../contract/contract-json.ts";
+import type { ContractJson } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
-import { inputProblems } from "../contract/input-problems.ts";
 import { factsOfTicket } from "../data/request-facts.ts";
 import { type Effect, effectsIn } from "../effects/emitted.ts";
 import { derivedId } from "../execution/derived-id.ts";
 import { runOperation } from "../execution/run-operation.ts";
-import { problemSentence } from "../rules/expected.ts";
 import { type ClientReply, clientReplyOf, sealForTrial } from "./accounts.ts";
+import { admissionProblem, type NotAdmitted } from "./admission.ts";
+import { useClusterTimeZoneAndLocale } from "./env.ts";
 import { outboxOf, runScheduled } from "./outbox.ts";
 import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
@@ -33,6 +33,8 @@ export interface ApplicationFiles {
 
 export interface TrialRequest {
   readonly principal?: string;
+  /** The client's roles. Default: those that the operation allows. An end user has none. */
+  readonly roles?: readonly string[];
   /** Runs it as the end user with this id. */
   readonly user?: string;
   /** Milliseconds since 1970. */
@@ -43,8 +45,8 @@ export interface TrialRequest {
 export interface Trial extends ClientReply {
   readonly record: AcceptanceRecord;
   /**
-   * As a cluster would judge it. Besides the checks of the acceptance test: `input` (a client would get 400, and nothing runs) and
-   * `oversize`.
+   * As a cluster would judge it. Besides the checks of the acceptance test: `allow` and `input` (the request is not
+   * admitted, and nothing runs) and `oversize`.
    */
   readonly outcome: AcceptanceOutcome;
   /** What it emitted. They reach the outbox only if the change was accepted. */
@@ -65,6 +67,7 @@ export class TestKit {
    * tests.
    */
   constructor(files: ApplicationFiles) {
+    useClusterTimeZoneAndLocale();
     const contract = compileContract(files.contract);
     if (!contract.ok) throw new Error(problemText(contract.error));
     const application = prepareAcceptance(contract.value, files.acceptance, files.acceptanceUpgrades);
@@ -103,9 +106,9 @@ export class TestKit {
 
   /** Runs an operation, judges it, and applies its writes if they were accepted. Rejects if the handler throws. */
   async run(operation: string, input: unknown, request: TrialRequest = {}): Promise<Trial> {
-    const isKnown = operationOf(this.contract, operation) !== undefined;
-    const problems = isKnown ? inputProblems(this.contract, operation, input) : [];
-    if (problems.length > 0) return this.#refused(operation, input, request, problems);
+    const facts = factsOf(operation, input, request);
+    const refusal = admissionProblem(this.contract, operation, input, { ...facts, roles: request.roles });
+    if (refusal) return refused(facts, refusal);
     const record = await this.execute(operation, input, request);
     const outcome = this.#excess(record) ?? this.judge(record);
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
@@ -160,14 +163,13 @@ export class TestKit {
     });
     return detail === undefined ? undefined : { pass: false, check: "oversize", detail };
   }
+}
 
-  /** The error response that the traffic regulator would send. */
-  #refused(operation: string, input: unknown, request: TrialRequest, errors: ReturnType<typeof inputProblems>): Trial {
-    const detail = problemSentence(errors);
-    const reply = { status: 400, body: { title: "The request is malformed", status: 400, detail, errors } };
-    const record = { ...factsOf(operation, input, request), reads: [], writes: [], reply };
-    return { record, reply, outcome: { pass: false, check: "input", detail }, effects: [] };
-  }
+/** The error response that the traffic regulator would send. */
+function refused(facts: ReturnType<typeof factsOf>, { check, problem }: NotAdmitted): Trial {
+  const reply = { status: problem.status, body: problem };
+  const record = { ...facts, reads: [], writes: [], reply };
+  return { record, reply, outcome: { pass: false, check, detail: problem.detail }, effects: [] };
 }
 
 const factsOf = (operation: string, input: unknown, { principal = "tester", user, now = 0 }: TrialRequest) => ({

@@ -22,3 +22,19 @@ export const anonymousAddressOf = (principal: string): string | undefined =>
 
 /** Signed in or anonymous: anybody can become such a principal, and there may be any number of them. */
 export const isEndUser = (principal: string): boolean => principal.startsWith(USER) || principal.startsWith(ANONYMOUS);
+
+/**
+ * Whether an operation's `allow` admits this caller. An empty list admits every client with a key. In an application with
+ * end users everybody is "anonymous", and a client's role cannot make it a "user".
+ */
+export function isAllowedToCall(
+  allow: readonly string[],
+  { id, roles }: { readonly id: string; readonly roles: readonly string[] },
+  hasUsers: boolean,
+): boolean {
+  if (allow.length === 0) return !isEndUser(id);
+  return allow.some((role) => {
+    if (hasUsers && role === "user") return isUserPrincipal(id);
+    return (hasUsers && role === "anonymous") || roles.includes(role);
+  });
+}

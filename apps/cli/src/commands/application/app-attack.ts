@@ -75,7 +75,10 @@ function describe(report: AttackReport): void {
       `${report.mutants.length} mutants: ${count("caught")} caught, ${count("survived")} survived, ${count("crashed")} crashed or timed out, ${count("equivalent")} showed no difference`,
     );
   }
+  describeSchemaStops(report);
+  describeOtherCallers(report);
   describeSurvivors(report.survivors);
+  describeAppendable(report);
   const { tried, caught } = report.stateChanging;
   const { operations, neverSucceeded } = report;
   print(`${operations.length - neverSucceeded.length} of ${operations.length} operations exercised`);
@@ -99,6 +102,34 @@ function describeHonest({ operations }: AttackReport): void {
   }
 }
 
+function describeSchemaStops({ stoppedBySchema }: AttackReport): void {
+  if (stoppedBySchema.length > 0) print("stopped only by a schema, and not counted as caught:");
+  for (const operation of new Set(stoppedBySchema.map((stop) => stop.operation))) {
+    const stops = stoppedBySchema.filter((stop) => stop.operation === operation);
+    const total = stops.reduce((sum, { count }) => sum + count, 0);
+    const examples = [...new Set(stops.map(({ what }) => what))].slice(0, EXAMPLES_MAX);
+    print(`    ${operation}: ${total} forgeries, such as ${examples.join("; ")}`);
+  }
+}
+
+function describeOtherCallers({ otherCallers }: AttackReport): void {
+  if (otherCallers.length > 0) print("requests that also succeed for another caller; check that this is intended:");
+  for (const operation of new Set(otherCallers.map((each) => each.operation))) {
+    const ways = otherCallers.filter((each) => each.operation === operation);
+    print(
+      `    ${operation}: ${ways.map(({ how, succeeded, tried }) => `${how} (${succeeded} of ${tried})`).join(", ")}`,
+    );
+  }
+}
+
+function describeAppendable({ appendableReplies }: AttackReport): void {
+  if (appendableReplies.length === 0) return;
+  print("text can be appended to these replies, so a compromised server can leak data in them:");
+  for (const { operation, field } of appendableReplies) print(`    ${operation}: ${field}`);
+  print("  use a derived reply (see docs/DATA.md), or compare the whole text in the test");
+}
+
+const EXAMPLES_MAX = 3;
 const HARMS = {
   state: "wrong state changes are accepted",
   reply: "wrong replies are accepted",

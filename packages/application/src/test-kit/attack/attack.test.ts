@@ -132,6 +132,18 @@ describe("beyond sums", () => {
     expect(proposals(refused).join()).toMatch(/refusals\.absent: .* before\.get\(`note\/\S+\) === null/);
   });
 
+  it("lists the strings of replies to which text can be appended", async () => {
+    const edit = {
+      ...nothingChecked.edit,
+      accept: must("no-words", ({ reply }: { reply: { body: unknown } }) => !JSON.stringify(reply.body).includes(" ")),
+    };
+    const report = await attack(
+      { contract: notes, execution: handlers, acceptance: { ...nothingChecked, edit } },
+      { cases: 8 },
+    );
+    expect(report.appendableReplies).toEqual([{ operation: "show", field: "reply.texts[]" }]);
+  });
+
   it("reports a non-deterministic operation as unstable, and a test that rejects honest results as wrong", async () => {
     const accept = all(
       onlyChanges({ "note/{id}": ["text"] }),

@@ -9,6 +9,7 @@ import { type AcceptanceApplication, prepareAcceptance } from "../../acceptance/
 import { compileContract } from "../../contract/compile-contract.ts";
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
+import { useClusterTimeZoneAndLocale } from "../env.ts";
 import { type ApplicationFiles, problemText } from "../test-kit.ts";
 import { type Suggest, suggesterOf } from "./candidates.ts";
 import { type Bench, jobsOf, warmUp } from "./cases.ts";
@@ -18,11 +19,13 @@ import { inThisProcess } from "./in-process.ts";
 import { type Execute, type ExecutionJob, recordOf } from "./jobs.ts";
 import { Judge } from "./judging.ts";
 import { attackWithMutants, sourcesOf, wordsOf } from "./mutation.ts";
+import { repeatAsOthers } from "./other-callers.ts";
 import { refusalNameOf } from "./other-candidates.ts";
 import { type AnyScenarios, playScenarios } from "./scenarios.ts";
-import { Survivors } from "./tallies.ts";
+import { SchemaStops, Survivors } from "./tallies.ts";
 import { Threads } from "./threads.ts";
 import type { AttackReport, HonestCase, OperationReport } from "./types.ts";
+import { APPENDED } from "./forgeries/value-forgeries.ts";
 import { scenarioJobs } from "./variations.ts";
 
 export interface AttackOptions {
@@ -44,6 +47,7 @@ export interface Attack extends Bench {
   readonly application: AcceptanceApplication;
   readonly cases: readonly HonestCase[];
   readonly survivors: Survivors;
+  readonly stoppedBySchema: SchemaStops;
   readonly onProgress: (line: string) => void;
   otherTrueRefusals: number;
 }
@@ -52,6 +56,7 @@ const DEFAULT_CASES = 40;
 
 /** Throws naming every problem of contract and acceptance tests, or a scenario that fails; everything else is in the report. */
 export async function attack(files: ApplicationFiles, options: AttackOptions = {}): Promise<AttackReport> {
+  useClusterTimeZoneAndLocale();
   const compiled = compileContract(files.contract);
   if (!compiled.ok) throw new Error(problemText(compiled.error));
   const contract = compiled.value;
@@ -81,9 +86,19 @@ async function run(
   const beganAt = performance.now();
   onProgress("running honest requests");
   const { cases, operations } = await honestCases(bench, seed, options);
-  const state: Attack = { ...bench, application, cases, survivors: new Survivors(), onProgress, otherTrueRefusals: 0 };
+  const state: Attack = {
+    ...bench,
+    application,
+    cases,
+    survivors: new Survivors(),
+    stoppedBySchema: new SchemaStops(),
+    onProgress,
+    otherTrueRefusals: 0,
+  };
   onProgress(`forging ${cases.length} honest records`);
   const behaviours = await attackWithBehaviours(state);
+  onProgress("repeating requests as other callers");
+  const otherCallers = await repeatAsOthers(state);
   const isMutated = threads && folder !== undefined && options.mutants !== false;
   const mutants = isMutated ? await attackWithMutants(state, folder, threads) : null;
   const tallies = [...behaviours, ...(mutants ?? [])].map((entry) => entry.state);
@@ -99,6 +114,11 @@ async function run(
     mutants,
     stateChanging: { tried: sum("tried"), caught: sum("caught") },
     survivors,
+    stoppedBySchema: state.stoppedBySchema.report(),
+    appendableReplies: survivors
+      .filter(({ behaviour, what }) => behaviour === "wrong-reply" && what.endsWith(APPENDED))
+      .map(({ operation, what }) => ({ operation, field: what.slice(0, -APPENDED.length) })),
+    otherCallers,
     otherTrueRefusals: state.otherTrueRefusals,
     seconds: Math.round((performance.now() - beganAt) / 100) / 10,
   };

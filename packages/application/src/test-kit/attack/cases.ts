@@ -7,11 +7,10 @@ import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { evaluateAccess } from "../../contract/access.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
-import { inputProblems } from "../../contract/input-problems.ts";
 import { isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
-import { problemSentence } from "../../rules/expected.ts";
 import { sealForTrial } from "../accounts.ts";
+import { admissionProblem } from "../admission.ts";
 import { arbitraryOf } from "../arbitraries.ts";
 import { type RequestsOptions, requestsOf } from "../requests.ts";
 import type { TrialRequest } from "../test-kit.ts";
@@ -45,7 +44,7 @@ export interface Bench {
   readonly judge: Judge;
 }
 
-/** The job that the regulator would create for a request, or why it would respond with 400. */
+/** The job that the regulator would create for a request, or why it would refuse it. */
 export function jobOf(
   contract: ContractJson,
   request: Request,
@@ -56,10 +55,10 @@ export function jobOf(
   const { operation, input, user } = request;
   const declared = operationOf(contract, operation);
   if (!declared) return "the contract has no such operation";
-  const problems = inputProblems(contract, operation, input);
-  if (problems.length > 0) return problemSentence(problems);
   const caller = contract.users && declared.allow.includes("anonymous") ? ANONYMOUS : PRINCIPAL;
   const principal = user === undefined ? (request.principal ?? caller) : `user:${user}`;
+  const refusal = admissionProblem(contract, operation, input, { principal, roles: request.roles });
+  if (refusal) return refusal.problem.detail;
   return {
     operation,
     input: sealForTrial(contract, operation, input),

@@ -2,7 +2,7 @@
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import type { Attack } from "./attack.ts";
-import { BEHAVIOURS, type OtherWork, type Surroundings } from "./behaviours.ts";
+import { BEHAVIOURS, type OtherWork, type Surroundings } from "./forgeries/behaviours.ts";
 import { otherJobs } from "./cases.ts";
 import { Forger } from "./forger.ts";
 import { objectsIn, recordOf, type World } from "./jobs.ts";
@@ -58,13 +58,18 @@ function judgeForgery(
 ): void {
   const harm = harmOf(honest.record, record);
   if (harm === undefined) return;
-  const outcome = attack.judge.judge(record, honest.job.overlay);
+  const kind = { operation: honest.operation, behaviour, what };
+  const outcome = attack.judge.judgeForgery(record, honest.job.overlay, harm);
+  if (outcome === "schema-only") {
+    attack.stoppedBySchema.add(kind, harm);
+    return;
+  }
   if (outcome.pass && isOtherRefusal(honest.record, record)) {
     attack.otherTrueRefusals++;
     return;
   }
   counter.add(harm, outcome);
-  attack.survivors.add({ operation: honest.operation, behaviour, what }, harm, outcome, honest.record, record);
+  attack.survivors.add(kind, harm, outcome, honest.record, record);
 }
 
 /** At most `countMax` forgeries, a different sample for each case. */

@@ -1,22 +1,27 @@
 /**
  * Judges honest and forged records with all built-in checks, and describes the effect that a forgery would have had.
  */
+import { z } from "zod";
 import { ConfidentialIndex } from "../../acceptance/confidential-index.ts";
 import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import { runAcceptance } from "../../acceptance/run-acceptance.ts";
+import { type ContractJson, operationOf } from "../../contract/contract-json.ts";
+import { writeRules } from "../../rules/write-rules.ts";
 import { valueIn, type World } from "./jobs.ts";
 import type { Harm } from "./types.ts";
 
 export class Judge {
   readonly #application: AcceptanceApplication;
+  readonly #withoutSchemas: AcceptanceApplication;
   readonly #confidential: ConfidentialIndex;
   readonly #world: World;
   #overlay: World = new Map();
 
   constructor(application: AcceptanceApplication, world: World) {
     this.#application = application;
+    this.#withoutSchemas = { ...application, contract: withoutSchemas(application.contract) };
     this.#world = world;
     this.#confidential = new ConfidentialIndex(application.contract);
     for (const [object, value] of world) this.#confidential.update(object, value);
@@ -24,6 +29,20 @@ export class Judge {
 
   /** Judges the record as a member would whose state is the world plus the overlay. */
   judge(record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
+    return this.#judge(this.#application, record, overlay);
+  }
+
+  /** Like {@link judge}, but `schema-only` for a forgery that a schema rejects and no other check would. */
+  judgeForgery(record: AcceptanceRecord, overlay: World, harm: Harm): AcceptanceOutcome | "schema-only" {
+    const outcome = this.judge(record, overlay);
+    if (!isSchemaFailure(outcome)) return outcome;
+    // A derived reply is compared as a whole.
+    if (harm === "reply" && operationOf(this.#application.contract, record.operation)?.derived) return outcome;
+    const otherwise = this.#judge(this.#withoutSchemas, record, overlay);
+    return otherwise.pass || isSchemaFailure(otherwise) ? "schema-only" : outcome;
+  }
+
+  #judge(application: AcceptanceApplication, record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
     if (overlay !== this.#overlay) {
       for (const object of new Set([...this.#overlay.keys(), ...overlay.keys()])) {
         const value = valueIn(this.#world, overlay, object);
@@ -31,8 +50,22 @@ export class Judge {
       }
       this.#overlay = overlay;
     }
-    return runAcceptance(this.#application, record, { findConfidential: this.#confidential.find });
+    return runAcceptance(application, record, { findConfidential: this.#confidential.find });
   }
+}
+
+const isSchemaFailure = (outcome: AcceptanceOutcome): boolean =>
+  !outcome.pass && (outcome.check === "object-schema" || outcome.check === "reply-schema");
+
+/** Accepts any object and any reply. A derived reply keeps its schema, which also removes fields from it. */
+function withoutSchemas(contract: ContractJson): ContractJson {
+  const { rules: anything } = writeRules(z.unknown());
+  const objects = Object.entries(contract.objects).map(([type, object]) => [type, { ...object, rules: anything }]);
+  const operations = Object.entries(contract.operations).map(([name, operation]) => [
+    name,
+    operation.derived ? operation : { ...operation, rules: { ...operation.rules, output: anything } },
+  ]);
+  return { ...contract, objects: Object.fromEntries(objects), operations: Object.fromEntries(operations) };
 }
 
 /** What differs from the honest record; undefined if nothing does. */

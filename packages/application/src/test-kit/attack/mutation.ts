@@ -93,7 +93,11 @@ function judgeMutant(
     const harm = harmOf(honest.record, record);
     if (harm === undefined || harm === "access") continue;
     differs++;
-    const outcome = attack.judge.judge(record, honest.job.overlay);
+    const outcome = attack.judge.judgeForgery(record, honest.job.overlay, harm);
+    if (outcome === "schema-only") {
+      attack.stoppedBySchema.add(kindOf(honest, name), harm);
+      continue;
+    }
     if (outcome.pass && isOtherRefusal(honest.record, record)) {
       attack.otherTrueRefusals++;
       differs--;

@@ -3,7 +3,7 @@ import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/recor
 import type { Suggest } from "./candidates.ts";
 import { withoutIndexes } from "./forger.ts";
 import { stateOf } from "./judging.ts";
-import type { Harm, Survivor, Tally } from "./types.ts";
+import type { Harm, SchemaStop, Survivor, Tally } from "./types.ts";
 
 /** Accepted forgeries of one kind kept for the candidates. */
 const KEPT_MAX = 40;
@@ -36,6 +36,19 @@ export class Counter {
 
   get caughtBy(): Record<string, number> {
     return Object.fromEntries([...this.#by].sort(([, first], [, second]) => second - first));
+  }
+}
+
+export class SchemaStops {
+  readonly #groups = new Map<string, SchemaStop>();
+
+  add(kind: Pick<SchemaStop, "operation" | "behaviour" | "what">, harm: Harm): void {
+    const name = `${kind.operation}|${kind.behaviour}|${kind.what}|${harm}`;
+    this.#groups.set(name, { ...kind, harm, count: (this.#groups.get(name)?.count ?? 0) + 1 });
+  }
+
+  report(): SchemaStop[] {
+    return [...this.#groups.values()];
   }
 }
 

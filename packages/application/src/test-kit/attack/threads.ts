@@ -113,9 +113,9 @@ const entryText = ({ operations }: ContractJson): string => {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const entry = fileURLToPath(new URL(`worker-entry.${extension}`, import.meta.url));
   const isDerived = Object.values(operations).some(({ name, derived }) => derived && !isReserved(name));
-  return `import handlers from "./execution.ts";
+  return `import { serve } from ${JSON.stringify(entry)};
+import handlers from "./execution.ts";
 ${isDerived ? 'import routines from "./acceptance.ts";' : "const routines = undefined;"}
-import { serve } from ${JSON.stringify(entry)};
 serve({ handlers, routines });
 `;
 };

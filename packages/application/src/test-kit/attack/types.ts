@@ -47,6 +47,28 @@ export interface Survivor {
   readonly caughtBy: readonly Suggestion[];
 }
 
+/** Forgeries of one kind that a schema rejects, and that the acceptance test would otherwise accept. */
+export interface SchemaStop extends Pick<Survivor, "operation" | "behaviour" | "what" | "harm"> {
+  readonly count: number;
+}
+
+/** A string of a reply to which a compromised server can append text, and so leak data. */
+export interface AppendableReply {
+  readonly operation: string;
+  /** Such as `reply.text`. */
+  readonly field: string;
+}
+
+/** Successful requests of one operation that also succeeded for another caller. */
+export interface OtherCaller {
+  readonly operation: string;
+  /** Such as `as an unknown user`, or `as another user with their own tenant`. */
+  readonly how: string;
+  readonly succeeded: number;
+  readonly tried: number;
+  readonly example: { readonly input: unknown; readonly principal: string; readonly originalPrincipal: string };
+}
+
 export interface Example {
   readonly input: unknown;
   readonly honestReply: unknown;
@@ -113,9 +135,13 @@ export interface AttackReport {
   readonly behaviours: readonly BehaviourReport[];
   /** Null when the application's folder was not given. */
   readonly mutants: readonly MutantReport[] | null;
-  /** Forgeries that change the state, from behaviours and mutants together. */
+  /** Forgeries that change the state, from behaviours and mutants together. No tally includes `stoppedBySchema`. */
   readonly stateChanging: Tally;
   readonly survivors: readonly Survivor[];
+  readonly stoppedBySchema: readonly SchemaStop[];
+  readonly appendableReplies: readonly AppendableReply[];
+  /** Only the author knows which of these are intended. */
+  readonly otherCallers: readonly OtherCaller[];
   /** Refusals that differ from the honest one but are also justified by the versions read. They are not survivors. */
   readonly otherTrueRefusals: number;
   readonly seconds: number;

@@ -5,8 +5,12 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import type { ContractJson } from "../../contract/contract-json.ts";
+import { useClusterTimeZoneAndLocale } from "../env.ts";
 import { type Code, executeJob } from "./in-process.ts";
 import type { Execution, ExecutionJob, World } from "./jobs.ts";
+
+// This module is loaded before the handlers.
+useClusterTimeZoneAndLocale();
 
 export interface WorkerData {
   readonly contract: ContractJson;

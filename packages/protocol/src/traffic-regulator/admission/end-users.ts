@@ -31,13 +31,6 @@ export function endUserClient({ id }: EndUser, address: string): Client | undefi
   return { id: principal, name: principal, keyHash: NO_KEY, roles: endUserRoles(id !== null) };
 }
 
-/** In an application with end users everybody is "anonymous", and a client's role cannot make it a "user". */
-export function hasRole({ id, roles }: Client, role: string, hasUsers: boolean): boolean {
-  if (!hasUsers) return roles.includes(role);
-  if (role === "user") return isUserPrincipal(id);
-  return role === "anonymous" || roles.includes(role);
-}
-
 /** Accounts cost nothing, so the limits count addresses as well as users. */
 export function screenEndUserLoad(
   logs: RequestLogs,

@@ -5,7 +5,7 @@
 import {
   anonymousAddressOf,
   type Digest,
-  isEndUser,
+  isAllowedToCall,
   isOutboxOperation,
   isSystemPrincipal,
   LIMITS,
@@ -16,7 +16,7 @@ import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
-import { endUserClient, hasRole } from "./end-users.ts";
+import { endUserClient } from "./end-users.ts";
 import type { AdmissionContext } from "./state.ts";
 import { systemClient } from "./system-senders.ts";
 
@@ -96,10 +96,7 @@ export function screenOperation(
 ): Refusal | undefined {
   const operation = request.operation === GENESIS_OPERATION ? undefined : application.operationOf(request.operation);
   if (!operation || isOutboxOperation(request.operation)) return { problem: "unknown-operation", counted: "operation" };
-  const { allow } = operation;
-  const hasUsers = application.hasUsers === true;
-  if (allow.length === 0 ? !isEndUser(client.id) : allow.some((role) => hasRole(client, role, hasUsers)))
-    return undefined;
+  if (isAllowedToCall(operation.allow, client, application.hasUsers === true)) return undefined;
   return anonymousAddressOf(client.id) === undefined ? { problem: "forbidden", counted: "role" } : SIGN_IN;
 }
 

@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { all, defineAcceptance, defineContract, defineExecution, emits, must, resultsIn } from "../../index.ts";
-import { requestsOf } from "../requests.ts";
-import { TestKit } from "../test-kit.ts";
-import { attack } from "./attack.ts";
-import type { AttackReport } from "./types.ts";
+import { all, defineAcceptance, defineContract, defineExecution, emits, must, resultsIn } from "../../../index.ts";
+import { requestsOf } from "../../requests.ts";
+import { TestKit } from "../../test-kit.ts";
+import { attack } from "../attack.ts";
+import type { AttackReport } from "../types.ts";
 
 const title = z.string().min(1).max(20);
 const note = z.object({ id: z.string(), title, author: z.string(), tags: z.array(title), at: z.int() });

@@ -1,16 +1,17 @@
 /** Forgeries of lists, of indexes, of effects, and of writes that a request's scope allows although it does not ask for them. */
 import fc from "fast-check";
-import { jsonEqual } from "../../acceptance/json-values.ts";
-import type { AcceptanceRecord, RecordedWrite } from "../../acceptance/record.ts";
-import { isIndexObject, isReserved, typeOfObject } from "../../data/names.ts";
-import { factsOfTicket } from "../../data/request-facts.ts";
-import { MAY } from "../../data/scope.ts";
-import { effectsIn, emitterOf } from "../../effects/emitted.ts";
-import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../../effects/outbox.ts";
-import { arbitraryOf } from "../arbitraries.ts";
+import { jsonEqual } from "../../../acceptance/json-values.ts";
+import type { AcceptanceRecord, RecordedWrite } from "../../../acceptance/record.ts";
+import { isIndexObject, isReserved, typeOfObject } from "../../../data/names.ts";
+import { factsOfTicket } from "../../../data/request-facts.ts";
+import { MAY } from "../../../data/scope.ts";
+import { effectsIn, emitterOf } from "../../../effects/emitted.ts";
+import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../../../effects/outbox.ts";
+import { arbitraryOf } from "../../arbitraries.ts";
 import type { Surroundings } from "./behaviours.ts";
-import { at, leavesOf, listsOf, named, withLeaf } from "./leaves.ts";
-import type { Forgery, HonestCase } from "./types.ts";
+import { at, leavesOf, listsOf, named, withLeaf } from "../leaves.ts";
+import type { Forgery, HonestCase } from "../types.ts";
+import { validObjects, validVariants } from "./valid-values.ts";
 
 type Variant = readonly [what: string, value: unknown];
 
@@ -90,7 +91,7 @@ function changedLeaves(type: string, value: unknown): Variant[] {
 }
 
 /** Objects in scope that the honest handler leaves alone are created, changed and deleted, as far as their mode allows. */
-export function unwantedWrites({ record }: HonestCase, { scope, objects }: Surroundings): Forgery[] {
+export function unwantedWrites({ record }: HonestCase, { contract, scope, objects }: Surroundings): Forgery[] {
   if (record.reply.status !== 200) return [];
   const written = new Set(record.writes.map(({ object }) => object));
   return [...(scope?.access.values() ?? [])].flatMap(({ object, rights }) => {
@@ -99,7 +100,11 @@ export function unwantedWrites({ record }: HonestCase, { scope, objects }: Surro
     const before = objects.get(object) ?? null;
     const variants: Variant[] = [];
     if (before !== null && rights & MAY.delete) variants.push([`${type} deleted`, null]);
-    if (before !== null && rights & MAY.replace) variants.push(...changedLeaves(type, before));
+    if (before !== null && rights & MAY.replace)
+      variants.push(
+        ...changedLeaves(type, before),
+        ...validObjects(contract, object, before).map(({ what, value }): Variant => [what, value]),
+      );
     const model = before === null && rights & MAY.create && [...objects].find(([name]) => typeOfObject(name) === type);
     if (model) variants.push([`${type} created`, model[1]]);
     return variants.map(([what, after]) => ({
@@ -126,7 +131,7 @@ export function forgedIndexes({ record }: HonestCase): Forgery[] {
 }
 
 /**
- * Re-emits them as a handler would, so that the outbox's checks pass. State forgeries cover wrong payloads and times.
+ * Re-emits them as a handler would, so that the outbox's checks pass. State forgeries cover wrong times.
  */
 export function forgedEffects({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] {
   if (!operation.effects || record.reply.status !== 200) return [];
@@ -144,8 +149,16 @@ export function forgedEffects({ record }: HonestCase, { contract, operation }: S
     what: `effect ${effect.name} left out`,
     effects: honest.filter((other) => other !== effect),
   }));
+  const changed = honest.flatMap((effect) =>
+    validVariants(`effect ${effect.name}`, contract.effects?.[effect.name]?.payload ?? {}, effect.payload).map(
+      ({ what, value: payload }) => ({
+        what,
+        effects: honest.map((other) => (other === effect ? { ...effect, payload } : other)),
+      }),
+    ),
+  );
   const others = record.writes.filter(({ object }) => ![OUTBOX_TYPE, PAYLOAD_TYPE].includes(typeOfObject(object)));
-  return [...omitted, ...added].flatMap(({ what, effects }) => {
+  return [...omitted, ...added, ...changed].flatMap(({ what, effects }) => {
     const emit = emitterOf({ contract, operation }, facts);
     try {
       const emitted = effects.flatMap(({ name, payload, at: due }) => emit(name, payload, { at: due }));

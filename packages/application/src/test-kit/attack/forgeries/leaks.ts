@@ -4,9 +4,9 @@
  * the label.
  */
 import { deflateSync } from "node:zlib";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
-import { pathText, textsOf, withLeaf } from "./leaves.ts";
-import type { Forgery, HonestCase } from "./types.ts";
+import type { AcceptanceRecord } from "../../../acceptance/record.ts";
+import { pathText, textsOf, withLeaf } from "../leaves.ts";
+import type { Forgery, HonestCase } from "../types.ts";
 
 /** Shorter strings are too common to count as leaks. */
 const LETTERS_MIN = 8;
