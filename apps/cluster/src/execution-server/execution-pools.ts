@@ -101,6 +101,7 @@ export class ExecutionPools {
           onRead: handlers.onRead,
           ...(handlers.onAttempt ? { onAttempt: handlers.onAttempt } : {}),
           ...(handlers.onOutput ? { onOutput: handlers.onOutput } : {}),
+          ...(handlers.onStartFailed ? { onStartFailed: handlers.onStartFailed } : {}),
           onFinished: (execution, output) => {
             this.#settled(execution);
             handlers.onFinished(execution, output);

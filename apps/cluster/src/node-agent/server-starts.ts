@@ -61,6 +61,7 @@ export class ServerStarts {
 
   /** Call regularly, and when a server's state changes. Returns the processes that separated servers cannot report. */
   tend(servers: readonly { order: ServerOrder; report: ServerReport }[]): { name: string; pid: number }[] {
+    this.#separator.refreshHostFiles();
     const live = servers.filter(({ report }) => report.pid !== null || report.state === "starting");
     for (const name of this.#provisions.keys())
       if (!live.some(({ order }) => order.server === name)) this.#endProvisions(name);

@@ -307,7 +307,7 @@ test("inside bubblewrap the filter is in force for every system call it names, s
   const inside = (code: string) =>
     spawnSync(
       bubblewrap,
-      [...bubblewrapArguments([process.execPath]), "--seccomp", "0", "--", process.execPath, "-e", code],
+      [...bubblewrapArguments([]), "--seccomp", "0", "--", process.execPath, "-e", code],
       {
         env: {},
         encoding: "utf8",

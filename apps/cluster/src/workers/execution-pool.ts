@@ -37,6 +37,7 @@ export interface ExecutionPoolHandlers {
   ) => void;
   /** A worker has loaded the application and can start at once. */
   readonly onReady?: () => void;
+  readonly onStartFailed?: (detail: string) => void;
   /** The application's code violated the sandbox. This is reported in addition to the execution's outcome. */
   readonly onAttempt?: (attempt: WorkerAttempt) => void;
   readonly onOutput?: (output: WorkerOutput) => void;
@@ -361,6 +362,7 @@ class Pool implements ExecutionPool {
     if (!this.#members.has(member)) return;
     const inside = [...member.running.keys()];
     this.#discard(member);
+    if (!member.ready) this.#options.handlers.onStartFailed?.(detail);
     // One that died while loading the application is replaced at the next request, not in a loop.
     if (member.role === "regular" && member.ready && !this.#closed) this.#take("regular");
     const [first, ...others] =

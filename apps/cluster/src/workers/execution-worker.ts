@@ -13,6 +13,7 @@ import type { ControlGroup } from "./control-groups.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
 import { parseWorkerFrame } from "./execution-frames.ts";
 import { processCpuMs } from "./process-cpu.ts";
+import { causeIn } from "./sandbox-probe.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 export interface ExecutionWorkerOptions {
@@ -49,6 +50,8 @@ const LINE_OVERHEAD_BYTES = 4096;
 const END_PATIENCE_MS = 200;
 /** How long to wait for a worker to exit after its sandbox has exited. */
 const CLOSE_PATIENCE_MS = 2_000;
+/** How much of the error output of a starting worker is searched for the cause of its failure. */
+const ERROR_OUTPUT_LENGTH_MAX = 8_192;
 
 export function startExecutionWorker(options: ExecutionWorkerOptions): ExecutionWorker {
   const directory = realpathSync(options.application.directory);
@@ -68,7 +71,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   const child = spawn(command, words, {
     cwd: directory,
     env: APPLICATION_ENVIRONMENT,
-    stdio: [stdin, "ignore", "ignore", "pipe"],
+    stdio: [stdin, "ignore", "pipe", "pipe"],
   });
   const group = options.sandbox.group(options.memoryMegabytes);
   hold(group, child.pid);
@@ -80,6 +83,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   let ownPid: number | undefined;
   let isReady = false;
   let outgoing: string[] = [];
+  const startError = watchErrorOutput(child, () => !isReady);
 
   const flush = (): void => {
     if (live && outgoing.length > 0) socket.write(`${outgoing.join("\n")}\n`);
@@ -100,7 +104,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     });
     child.once("exit", (code, signal) => {
       const end = endOf(code, signal);
-      gone("crash", `the worker process exited with ${end.signal ? `signal ${end.signal}` : `code ${code}`}`, end);
+      gone("crash", `the worker process exited with ${end.signal ? `signal ${end.signal}` : `code ${code}`}${startError()}`, end);
       resolve();
     });
   });
@@ -151,6 +155,16 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
       return Promise.all([exited, closed]).then(() => undefined);
     },
   };
+}
+
+/** Returns a function that gives the cause of a failed start, as the end of a sentence. Later output is dropped. */
+function watchErrorOutput(child: ChildProcess, isStarting: () => boolean): () => string {
+  let output = "";
+  child.stderr?.on("error", () => {});
+  child.stderr?.on("data", (chunk: Buffer) => {
+    if (isStarting() && output.length < ERROR_OUTPUT_LENGTH_MAX) output += String(chunk);
+  });
+  return () => (isStarting() && output.trim() !== "" ? `: ${causeIn(output)}` : "");
 }
 
 /** bubblewrap exits with its child's code. Like a shell, it reports death by a signal as 128 plus the signal. */

@@ -4,12 +4,13 @@
  * The available layers are probed once and shown to administrators. The permission model alone blocks neither the
  * network nor a native exploit.
  */
-import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { codeRangeBytes } from "./code-range.ts";
 import { type ControlGroup, delegatedGroup, makeControlGroup, removeLeftovers } from "./control-groups.ts";
+import { nodeDataFolders, nodeLibraries } from "./node-files.ts";
+import { PROBE_ARGUMENTS, probeFailure, withAppArmorHint } from "./sandbox-probe.ts";
 import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
 
 export interface SandboxInForce {
@@ -27,7 +28,7 @@ export interface SandboxInForce {
   readonly controlGroup: boolean;
   /** The kernel kills the process when its shell dies. */
   readonly endsWithShell: boolean;
-  /** One sentence for administrators. */
+  /** One sentence for administrators, with the cause if a layer is missing. */
   readonly description: string;
 }
 
@@ -73,7 +74,10 @@ export const SANDBOX_PROGRAMS: SandboxPrograms = {
   prlimit: "/usr/bin/prlimit",
 };
 
-const PROBE_TIMEOUT_MS = 5_000;
+/** The heap of the probe, which loads no application. */
+const PROBE_MEGABYTES = 64;
+/** The manager accepts no longer description. */
+const DESCRIPTION_LENGTH_MAX = 500;
 const BYTES_PER_MEGABYTE = 1024 * 1024;
 /** A process needs about 50 MB besides its heap, plus 14 per thread. Buffers are outside every heap. */
 const DATA_MEGABYTES = 256;
@@ -96,7 +100,8 @@ export const sandboxInForce = (): SandboxInForce => detectSandbox().inForce;
 /** Tries each confinement, the strongest first. `groups`: folder below which each worker gets a cgroup; null: none. */
 export function probeSandbox(programs: Partial<SandboxPrograms> = {}, groups: string | null = usableGroups()): Sandbox {
   const all = { ...SANDBOX_PROGRAMS, ...programs };
-  return probeBubblewrap(all, groups) ?? probeNamespaces(all, groups);
+  const found = probeBubblewrap(all, groups);
+  return typeof found === "string" ? probeNamespaces(all, groups, found) : found;
 }
 
 /** The delegated cgroup subtree, if a group can be created in it. */
@@ -125,21 +130,29 @@ interface Wrapping {
   readonly input?: Uint8Array;
 }
 
-function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: string | null): Sandbox | undefined {
-  const filter = isFilteredArchitecture(process.arch) ? workerFilter(process.arch) : undefined;
-  const hasLimits = works({ outer: [] }, limitWords(prlimit, 0));
-  const outer = (readable: readonly string[], isFiltered: boolean): string[] => [
-    ...[bubblewrap, ...bubblewrapArguments([...readable, process.execPath, ...(hasLimits ? [prlimit] : [])])],
-    ...(isFiltered ? ["--seccomp", FILTER_DESCRIPTOR] : []),
-    "--",
-  ];
-  const candidates = filter ? [filter, undefined] : [undefined];
-  for (const input of candidates) {
+/** Returns the cause if no worker runs in bubblewrap. */
+function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: string | null): Sandbox | string {
+  if (!existsSync(bubblewrap)) return `${bubblewrap} is not installed`;
+  const filters = isFilteredArchitecture(process.arch) ? [workerFilter(process.arch), undefined] : [undefined];
+  const limitChoices = existsSync(prlimit) ? [true, false] : [false];
+  const candidates = filters.flatMap((input) => limitChoices.map((hasLimits) => ({ input, hasLimits })));
+  let cause: string | undefined;
+  for (const { input, hasLimits } of candidates) {
     const wrapping = (readable: readonly string[]): Wrapping => ({
-      outer: outer(readable, input !== undefined),
+      outer: [
+        ...[bubblewrap, ...bubblewrapArguments([...readable, ...(hasLimits ? [prlimit] : [])])],
+        ...(input ? ["--seccomp", FILTER_DESCRIPTOR] : []),
+        "--",
+      ],
       ...(input && { input }),
     });
-    if (!works(wrapping([]))) continue;
+    const limits = ({ memoryMegabytes }: Pick<SandboxedScript, "memoryMegabytes">): string[] =>
+      hasLimits ? limitWords(prlimit, memoryMegabytes, true) : [];
+    const failure = failureOf(wrapping([]), limits({ memoryMegabytes: PROBE_MEGABYTES }));
+    if (failure !== undefined) {
+      cause = failure;
+      continue;
+    }
     const inForce = {
       bubblewrap: true,
       seccomp: input !== undefined,
@@ -150,14 +163,13 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
       permissionModel: true,
       controlGroup: groups !== null,
     } as const;
-    const limits = (script: SandboxedScript) => (hasLimits ? limitWords(prlimit, script.memoryMegabytes, true) : []);
-    return sandboxOf(inForce, (script) => wrapping([script.directory]), limits, groups);
+    return sandboxOf(inForce, (script) => wrapping([script.directory]), limits, groups, cause);
   }
-  return undefined;
+  return withAppArmorHint(cause ?? "");
 }
 
 /** The fallback without bubblewrap: network and PID namespaces and no capabilities, as far as this user is allowed. */
-function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups: string | null): Sandbox {
+function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups: string | null, cause: string): Sandbox {
   const death = [setpriv, "--pdeathsig", "KILL"];
   const strip = [...death, "--no-new-privs", "--inh-caps=-all", "--bounding-set=-all", "--"];
   const still = [...death, "--no-new-privs", "--"];
@@ -173,10 +185,10 @@ function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups:
       { outer: enter, flags },
     ];
   });
-  const way = ways.find((each) => works(each));
+  const way = ways.find((each) => failureOf(each) === undefined);
   const flags = way?.flags ?? [];
   const outer = way?.outer ?? [];
-  const hasLimits = works({ outer }, limitWords(prlimit, 0));
+  const hasLimits = failureOf({ outer }, limitWords(prlimit, PROBE_MEGABYTES)) === undefined;
   const inForce = {
     bubblewrap: false,
     seccomp: false,
@@ -188,7 +200,7 @@ function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups:
     controlGroup: groups !== null,
   } as const;
   const limits = (script: SandboxedScript) => (hasLimits ? limitWords(prlimit, script.memoryMegabytes) : []);
-  return sandboxOf(inForce, () => ({ outer }), limits, groups);
+  return sandboxOf(inForce, () => ({ outer }), limits, groups, cause);
 }
 
 function sandboxOf(
@@ -196,10 +208,11 @@ function sandboxOf(
   wrap: (script: SandboxedScript) => Wrapping,
   limits: (script: SandboxedScript) => readonly string[],
   groups: string | null,
+  cause: string | undefined,
 ): Sandbox {
   return {
     group: (memoryMegabytes) => groupIn(groups, memoryMegabytes),
-    inForce: { ...inForce, description: describe(inForce) },
+    inForce: { ...inForce, description: describe(inForce, cause) },
     command(script) {
       const { outer, input } = wrap(script);
       const [command = process.execPath, ...words] = [
@@ -213,7 +226,7 @@ function sandboxOf(
   };
 }
 
-function describe(inForce: Omit<SandboxInForce, "description">): string {
+function describe(inForce: Omit<SandboxInForce, "description">, cause: string | undefined): string {
   const { bubblewrap, seccomp, networkNamespace, processNamespace, resourceLimits } = inForce;
   const layers = [
     ...(bubblewrap ? ["bubblewrap (no network, no files but the application's, no other process)"] : []),
@@ -227,22 +240,26 @@ function describe(inForce: Omit<SandboxInForce, "description">): string {
   const missing = [
     ...(bubblewrap ? [] : ["bubblewrap is not available"]),
     ...(bubblewrap && !seccomp ? ["system calls are not filtered"] : []),
+    ...(bubblewrap && !resourceLimits ? ["the kernel does not limit memory"] : []),
     ...(networkNamespace ? [] : ["network access is not blocked by the kernel"]),
     ...(processNamespace ? [] : ["signals to other processes of the same user are not blocked by the kernel"]),
   ];
-  return `${layers.join(", ")}${missing.length > 0 ? `; ${missing.join("; ")}` : ""}`;
+  const parts = [layers.join(", "), ...missing];
+  return `${parts.join("; ")}${cause === undefined ? "" : ` (cause: ${cause})`}`.slice(0, DESCRIPTION_LENGTH_MAX);
 }
 
-/** Unshares all namespaces, and exposes only the given files and what a dynamically linked program needs. */
+/** Unshares all namespaces, and exposes only the given files and Node.js. */
 export function bubblewrapArguments(readable: readonly string[]): string[] {
   const libraries = ["/usr/lib", "/usr/lib64", "/lib", "/lib64", "/etc/ld.so.cache"];
+  const ownLibraries = nodeLibraries().filter((path) => !libraries.some((folder) => path.startsWith(`${folder}/`)));
+  const files = new Set([process.execPath, ...ownLibraries, ...nodeDataFolders(), ...readable]);
   return [
     ...["--unshare-all", "--die-with-parent", "--new-session", "--as-pid-1", "--cap-drop", "ALL", "--clearenv"],
     ...["--uid", "65534", "--gid", "65534", "--hostname", "worker"],
     ...Object.entries(APPLICATION_ENVIRONMENT).flatMap(([name, value]) => ["--setenv", name, value]),
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),
     ...["--proc", "/proc", "--dev", "/dev"],
-    ...readable.flatMap((path) => ["--ro-bind", realpathSync(path), path]),
+    ...[...files].flatMap((path) => ["--ro-bind", realpathSync(path), path]),
     // Existing mounts keep their mode; folders created as mount points become read-only.
     ...["--remount-ro", "/", "--chdir", "/"],
   ];
@@ -275,14 +292,8 @@ function nodeArguments(script: SandboxedScript): string[] {
   ];
 }
 
-function works({ outer, input }: Wrapping, limits: readonly string[] = []): boolean {
-  const [command = process.execPath, ...words] = [...outer, ...limits, process.execPath, "--version"];
-  if (!existsSync(command)) return false;
-  const outcome = spawnSync(command, words, {
-    env: {},
-    timeout: PROBE_TIMEOUT_MS,
-    stdio: [input ? "pipe" : "ignore", "ignore", "ignore"],
-    ...(input && { input }),
-  });
-  return outcome.status === 0;
+/** Starts Node.js as a worker is started. `node --version` would succeed without the built-in modules. */
+function failureOf({ outer, input }: Wrapping, limits: readonly string[] = []): string | undefined {
+  const flags = [...nodePermissionFlags("/nonexistent", true), `--max-old-space-size=${PROBE_MEGABYTES}`];
+  return probeFailure([...outer, ...limits, process.execPath, ...flags, ...PROBE_ARGUMENTS], input);
 }

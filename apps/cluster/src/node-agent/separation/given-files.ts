@@ -22,13 +22,8 @@ const DATABASE_FILES = {
 };
 const TRUST_VARIABLES = ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE"];
 const CLIENT_TLS_SETTINGS = ["clientCertificate", "clientKey"];
-const SYSTEM_AUTHORITIES = [
-  "/etc/ssl/certs",
-  "/etc/ssl/cert.pem",
-  "/etc/ssl/ca-bundle.pem",
-  "/etc/pki/tls/certs",
-  "/etc/pki/ca-trust",
-];
+/** The single files are among the host files, which all servers see. */
+const SYSTEM_AUTHORITIES = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/etc/pki/ca-trust"];
 
 export const isConsole = ({ server }: ServerOrder): boolean => server === "console";
 

@@ -1,6 +1,7 @@
 /** Separates shell scripts in the place of servers. e2e/cluster/suites/separation.e2e.ts does it with a cluster. */
-import { spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -150,6 +151,36 @@ test("a journal with a segment that root has linked to another disk stays usable
   expect(run(separated, `cat ${OWN}/journal/0000000002.segment`)).toBe("moved");
   expect(separated.separation.mechanism).toBe("none");
 });
+
+for (const [mechanism, programs] of [
+  ["user", {}],
+  ["bubblewrap", { unshare: "/no/unshare", setpriv: "/no/setpriv" }],
+] as const)
+  test(`a running server (${mechanism}) sees host files that are replaced, created or removed`, async ({ skip }) => {
+    skip(!canMount || !existsSync(SANDBOX_PROGRAMS.bubblewrap), `${NO_ROOT}, and bubblewrap`);
+    const etc = join(scratch.path, "etc");
+    put(join(etc, "hosts"), "old hosts\n", 0o644);
+    put(join(etc, "gai.conf"), "old order\n", 0o644);
+    const all = { ...SANDBOX_PROGRAMS, ...programs };
+    const servers = new Separator({ data, cluster: "test", node: "node-1", dist, isOff: false, programs: all, etc });
+    const { separation, enclosure } = await servers.separate(REPLICA);
+    expect(separation.mechanism).toBe(mechanism);
+    const print = "cat /etc/hosts /etc/resolv.conf /etc/gai.conf";
+    const script = `${print}; read line; ${print}; echo x >> /etc/hosts || echo read-only`;
+    const [command = "", ...words] = [...(enclosure?.wrapper ?? []), "/bin/sh", "-c", script];
+    const server = spawn(command, words, { cwd: "/", stdio: ["pipe", "pipe", "ignore"] });
+    let output = "";
+    server.stdout.on("data", (chunk) => (output += chunk));
+    await waitUntil(() => output.includes("old order"), "the first reading");
+    put(join(etc, "hosts.new"), "new hosts\n", 0o644);
+    renameSync(join(etc, "hosts.new"), join(etc, "hosts"));
+    put(join(etc, "resolv.conf"), "new resolver\n", 0o644);
+    rmSync(join(etc, "gai.conf"));
+    servers.refreshHostFiles();
+    server.stdin.end("\n");
+    await once(server, "close");
+    expect(output).toBe("old hosts\nold order\nnew hosts\nnew resolver\nread-only\n");
+  });
 
 test("separation can be turned off", async () => {
   const separation = { mechanism: "none", reason: "REDOUBT_SEPARATION is off" };

@@ -14,6 +14,7 @@ import { dataLayout, SERVER_ENTRY } from "../../runtime/data-layout.ts";
 import { delegatedGroup, delegateToServer } from "../../workers/control-groups.ts";
 import { SANDBOX_PROGRAMS, type SandboxPrograms } from "../../workers/sandbox.ts";
 import { hasGivenFiles, isConsole, socketFolderOf, trustedAuthorities } from "./given-files.ts";
+import { HostFiles } from "./host-files.ts";
 import { OwnFiles, openBundles, type ServerIds } from "./own-files.ts";
 import { problemOf } from "./trial.ts";
 import { type Mount, programPaths, viewOf } from "./view.ts";
@@ -32,6 +33,8 @@ export interface SeparatorOptions {
   readonly dist: string;
   readonly isOff: boolean;
   readonly programs?: SandboxPrograms;
+  /** Replaces /etc, for tests. */
+  readonly etc?: string;
 }
 
 export interface Separated {
@@ -83,11 +86,13 @@ function newIds(cluster: string): ServerIds {
 export class Separator {
   readonly #options: SeparatorOptions;
   readonly #programs: SandboxPrograms;
+  readonly #hostFiles: HostFiles;
   readonly #chosen = new Map<string, Mechanism>();
 
   constructor(options: SeparatorOptions) {
     this.#options = options;
     this.#programs = options.programs ?? SANDBOX_PROGRAMS;
+    this.#hostFiles = new HostFiles(dataLayout(options.data).givenFiles(options.node, "host"), options.etc);
   }
 
   /** Prepares the files of a server's next process. Call only after the previous one has exited. */
@@ -104,6 +109,11 @@ export class Separator {
   /** Call when the list of application versions may have changed. */
   bundlesChanged(): void {
     if (isRoot()) openBundles(dataLayout(this.#options.data).applications);
+  }
+
+  /** Call regularly, so that running servers see changes to the host's name resolution. */
+  refreshHostFiles(): void {
+    this.#hostFiles.refresh();
   }
 
   /** Returns the reason if no mechanism works. */
@@ -141,7 +151,9 @@ export class Separator {
     const group = this.#controlGroup(order, ids?.user);
     const enter = group ? inControlGroup(group.processesFile) : [];
     const own: Mount[] = group ? [...files.mounts, { path: group.folder, access: "write" }] : files.mounts;
-    const view = (): Mount[] => viewOf(programPaths(dist, moreProgramsOf(data, order)), data, own);
+    const view = (): Mount[] => [
+...this.#hostFiles.mounts(),
+...viewOf(programPaths(dist, moreProgramsOf(data, order)), data, own)];
     if (!ids) {
       const wrapper = [...enter, ...inBubblewrap(this.#programs, view())];
       return { separation: { mechanism: "bubblewrap" }, enclosure: { wrapper, hasOwnPids: true } };

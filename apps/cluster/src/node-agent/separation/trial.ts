@@ -2,11 +2,11 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { bubblewrapArguments, probeSandbox, type SandboxPrograms } from "../../workers/sandbox.ts";
+import { causeIn, withAppArmorHint } from "../../workers/sandbox-probe.ts";
 import type { Mount } from "./view.ts";
 import { quoted } from "./wrappers.ts";
 
 const TRIAL_TIMEOUT_MS = 30_000;
-const REASON_LENGTH_MAX = 200;
 
 /** The levels of the workers' sandbox. */
 const [NO_LEVEL, NAMESPACES, BUBBLEWRAP] = [0, 1, 2];
@@ -31,11 +31,11 @@ export async function problemOf({ wrapper, needs, hasWorkers, programs }: Trial)
       const failure = quoted(`the server cannot ${access} ${path}`);
       return `test ${access === "write" ? "-w" : "-r"} ${quoted(path)} || { echo ${failure} >&2; exit 1; }`;
     }),
-    `${quoted(process.execPath)} --version >/dev/null || exit 1`,
+    `${quoted(process.execPath)} --eval 0 || exit 1`,
     ...(hasWorkers ? [workerLevelScript(programs)] : []),
   ];
   const { isPassed, output } = await run(command, [...words, "/bin/sh", "-c", script.join("\n")]);
-  if (!isPassed) return (output.trim().split("\n").at(-1) || `${command} failed`).slice(0, REASON_LENGTH_MAX);
+  if (!isPassed) return withAppArmorHint(causeIn(output)) || `${command} failed`;
   if (hasWorkers && isWeaker(Number(output), programs))
     return "the workers' sandbox would be weaker inside, because the server may not create user namespaces";
   return undefined;
@@ -43,9 +43,9 @@ export async function problemOf({ wrapper, needs, hasWorkers, programs }: Trial)
 
 function workerLevelScript({ bubblewrap, unshare }: SandboxPrograms): string {
   const works = (...words: string[]): string =>
-    `${[...words, "--", process.execPath, "--version"].map(quoted).join(" ")} >/dev/null 2>&1`;
+    `${[...words, "--", process.execPath, "--eval", "0"].map(quoted).join(" ")} >/dev/null 2>&1`;
   return [
-    `if ${works(bubblewrap, ...bubblewrapArguments([process.execPath]))}; then echo ${BUBBLEWRAP}`,
+    `if ${works(bubblewrap, ...bubblewrapArguments([]))}; then echo ${BUBBLEWRAP}`,
     `elif ${works(unshare, "--user", "--map-current-user", "--pid", "--fork", "--net")}; then echo ${NAMESPACES}`,
     `else echo ${NO_LEVEL}; fi`,
   ].join("\n");

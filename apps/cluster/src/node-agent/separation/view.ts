@@ -1,24 +1,27 @@
 /** The files that a separated server sees: the system's programs, Redoubt's programs, and its own part of the data folder. */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { nodeDataFolders, nodeLibraries } from "../../workers/node-files.ts";
 
 export interface Mount {
   readonly path: string;
-  /** `hidden` covers a folder with an empty one. */
-  readonly access: "read" | "write" | "hidden";
+  /** `hidden` covers a folder with an empty one. `link` makes a symbolic link to `source`. */
+  readonly access: "read" | "write" | "hidden" | "link";
+  /** What appears at the path, if it is not the host's file of that name. */
+  readonly source?: string;
 }
 
-const SYSTEM = ["/usr", "/bin", "/lib", "/lib64", "/etc/ld.so.cache"];
-/** Peers and databases may have DNS names. */
-const RESOLVER = ["/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf"];
+const SYSTEM = ["/usr", "/bin", "/lib", "/lib64"];
 const LIBRARY = /^\S+ \S+ \S+ \S+ \d+ +(\/.*\.so(?:\.[\d.]+)?)$/gm;
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
 export const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** Node.js may have been installed with libraries of its own, as by conda or Nix. */
-const libraryFolders = (): string[] =>
-  [...readFileSync("/proc/self/maps", "utf8").matchAll(LIBRARY)].map(([, file = ""]) => dirname(file));
+function nodeFolders(): string[] {
+  const mapped = [...readFileSync("/proc/self/maps", "utf8").matchAll(LIBRARY)].map(([, file = ""]) => file);
+  return [...[...mapped, ...nodeLibraries()].map((file) => dirname(file)), ...nodeDataFolders()];
+}
 
 /**
  * What a server loads, in a checkout or an installed package. A checkout's own folder is left out, because data folders
@@ -31,7 +34,7 @@ export function programPaths(dist: string, more: readonly string[] = []): string
   const own = ["apps/cluster", "packages", "chunks", ...more].map((name) => resolve(root, name));
   if (basename(root) === "dist") own.push(join(root, "..", "package.json"));
   for (let folder = root; folder !== "/"; folder = dirname(folder)) own.push(join(folder, "node_modules"));
-  const paths = [...new Set([...SYSTEM, ...RESOLVER, process.execPath, ...libraryFolders(), ...own])].filter((path) =>
+  const paths = [...new Set([...SYSTEM, process.execPath, ...nodeFolders(), ...own])].filter((path) =>
     existsSync(path),
   );
   return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));

@@ -29,20 +29,26 @@ export const asUser = ({ setpriv }: SandboxPrograms, userId: number, groups: rea
  */
 export function inPrivateRoot({ unshare }: SandboxPrograms, view: readonly Mount[], stage: string): string[] {
   const root = realpathSync(stage);
-  const mounts = [...view, ...["/proc", ...DEVICES].map((path): Mount => ({ path, access: "write" }))];
-  const files = mounts.map(({ path }) => path).filter((path) => !isFolder(path));
-  const table = mounts.map(({ path, access }) => {
+  const links = view.filter(({ access }) => access === "link");
+  const mounts = [
+    ...view.filter(({ access }) => access !== "link"),
+    ...["/proc", ...DEVICES].map((path): Mount => ({ path, access: "write" })),
+  ];
+  const files = mounts.filter(({ path, source = path }) => !isFolder(source)).map(({ path }) => path);
+  const parents = new Set([...files, ...links.map(({ path }) => path)].map((path) => dirname(path)));
+  const table = mounts.map(({ path, access, source = path }) => {
     const target = fstabField(root + path);
     if (access === "hidden") return `hidden ${target} tmpfs mode=755,size=64k\n`;
-    const options = ["rbind", ...(access === "read" ? ["ro"] : []), ...(isFolder(path) ? ["X-mount.mkdir"] : [])];
-    return `${fstabField(realpathSync(path))} ${target} none ${options.join(",")}\n`;
+    const options = ["rbind", ...(access === "read" ? ["ro"] : []), ...(isFolder(source) ? ["X-mount.mkdir"] : [])];
+    return `${fstabField(realpathSync(source))} ${target} none ${options.join(",")}\n`;
   });
   const script = [
     "set -e; umask 022; PATH=/usr/sbin:/usr/bin:/sbin:/bin",
     `mount -n -t tmpfs -o mode=755,size=1m view ${quoted(root)}`,
     `cd ${quoted(root)}`,
     // The workers' bubblewrap builds their root on /tmp. The server cannot write there.
-    `mkdir -p .host tmp ${files.map((file) => quoted(`.${dirname(file)}`)).join(" ")}`,
+    `mkdir -p .host tmp ${[...parents].map((folder) => quoted(`.${folder}`)).join(" ")}`,
+    ...links.map(({ path, source = path }) => `ln -s ${quoted(source)} ${quoted(`.${path}`)}`),
     ...files.map((file) => `: > ${quoted(`.${file}`)}`),
     `printf %s ${quoted(table.join(""))} > .fstab`,
     "mount -n --all --fstab .fstab",
@@ -56,9 +62,11 @@ export function inPrivateRoot({ unshare }: SandboxPrograms, view: readonly Mount
 
 /** The command becomes the first process of a PID namespace. The network is the host's. */
 export function inBubblewrap({ bubblewrap }: SandboxPrograms, view: readonly Mount[]): string[] {
-  const mounts = view.flatMap(({ path, access }) =>
-    access === "hidden" ? ["--tmpfs", path] : [access === "read" ? "--ro-bind" : "--bind", realpathSync(path), path],
-  );
+  const mounts = view.flatMap(({ path, access, source = path }) => {
+    if (access === "hidden") return ["--tmpfs", path];
+    if (access === "link") return ["--symlink", source, path];
+    return [access === "read" ? "--ro-bind" : "--bind", realpathSync(source), path];
+  });
   const created = ["/", "/dev", ...view.filter(({ access }) => access === "hidden").map(({ path }) => path)];
   return [
     bubblewrap,
