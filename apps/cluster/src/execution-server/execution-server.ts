@@ -115,7 +115,8 @@ export async function runExecutionServer(
       onAttempt: (attempt) =>
         isDryRunId(attempt.requestId ?? "") ? written.violated(attempt) : attempts.note(attempt),
       onOutput: (output) => written.write(output),
-      onStartFailed: (detail) => server.log.error({ detail, sandbox: pools.sandbox.description }, "a worker did not start"),
+      onStartFailed: (detail) =>
+        server.log.error({ detail, sandbox: pools.sandbox.description }, "a worker did not start"),
     },
     onWarm: () => server.healthChanged(),
   });

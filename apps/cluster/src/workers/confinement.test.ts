@@ -18,6 +18,8 @@ import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
 import { Bundles } from "./testing.ts";
 
 const NONE = "/nonexistent";
+/** From Node.js 25 on, the permission model denies the network before the kernel is asked. */
+const isNetworkPermission = process.allowedNodeEnvironmentFlags.has("--allow-net");
 /** The strongest first; machines without bubblewrap or namespaces have fewer different ones. */
 const sandboxes = new Map<string, Sandbox>();
 for (const programs of [
@@ -94,7 +96,7 @@ const failsWith = (statement: string): string => `
 const emits = (statement: string): string =>
   `return await new Promise((resolve) => ${statement}.once("error", (error) => resolve(error.code)));`;
 
-const tries: readonly (readonly [what: string, code: string, act: string, target: string])[] = [
+const tries: readonly (readonly [what: string, code: string, act: string, target: string | RegExp])[] = [
   ["reads /etc/passwd", failsWith('(await load("node:fs")).readFileSync("/etc/passwd")'), "read-file", "/etc/passwd"],
   [
     "reads it by a promise",
@@ -144,7 +146,8 @@ const tries: readonly (readonly [what: string, code: string, act: string, target
     "starts a shell by a promise",
     failsWith('await (await load("node:util")).promisify((await load("node:child_process")).exec)("id")'),
     "process",
-    "id",
+    // Later versions of Node.js name the shell.
+    /^(id|\/bin\/sh)$/,
   ],
   ["signals another process", failsWith("process.kill(process.ppid, 0)"), "signal", "process"],
   ["reads its environment", 'return process.env.DATABASE_URL ?? "ERR_ACCESS_DENIED";', "environment", "DATABASE_URL"],
@@ -172,8 +175,9 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
         '(resolve) => process.getBuiltinModule("$1")',
       );
       expect([what, await run(ready, what)]).toEqual([what, { body: "ERR_ACCESS_DENIED" }]);
+      const named = typeof target === "string" ? expect.stringContaining(target) : expect.stringMatching(target);
       const told = attempts.filter(({ requestId }) => requestId === what);
-      expect([what, told]).toEqual([what, [{ act, target: expect.stringContaining(target), ...witnessed(what) }]]);
+      expect([what, told]).toEqual([what, [{ act, target: named, ...witnessed(what) }]]);
     }
   });
 
@@ -271,7 +275,8 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
       arguments: words,
       memoryMegabytes: 128,
     });
-    const { stdout, status } = spawnSync(command, line, { env: {}, encoding: "utf8", ...(input && { input }) });
+    const allowed = line.flatMap((word) => (word === script && isNetworkPermission ? ["--allow-net", word] : [word]));
+    const { stdout, status } = spawnSync(command, allowed, { env: {}, encoding: "utf8", ...(input && { input }) });
     server.close();
     const { networkNamespace, processNamespace, seccomp } = sandbox.inForce;
     if (seccomp) expect([status, stdout]).toEqual([159, ""]);
@@ -282,6 +287,10 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     const { run, attempts } = poolIn(sandbox);
     const code = '(await load("node:net"))._createServerHandle("127.0.0.1", 0, 4); return "listens";';
     const ending = await run(code);
+    if (isNetworkPermission) {
+      expect([ending, attempts]).toMatchObject([{ failed: "thrown" }, [{ act: "network", witness: "worker" }]]);
+      return;
+    }
     if (!sandbox.inForce.seccomp) {
       expect(attempts).toEqual([]);
       expect(ending).toEqual({ body: "listens" });
@@ -305,15 +314,11 @@ test("inside bubblewrap the filter is in force for every system call it names, s
     return;
   }
   const inside = (code: string) =>
-    spawnSync(
-      bubblewrap,
-      [...bubblewrapArguments([]), "--seccomp", "0", "--", process.execPath, "-e", code],
-      {
-        env: {},
-        encoding: "utf8",
-        input: workerFilter(process.arch as "x64"),
-      },
-    );
+    spawnSync(bubblewrap, [...bubblewrapArguments([]), "--seccomp", "0", "--", process.execPath, "-e", code], {
+      env: {},
+      encoding: "utf8",
+      input: workerFilter(process.arch as "x64"),
+    });
   const status = inside('process.stdout.write(require("fs").readFileSync("/proc/self/status", "utf8"))').stdout;
   expect(status).toMatch(/^Seccomp:\t2$/m);
   expect(status).toMatch(/^CapEff:\t0+$/m);

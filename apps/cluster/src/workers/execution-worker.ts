@@ -104,7 +104,11 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     });
     child.once("exit", (code, signal) => {
       const end = endOf(code, signal);
-      gone("crash", `the worker process exited with ${end.signal ? `signal ${end.signal}` : `code ${code}`}${startError()}`, end);
+      gone(
+        "crash",
+        `the worker process exited with ${end.signal ? `signal ${end.signal}` : `code ${code}`}${startError()}`,
+        end,
+      );
       resolve();
     });
   });

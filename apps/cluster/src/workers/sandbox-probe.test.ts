@@ -22,7 +22,9 @@ function inForceWith(script: string) {
 }
 
 test("a sandbox in which Node.js only prints its version is not used, and the cause is reported", () => {
-  const inForce = inForceWith(`case "$*" in *--version) exit 0;; esac; printf '\\nCannot load builtin\\n 1: 0x7b\\n' >&2; exit 134`);
+  const inForce = inForceWith(
+    `case "$*" in *--version) exit 0;; esac; printf '\\nCannot load builtin\\n 1: 0x7b\\n' >&2; exit 134`,
+  );
   expect(inForce.bubblewrap).toBe(false);
   expect(inForce.description).toMatch(/bubblewrap is not available.*\(cause: Cannot load builtin\)$/);
 });

@@ -169,7 +169,11 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
 }
 
 /** The fallback without bubblewrap: network and PID namespaces and no capabilities, as far as this user is allowed. */
-function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups: string | null, cause: string): Sandbox {
+function probeNamespaces(
+  { unshare, setpriv, prlimit }: SandboxPrograms,
+  groups: string | null,
+  cause: string,
+): Sandbox {
   const death = [setpriv, "--pdeathsig", "KILL"];
   const strip = [...death, "--no-new-privs", "--inh-caps=-all", "--bounding-set=-all", "--"];
   const still = [...death, "--no-new-privs", "--"];
@@ -260,8 +264,10 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),
     ...["--proc", "/proc", "--dev", "/dev"],
     ...[...files].flatMap((path) => ["--ro-bind", realpathSync(path), path]),
+    // Node.js 26 lets a thread read everything below the working directory.
+    ...["--dir", "/empty", "--chdir", "/empty"],
     // Existing mounts keep their mode; folders created as mount points become read-only.
-    ...["--remount-ro", "/", "--chdir", "/"],
+    ...["--remount-ro", "/"],
   ];
 }
 

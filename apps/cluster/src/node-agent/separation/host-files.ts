@@ -36,7 +36,8 @@ export class HostFiles {
     this.refresh();
     const files = HOST_FILES.flatMap((name): Mount[] => {
       const [path, source] = [join("/etc", name), join(this.#etc, name)];
-      if (existsSync(source) && !(hasFolder && existsSync(this.#copyOf(name)))) return [{ path, access: "read", source }];
+      if (existsSync(source) && !(hasFolder && existsSync(this.#copyOf(name))))
+        return [{ path, access: "read", source }];
       return [{ path, access: "link", source: relative(dirname(path), join(MOUNT_POINT, basename(name))) }];
     });
     return hasFolder ? [{ path: MOUNT_POINT, access: "read", source: this.#folder }, ...files] : files;

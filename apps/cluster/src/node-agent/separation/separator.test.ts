@@ -1,7 +1,17 @@
 /** Separates shell scripts in the place of servers. e2e/cluster/suites/separation.e2e.ts does it with a cluster. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import type { ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";

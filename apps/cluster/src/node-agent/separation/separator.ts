@@ -152,8 +152,9 @@ export class Separator {
     const enter = group ? inControlGroup(group.processesFile) : [];
     const own: Mount[] = group ? [...files.mounts, { path: group.folder, access: "write" }] : files.mounts;
     const view = (): Mount[] => [
-...this.#hostFiles.mounts(),
-...viewOf(programPaths(dist, moreProgramsOf(data, order)), data, own)];
+      ...this.#hostFiles.mounts(),
+      ...viewOf(programPaths(dist, moreProgramsOf(data, order)), data, own),
+    ];
     if (!ids) {
       const wrapper = [...enter, ...inBubblewrap(this.#programs, view())];
       return { separation: { mechanism: "bubblewrap" }, enclosure: { wrapper, hasOwnPids: true } };

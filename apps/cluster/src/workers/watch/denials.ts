@@ -16,6 +16,7 @@ const ACTS: Readonly<Record<string, AttemptAct>> = {
   FileSystemWrite: "write-file",
   ChildProcess: "process",
   WorkerThreads: "thread",
+  Net: "network",
 };
 
 /** An error passes through several hooks; only the innermost, which knows most, records it. */
