@@ -24,6 +24,7 @@ export * from "./identity/system-principals.ts";
 export * from "./ids.ts";
 export * from "./ip-address.ts";
 export * from "./limits.ts";
+export * from "./mail-address.ts";
 export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/control.ts";

@@ -1,4 +1,5 @@
 /** Checks and compiles the `effects` of a contract and of its operations. */
+import { MAIL_ADDRESS } from "@redoubt/shared";
 import { z } from "zod";
 import type { OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
@@ -13,14 +14,10 @@ type Report = (field: string, message: string) => void;
 
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
-/** One address without a display name, and a subject of one line: neither can add a header or a recipient. */
+/** One address without a display name, which cannot add a recipient. The transport turns a subject's line breaks into spaces. */
 const MAIL_PAYLOAD = z.strictObject({
-  to: z.email().max(254),
-  subject: z
-    .string()
-    .min(1)
-    .max(255)
-    .regex(/^[^\r\n]*$/),
+  to: z.string().max(254).regex(MAIL_ADDRESS, "expected an e-mail address such as ada@example.org"),
+  subject: z.string().min(1).max(255),
   text: z.string(),
 });
 

@@ -72,7 +72,7 @@ describe("emit", () => {
   it.each([
     [emitting(["constructor", {}]), 'order does not declare the effect "constructor"'],
     [emitting(["receipt", MAIL], ["receipt", MAIL]), 'order may emit "receipt" at most once'],
-    [emitting(["receipt", { ...MAIL, subject: "a\r\nBcc: eve@example.org" }]), '"receipt": /subject'],
+    [emitting(["receipt", { ...MAIL, to: "Ada <ada@example.org>" }]), '"receipt": /to'],
     [emitting(["receipt", { ...MAIL, to: "ada@example.org, eve@example.org" }]), '"receipt": /to'],
     [emitting(["receipt", { ...MAIL, to: "ada@example.org\n" }]), '"receipt": /to'],
     [emitting(["receipt", MAIL, { at: Number.NaN }]), 'at of "receipt" must be whole milliseconds'],

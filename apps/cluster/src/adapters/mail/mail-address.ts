@@ -1,11 +1,8 @@
-/** Mail addresses in the forms that mail servers accept, which are more than web forms do. */
+/** Mailboxes: an address with an optional display name. */
+import { domainToASCII } from "node:url";
+import { MAIL_ADDRESS } from "@redoubt/shared";
 import { z } from "zod";
 
-const ATOM = String.raw`[^\s\p{Cc}()<>\[\]:;@\\,"]+`;
-const QUOTED = String.raw`"[^"\\<>\p{Cc}]+"`;
-const LABEL = String.raw`[\p{L}\p{M}\p{N}_-]+`;
-const DOMAIN = String.raw`${LABEL}(?:\.${LABEL})*|\[(?:IPv6:)?[\d.:a-f]+\]`;
-const ADDRESS = new RegExp(`^(?:${ATOM}|${QUOTED})@(?:${DOMAIN})$`, "iu");
 const WITH_NAME = /^([^<>\p{Cc}]*)<([^<>]+)>$/u;
 
 export interface Mailbox {
@@ -20,9 +17,15 @@ export function mailboxOf(text: string): Mailbox {
   return { name: name.trim().replace(/^"(.*)"$/, "$1"), address: address.trim() };
 }
 
+/** The domain of an address, or a domain itself, as DNS knows it: `Bücher.example` is `xn--bcher-kva.example`. */
+export function asciiDomainOf(address: string): string {
+  const domain = address.slice(address.lastIndexOf("@") + 1);
+  return domainToASCII(domain) || domain.toLowerCase();
+}
+
 /** Exactly one mailbox: `root@localhost`, `ops@[192.0.2.1]`, `jörg@bücher.example`, `Redoubt <alerts@example.org>`. */
 export const mailboxSchema = z
   .string()
   .trim()
   .max(400, { error: "expected at most 400 characters", abort: true })
-  .refine((text) => ADDRESS.test(mailboxOf(text).address), "expected an e-mail address such as ada@example.org");
+  .refine((text) => MAIL_ADDRESS.test(mailboxOf(text).address), "expected an e-mail address such as ada@example.org");

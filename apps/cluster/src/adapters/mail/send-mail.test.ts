@@ -1,11 +1,13 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
+import { hostname } from "node:os";
 import { SMTPServer, type SMTPServerOptions } from "smtp-server";
 import { afterEach, describe, expect, test } from "vitest";
 import { writeCertificate } from "../../traffic-regulator/http/certificate.test-support.ts";
 import { hasExim, startExim } from "../testing/debian-exim.ts";
 import { waitUntil } from "../testing/wait.ts";
+import { clientNameOf } from "./client-name.ts";
 import { mailboxSchema } from "./mail-address.ts";
 import type { MailOutcome } from "./mail-outcome.ts";
 import { checkMailServer, mailSettingsSchema, sendMail } from "./send-mail.ts";
@@ -224,4 +226,28 @@ test("Debian's exim4 delivers a mail, and an unknown recipient is told apart fro
   expect(await to("eve@example.org")).toMatchObject({ kind: "failed", refused: true });
   expect(await to("ada@elsewhere.example")).toMatchObject({ kind: "retry" });
   return undefined;
+});
+
+describe("the name in the greeting", () => {
+  test.each([
+    ["mail.example.net", "shop@example.org", "mail.example.net"],
+    ["redoubt-manager-1", "Shop <shop@Bücher.example>", "xn--bcher-kva.example"],
+    ["localhost.localdomain", "shop@example.org", "example.org"],
+    ["10.0.0.7", "shop@example.org", "example.org"],
+    ["redoubt-manager-1", "root@localhost", "redoubt-manager-1"],
+    ["localhost", "root@[127.0.0.1]", "redoubt.invalid"],
+  ])("on %s for %s is %s", (host, from, name) => {
+    expect(clientNameOf(host, from)).toBe(name);
+  });
+
+  test("reaches the server, and can be set", async () => {
+    const names: string[] = [];
+    const { port } = await listen(
+      {},
+      { onMailFrom: (_address, session, done) => done(void names.push(session.hostNameAppearsAs)) },
+    );
+    await send(port);
+    await sendMail({ ...settingsOf(port), clientName: "gate.example.org" }, mail);
+    expect(names).toEqual([clientNameOf(hostname(), "redoubt@example.org").toLowerCase(), "gate.example.org"]);
+  });
 });

@@ -1,7 +1,9 @@
 /** Sends one mail to one address. It stores nothing and retries nothing; the outbox does. */
+import { hostname } from "node:os";
 import type { ConnectionOptions } from "node:tls";
 import { createTransport, type Transporter } from "nodemailer";
 import { z } from "zod";
+import { clientNameOf } from "./client-name.ts";
 import { mailboxOf } from "./mail-address.ts";
 import { type MailOutcome, outcomeOf, REPLY_MAX } from "./mail-outcome.ts";
 
@@ -17,6 +19,8 @@ export const mailSettingsSchema = z.object({
   withoutTls: z.boolean().optional(),
   /** The name in the server's certificate, if it is not `host`. */
   certificateName: z.string().optional(),
+  /** The name in the greeting, for a relay that insists on a certain one. */
+  clientName: z.hostname().optional(),
   user: z.string().optional(),
   password: z.string().optional(),
   /** The certificate authority for a server with a private certificate, in PEM form. */
@@ -61,6 +65,7 @@ function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits
   return createTransport({
     host,
     port,
+    name: settings.clientName ?? clientNameOf(hostname(), settings.from),
     secure,
     requireTLS: requireTls,
     ignoreTLS: withoutTls,

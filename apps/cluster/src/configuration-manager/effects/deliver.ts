@@ -2,7 +2,7 @@
 import { createHmac } from "node:crypto";
 import type { EffectContract, MailPayload, OutboxEffect } from "@redoubt/application";
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
-import type { MailMessage, MailOutcome } from "../../adapters/mail/index.ts";
+import { asciiDomainOf, type MailMessage, type MailOutcome } from "../../adapters/mail/index.ts";
 import { sendJson } from "../../adapters/webhook/index.ts";
 import type { Destinations, MailDestination, WebhookDestination } from "./destinations.ts";
 import { describeReply, type SystemRequests } from "./system-requests.ts";
@@ -21,6 +21,8 @@ export interface DeliveryParts {
   readonly request: SystemRequests["request"];
 }
 
+/** Some relays read `eve%other.example@example.org` and its like as an address in the other domain. */
+const SOURCE_ROUTE = /[%!@].*@/;
 const KEY_EXPIRED = 410;
 /** The input, or the operation itself, no longer fits the current version of the application. */
 const INCOMPATIBLE: ReadonlySet<number> = new Set([400, 404, 413]);
@@ -37,15 +39,24 @@ export async function deliver(
   return destination.kind === "mail" ? deliverMail(parts, destination, effect) : postSigned(destination, effect);
 }
 
+/** Undefined for an effect that is no mail. */
+export const recipientOf = ({ kind }: EffectContract, { payload }: OutboxEffect): string | undefined =>
+  kind === "mail" ? (payload as MailPayload).to.toLowerCase() : undefined;
+
 async function deliverMail(
   { sendMail }: DeliveryParts,
   { from, domains }: MailDestination,
   { id, name, payload }: OutboxEffect,
 ): Promise<DeliveryOutcome> {
   const { to, subject, text } = payload as MailPayload;
-  const domain = to.slice(to.lastIndexOf("@") + 1).toLowerCase();
-  if (!domains.includes("*") && !domains.includes(domain))
+  const [domain, isRestricted] = [asciiDomainOf(to), !domains.includes("*")];
+  if (isRestricted && !domains.map(asciiDomainOf).includes(domain))
     return { kind: "failed", reply: `The recipient's domain ${domain} is not allowed for ${name}.` };
+  if (isRestricted && SOURCE_ROUTE.test(to))
+    return {
+      kind: "failed",
+      reply: `A relay could forward mail for ${to} to a domain that is not allowed for ${name}.`,
+    };
   return sendMail({ id, to, subject, text }, from ?? undefined);
 }
 

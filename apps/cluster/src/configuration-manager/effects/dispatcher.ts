@@ -1,11 +1,14 @@
 /**
  * Delivers the effects of one name: reads those that are due, attempts them, and records the outcomes. Each name has a dispatcher of its
- * own, so that a dead destination delays no other. It makes no request while nothing is due.
+ * own, so that a dead destination delays no other. A slow attempt goes on in the background, so that one recipient delays no
+ * other. It makes no request while nothing is due.
  */
 import {
+  OUTBOX_BATCH_MAX,
   OUTBOX_ERROR_LENGTH_MAX,
   type OutboxEffect,
   type OutboxInput,
+  type OutboxOutput,
   type OutboxProgress,
 } from "@redoubt/application";
 import type { DeliveryOutcome } from "./deliver.ts";
@@ -22,6 +25,14 @@ const BACKOFF_MS: readonly number[] = [
 ];
 const RETRY_AFTER_MS_MAX = 12 * HOUR_MS;
 const CONCURRENCY = 8;
+/** An attempt that takes longer goes on in the background. */
+const SLOW_MS = 5 * SECOND_MS;
+/** Attempts of one effect that may go on in the background; beyond that, its other deliveries wait. @limit Rate limits */
+const BACKGROUND_ATTEMPTS_MAX = 64;
+/** An attempt that has been in the background for this long opens an incident. */
+const STALLED_MS = 55 * SECOND_MS;
+/** The pause of a delivery whose recipient already has a stalled attempt. */
+const POSTPONED_MS = MINUTE_MS;
 /** Timers do not follow the wall clock, and cannot wait for months. */
 const SLEEP_MS_MAX = HOUR_MS;
 const UNAVAILABLE_MS_MAX = 30 * SECOND_MS;
@@ -35,11 +46,22 @@ export interface DispatcherParts {
   readonly name: string;
   readonly outbox: CallOutbox;
   readonly deliver: (effect: OutboxEffect) => Promise<DeliveryOutcome>;
+  /** Deliveries to one recipient are likely to hang together. */
+  readonly recipientOf: (effect: OutboxEffect) => string | undefined;
+  /** With null when no attempt hangs any more. */
+  readonly onStalled: (text: string | null) => void;
   readonly onCounts: (counts: OutboxCounts) => void;
   readonly onAttempted: (results: AttemptResults) => void;
 }
 
 export type AttemptResults = Omit<OutboxInput<"$outbox-record">, "nonce">;
+
+interface BackgroundAttempt {
+  readonly effect: OutboxEffect;
+  readonly recipient: string | undefined;
+  isStalled: boolean;
+  outcome?: DeliveryOutcome;
+}
 
 export class Dispatcher {
   readonly #parts: DispatcherParts;
@@ -49,6 +71,8 @@ export class Dispatcher {
   #timer: NodeJS.Timeout | undefined;
   /** Kept while the outbox is unavailable, so that nothing is sent again for that reason. */
   #unrecorded: AttemptResults | undefined;
+  /** By the effect's id. An attempt stays here until its outcome is about to be recorded. */
+  readonly #background = new Map<string, BackgroundAttempt>();
   #failures = 0;
   /** Null before the first reading. */
   counts: OutboxCounts | null = null;
@@ -97,42 +121,116 @@ export class Dispatcher {
 
   async #step(): Promise<void> {
     const { name, outbox } = this.#parts;
+    this.#unrecorded ??= this.#takeFinished();
     if (this.#unrecorded) await outbox("$outbox-record", this.#unrecorded);
     this.#unrecorded = undefined;
+    if ([...this.#background.values()].some(({ outcome }) => outcome)) this.#isWanted = true;
     const page = await outbox("$outbox-list", { name, state: "pending" });
     this.noteCounts(page);
     const times = page.entries.map(({ error, emittedAt, due }) => (error === null ? due : emittedAt));
     this.attemptedFrom = page.failed > 0 ? 0 : Math.min(...times);
+    const entries = await this.#idleEntries(page);
     const now = Date.now();
-    const ids = page.entries.filter(({ due }) => due <= now).map(({ id }) => id);
+    const ids = entries.filter(({ due }) => due <= now).map(({ id }) => id);
     if (ids.length > 0) {
       const { effects } = await outbox("$outbox-read", { ids });
-      this.#unrecorded = await this.#attempt(effects);
-      this.#parts.onAttempted(this.#unrecorded);
+      const results = await this.#attemptAll(effects);
+      if (results.remove.length + results.update.length > 0) this.#unrecorded = results;
+      this.#parts.onAttempted(results);
       this.#isWanted = true;
-    } else if (page.entries[0]) this.#wakeIn(Math.min(SLEEP_MS_MAX, page.entries[0].due - now));
+    } else if (entries[0]) this.#wakeIn(Math.min(SLEEP_MS_MAX, entries[0].due - now));
   }
 
-  async #attempt(effects: readonly OutboxEffect[]): Promise<AttemptResults> {
+  /** The earliest entries that have no attempt in the background. */
+  async #idleEntries(first: OutboxOutput<"$outbox-list">): Promise<OutboxOutput<"$outbox-list">["entries"]> {
+    const { name, outbox } = this.#parts;
+    for (let page = first; ; ) {
+      const entries = page.entries.filter(({ id }) => !this.#background.has(id));
+      if (entries.length > 0 || page.next === null) return entries;
+      page = await outbox("$outbox-list", { name, state: "pending", after: page.next });
+    }
+  }
+
+  /** The outcomes of attempts that have finished in the background, as far as one request can record them. */
+  #takeFinished(): AttemptResults | undefined {
+    const finished = [...this.#background.values()].filter(({ outcome }) => outcome).slice(0, OUTBOX_BATCH_MAX);
+    if (finished.length === 0) return undefined;
+    const results: AttemptResults = { remove: [], update: [] };
+    for (const { effect, outcome } of finished) {
+      this.#background.delete(effect.id);
+      if (outcome) addOutcome(results, effect, outcome);
+    }
+    if (![...this.#background.values()].some(({ isStalled }) => isStalled)) this.#parts.onStalled(null);
+    this.#parts.onAttempted(results);
+    return results;
+  }
+
+  async #attemptAll(effects: readonly OutboxEffect[]): Promise<AttemptResults> {
     const results: AttemptResults = { remove: [], update: [] };
     const queue = effects.values();
     const work = async (): Promise<void> => {
       for (const effect of queue) {
         if (this.#isClosed) return;
-        const outcome = await this.#parts
-          .deliver(effect)
-          .catch((error: unknown): DeliveryOutcome => ({ kind: "retry", reply: messageOf(error) }));
-        if (outcome.kind === "sent") results.remove.push(effect.id);
-        else results.update.push(afterFailure(effect, outcome));
+        const recipient = this.#parts.recipientOf(effect);
+        if (this.#isWaitingFor(recipient)) results.update.push(postponed(effect));
+        else {
+          const outcome = await this.#attempt({ effect, recipient, isStalled: false });
+          if (outcome) addOutcome(results, effect, outcome);
+        }
       }
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, work));
     return results;
   }
 
+  /** One recipient gets only a part of the background. */
+  #isWaitingFor(recipient: string | undefined): boolean {
+    if (recipient === undefined) return false;
+    const open = [...this.#background.values()].filter((each) => each.recipient === recipient && !each.outcome);
+    return open.length >= CONCURRENCY || open.some(({ isStalled }) => isStalled);
+  }
+
+  /** Undefined if the attempt goes on in the background. */
+  async #attempt(attempt: BackgroundAttempt): Promise<DeliveryOutcome | undefined> {
+    const { effect, recipient = "its destination" } = attempt;
+    const running = this.#parts
+      .deliver(effect)
+      .catch((error: unknown): DeliveryOutcome => ({ kind: "retry", reply: messageOf(error) }));
+    const early = await within(SLOW_MS, running);
+    if (early || this.#background.size >= BACKGROUND_ATTEMPTS_MAX) return running;
+    this.#background.set(effect.id, attempt);
+    void within(STALLED_MS, running).then(async (outcome) => {
+      attempt.isStalled = !outcome;
+      if (!outcome && !this.#isClosed)
+        this.#parts.onStalled(`Delivery ${effect.id} to ${recipient} has had no answer for a minute.`);
+      attempt.outcome = await running;
+      this.wake();
+    });
+    return undefined;
+  }
+
   #wakeIn(ms: number): void {
     if (!this.#isClosed) this.#timer = setTimeout(() => this.wake(), ms);
   }
+}
+
+/** Undefined if the work takes longer. */
+function within<Value>(ms: number, work: Promise<Value>): Promise<Value | undefined> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(undefined), ms).unref();
+    void work.then(resolve).then(() => clearTimeout(timer));
+  });
+}
+
+function addOutcome({ remove, update }: AttemptResults, effect: OutboxEffect, outcome: DeliveryOutcome): void {
+  if (outcome.kind === "sent") remove.push(effect.id);
+  else update.push(afterFailure(effect, outcome));
+}
+
+/** This does not count as an attempt. */
+function postponed({ id, attempts, closedKeys }: OutboxEffect): OutboxProgress {
+  const error = "An earlier mail to this recipient is waiting for the mail server's answer.";
+  return { id, state: "pending", due: Date.now() + POSTPONED_MS, attempts, error, closedKeys };
 }
 
 function afterFailure(effect: OutboxEffect, outcome: Exclude<DeliveryOutcome, { kind: "sent" }>): OutboxProgress {

@@ -1,4 +1,4 @@
-/** The incidents of one effect: deliveries that have failed, and deliveries that are still retried after minutes. */
+/** The incidents of one effect: deliveries that have failed, deliveries that are still retried after minutes, and attempts that hang. */
 import type { Incidents } from "../alerts/incidents.ts";
 import type { AttemptResults, OutboxCounts } from "./dispatcher.ts";
 
@@ -6,7 +6,7 @@ const KIND = "effects-undelivered";
 /** The fifth attempt is made about three minutes after the first. */
 const DELAYED_FROM_ATTEMPT = 5;
 
-type Condition = "failed" | "delayed";
+type Condition = "failed" | "delayed" | "stalled";
 
 export class EffectIncidents {
   readonly #name: string;
@@ -23,7 +23,8 @@ export class EffectIncidents {
   counted({ pending, failed }: OutboxCounts): void {
     if (failed > 0) this.#open("failed", `Deliveries of the effect ${this.#name} have failed`);
     else this.#close("failed", "No failed delivery is left.");
-    if (pending === 0) this.#close("delayed", "No delivery is pending.");
+    if (pending > 0) return;
+    for (const condition of ["delayed", "stalled"] as const) this.#close(condition, "No delivery is pending.");
   }
 
   attempted({ remove, update }: AttemptResults): void {
@@ -33,11 +34,16 @@ export class EffectIncidents {
     else if (remove.length > 0 && update.length === 0) this.#close("delayed", "Deliveries succeed again.");
   }
 
-  #open(condition: Condition, title: string): void {
+  /** @param text null when no attempt hangs any more */
+  stalled(text: string | null): void {
+    if (text === null) this.#close("stalled", "No attempt is waiting for an answer.");
+    else this.#open("stalled", `A delivery of the effect ${this.#name} gets no answer`, text);
+  }
+
+  #open(condition: Condition, title: string, text: string = this.#lastError ?? title): void {
     if (this.#isOpen.get(condition) === true) return;
     this.#isOpen.set(condition, true);
     const key = this.#keyOf(condition);
-    const text = this.#lastError ?? title;
     void this.#incidents.report({
       key,
       kind: KIND,

@@ -194,6 +194,58 @@ it("delivers other effects while one destination hangs", async () => {
   expect(cluster.kit.effects()).toMatchObject([{ name: "mail" }]);
 });
 
+/** Makes mail to `stuck…` hang until the returned function is called. */
+function hangForStuck(): () => void {
+  let release = (): void => undefined;
+  const released = new Promise<void>((resolve) => {
+    release = resolve;
+  });
+  cluster.sendMail.mockImplementation(async ({ to }) => {
+    if (to.startsWith("stuck")) await released;
+    return { kind: "sent", reply: "250" };
+  });
+  return release;
+}
+const mailsTo = (address: string): number => cluster.sendMail.mock.calls.filter(([{ to }]) => to === address).length;
+
+it("sends other mail while one recipient hangs, reports that, and sends the slow mail only once", async () => {
+  const release = hangForStuck();
+  await cluster.emit("mail", { ...MAIL, to: "stuck@example.org" });
+  await cluster.emit("mail", MAIL);
+  await pass(5_000);
+  expect([mailsTo(MAIL.to), [...cluster.incidents]]).toEqual([1, []]);
+  await pass(55_000);
+  await cluster.emit("mail", MAIL);
+  expect([mailsTo(MAIL.to), [...cluster.incidents]]).toEqual([2, ["effects-undelivered:stalled:mail"]]);
+  release();
+  await pass(0);
+  expect([mailsTo("stuck@example.org"), cluster.kit.effects(), [...cluster.incidents]]).toEqual([1, [], []]);
+});
+
+it.each([
+  ["one recipient", () => "stuck@example.org", 80, 15_000],
+  ["more recipients than one page lists", (count: number) => `stuck${count}@example.org`, 40, 30_000],
+])("sends other mail while many mails to %s hang", async (_, recipient, total, delayMs) => {
+  const release = hangForStuck();
+  for (let count = 0; count < total; count++) await cluster.emit("mail", { ...MAIL, to: recipient(count) });
+  await pass(1);
+  await cluster.emit("mail", MAIL);
+  await pass(delayMs);
+  expect(mailsTo(MAIL.to)).toBe(1);
+  release();
+  await pass(60_000);
+  expect([cluster.sendMail.mock.calls.length, cluster.kit.effects()]).toEqual([total + 1, []]);
+});
+
+it("sends to the addresses that alerts accept, and keeps them within the allowed domains", async () => {
+  cluster.effects.setMail("mail", null, ["example.org", "bücher.example", "xn--p1ai.example"]);
+  const allowed = ["ada@Bücher.example", "ada@xn--bcher-kva.example", "jörg@рф.example", "r&d@example.org"];
+  const routed = ["eve%other.example@example.org", "other.example!eve@example.org", '"eve@other.example"@example.org'];
+  for (const to of [...allowed, ...routed]) await cluster.emit("mail", { to, subject: "Two\nlines", text: "" });
+  expect(cluster.sendMail.mock.calls.map(([{ to }]) => to)).toEqual(allowed);
+  expect(await cluster.deliveries("mail", "failed")).toHaveLength(routed.length);
+});
+
 it("gives a scheduled operation a new key only after the one before was closed", async () => {
   const answers = [problem(504, "open"), problem(500, "open"), problem(500, "closed"), problem(410, "open")];
   cluster.intercept = ({ operation }) => (operation === "emit" ? answers.shift() : undefined);

@@ -7,7 +7,7 @@ import type { Incidents } from "../alerts/incidents.ts";
 import type { MailServer } from "../alerts/senders/mail-server.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import { type DeliveryParts, deliver } from "./deliver.ts";
+import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
 import { Destinations } from "./destinations.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
@@ -261,6 +261,8 @@ export class Effects {
       name,
       outbox,
       deliver: async (effect) => deliver(parts, this.#find(name).contract, effect),
+      recipientOf: (effect) => recipientOf(this.#find(name).contract, effect),
+      onStalled: (text) => incidents.stalled(text),
       onCounts: (counts) => incidents.counted(counts),
       onAttempted: (results) => incidents.attempted(results),
     });

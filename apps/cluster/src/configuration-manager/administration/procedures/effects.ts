@@ -25,7 +25,10 @@ const domain = z
   .trim()
   .toLowerCase()
   .max(253, "expected at most 253 characters")
-  .regex(/^(\*|[a-z0-9-]+(\.[a-z0-9-]+)+)$/, "expected a domain such as example.org, or * for all");
+  .regex(
+    /^(\*|localhost|[\p{L}\p{M}\p{N}-]+(\.[\p{L}\p{M}\p{N}-]+)+)$/u,
+    "expected a domain such as example.org, or * for all",
+  );
 const mailInput = named.extend({
   from: mailboxSchema.nullable(),
   domains: z

@@ -74,6 +74,7 @@ export class MailServer {
         requireTls: security === "starttls",
         ...(security === "none" && { withoutTls: true }),
         certificateName,
+        ...(typeof before === "object" && { clientName: before.clientName }),
         ...(user !== null && { user, ...(password !== undefined && { password }) }),
         ...(authorityPem !== null && { authorityPem }),
       };
