@@ -37,7 +37,7 @@ export async function startIdentityProvider(callback, people, method = "client_s
       },
     ],
     clientAuthMethods: [method],
-    claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["name", "groups"] },
+    claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["name", "groups"], teams: ["teams"] },
     cookies: { keys: ["a key of this test"] },
     jwks: { keys: [/** @type {import("oidc-provider").JWK} */ (privateKey.export({ format: "jwk" }))] },
     ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
@@ -47,7 +47,7 @@ export async function startIdentityProvider(callback, people, method = "client_s
     interactions: { url: (_context, { uid }) => `/log-in/${uid}` },
     async loadExistingGrant({ oidc }) {
       const grant = new provider.Grant({ accountId: oidc.session?.accountId, clientId: client.clientId });
-      grant.addOIDCScope("openid email profile");
+      grant.addOIDCScope("openid email profile teams");
       await grant.save();
       return grant;
     },

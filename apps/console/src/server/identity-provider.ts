@@ -7,6 +7,7 @@ import { beginningOf, inert, isClientRejected, requestToken, type SingleSignOnSe
 import * as openId from "openid-client";
 import { z } from "zod";
 
+const STANDARD_SCOPES = ["openid", "email", "profile"];
 const ANSWER_SECONDS = 5;
 const ANSWER_BYTES_MAX = 256 * 1024;
 /** How long the discovery document is cached, so that repeated page loads do not each query the provider. */
@@ -38,12 +39,24 @@ export class IdentityProvider {
     | { readonly by: string; readonly untilMs: number; readonly answer: Promise<openId.Configuration> }
     | undefined;
 
-  /** The authorization URL, from which the browser returns to `callback`. */
-  async addressFor(settings: SingleSignOnSettings, callback: string, beginning: Beginning): Promise<string> {
+  /**
+   * The authorization URL, from which the browser returns to `callback`.
+   * @param isPlain asks for no scope that the settings do not name
+   */
+  async addressFor(
+    settings: SingleSignOnSettings,
+    callback: string,
+    beginning: Beginning,
+    isPlain: boolean,
+  ): Promise<string> {
     const { state, nonce, verifier } = beginning;
-    const url = openId.buildAuthorizationUrl(await this.#description(settings), {
+    const description = await this.#description(settings);
+    // Dex, Okta and Authelia release a claim such as `groups` only for the scope of that name.
+    const ofClaim = description.serverMetadata().scopes_supported?.filter((scope) => scope === settings.claim) ?? [];
+    const scopes = new Set([...STANDARD_SCOPES, ...(settings.scopes ?? []), ...(isPlain ? [] : ofClaim)]);
+    const url = openId.buildAuthorizationUrl(description, {
       redirect_uri: callback,
-      scope: "openid email profile",
+      scope: [...scopes].join(" "),
       state,
       nonce,
       code_challenge: await openId.calculatePKCECodeChallenge(verifier),
@@ -92,6 +105,9 @@ export const newBeginning = (): Beginning => ({
 
 /** The provider refused, or the user declined. */
 export const isRefusal = (error: unknown): boolean => error instanceof openId.AuthorizationResponseError;
+
+export const isUnknownScope = (error: unknown): boolean =>
+  error instanceof openId.AuthorizationResponseError && error.error === "invalid_scope";
 
 /** Why it failed, down to the cause: an administrator reads it in the audit log. */
 export function causesOf(error: unknown): string {

@@ -88,6 +88,17 @@ export async function recordChosenPassword(records: LogInRecords, person: User, 
   await records.add({ ...whence(request?.headers), ...whoIs(person), action: "login.setPassword", sentence });
 }
 
+/** Records that a user's role has followed the identity provider's claim. */
+export async function recordNewRole(
+  records: LogInRecords,
+  headers: Headers | undefined,
+  person: User & { role?: string | null },
+  formerRole: string,
+): Promise<void> {
+  const sentence = `the identity provider changed their role from ${formerRole} to ${person.role}, which ended their sessions`;
+  await records.add({ ...whence(headers), ...whoIs(person), action: "login.setRole", sentence });
+}
+
 const whoIs = (person: User & { role?: string | null }) => ({ person: person.email, role: person.role ?? "" });
 
 /** Records rate-limited calls, which never reach the hooks above. */

@@ -8,7 +8,8 @@ import { admin } from "better-auth/plugins/admin";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { type IdentityProvider, startIdentityProvider } from "../../../../tooling/test/identity-provider.mjs";
 import { logInAudit } from "./log-in-audit.ts";
-import { roleFrom, singleSignOn } from "./single-sign-on.ts";
+import { roleFrom } from "./sign-on-accounts.ts";
+import { singleSignOn } from "./single-sign-on.ts";
 
 const address = "http://localhost:7401";
 const callback = `${address}/api/auth/single-sign-on/callback`;
@@ -64,11 +65,10 @@ async function visit(url: string, cookies: Cookies): Promise<string> {
 }
 
 /** The URL that a user ends up at after clicking the button on the login page. */
-async function logIn(person: string, change = (url: string) => url): Promise<string> {
+async function logIn(person: string, change = (url: string) => url, cookies: Cookies = new Map()): Promise<string> {
   provider.visitor = person;
-  const cookies: Cookies = new Map();
   let url = `${address}/api/auth/single-sign-on/begin?page=/audit`;
-  for (let steps = 0; steps < 8 && (url.includes("/single-sign-on/") || url.startsWith(provider.issuer)); steps += 1)
+  for (let steps = 0; steps < 12 && (url.includes("/single-sign-on/") || url.startsWith(provider.issuer)); steps += 1)
     url = await visit(change(url), cookies);
   return url.replace(address, "");
 }
@@ -132,6 +132,72 @@ test("a claim admits other users in its role while it is present, but never a di
   expect(await userAt("ben@example.org"), "an administrator's word counts").toMatchObject({ role: "viewer" });
   settings = { ...claimed, roles: { security: "operator" } };
   expect(await logIn("ben")).toBe("/login?problem=uninvited");
+});
+
+/** Logs Hal in with these teams, which the provider releases only for the scope `teams`. Returns his role. */
+async function halWith(teams: string[], cookies?: Cookies, subject = "hal"): Promise<unknown> {
+  people[subject] = { email: "hal@example.org", email_verified: true, teams };
+  const roles = { admins: "admin", staff: "operator" } as const;
+  settings = { issuer: provider.issuer, ...provider.client, claim: "teams", roles };
+  const page = await logIn(subject, undefined, cookies);
+  return page === "/audit" ? Reflect.get((await userAt("hal@example.org")) ?? {}, "role") : page;
+}
+const sessionOf = (cookies: Cookies) =>
+  auth.api.getSession({ headers: new Headers({ cookie: [...cookies].map((pair) => pair.join("=")).join("; ") }) });
+
+test("the role follows the claim, and a change or loss of the role ends the user's other sessions", async () => {
+  const [first, second]: [Cookies, Cookies] = [new Map(), new Map()];
+  expect(await halWith(["admins", "staff"], first)).toBe("admin");
+  expect(await halWith(["admins"])).toBe("admin");
+  expect(await sessionOf(first)).not.toBeNull();
+  expect(await halWith(["staff"])).toBe("operator");
+  expect(await sessionOf(first)).toBeNull();
+  expect(told.join()).toContain("changed their role from admin to operator");
+  expect(await halWith(["admins"], second)).toBe("admin");
+  expect(await halWith([])).toBe("/login?problem=uninvited");
+  expect(await sessionOf(second)).toBeNull();
+});
+
+test("a new subject ID with the same address keeps no role that its claim does not give", async () => {
+  await halWith(["admins"]);
+  expect(await halWith([], undefined, "hal-2")).toBe("/login?problem=uninvited");
+  expect(await halWith(["staff"], undefined, "hal-2")).toBe("operator");
+});
+
+test.each([
+  ["admin", "operator"],
+  ["viewer", "viewer"],
+])("an account of an earlier release with the role %s gets %s from a claim for operator", async (role, expected) => {
+  const { internalAdapter } = await auth.$context;
+  const { id } = await internalAdapter.createUser({ email: "hal@example.org", name: "Hal", role }, { method: "sso" });
+  await internalAdapter.linkAccount({ providerId: provider.issuer, accountId: "hal", userId: id, scope: "claim" });
+  expect(await halWith(["staff"])).toBe(expected);
+});
+
+test("use extends the session of an invited user, but not of one whom a claim admits", async () => {
+  const { internalAdapter } = await auth.$context;
+  const [ofHal, ofAda]: [Cookies, Cookies] = [new Map(), new Map()];
+  await halWith(["admins"], ofHal);
+  await invite("ada@example.org");
+  await logIn("ada", undefined, ofAda);
+  const expiresAt = new Date(Date.now() + 3_600_000);
+  const isExtended = async (cookies: Cookies): Promise<boolean> => {
+    await internalAdapter.updateSession((await sessionOf(cookies))?.session.token ?? "", { expiresAt });
+    return Number((await sessionOf(cookies))?.session.expiresAt) !== Number(expiresAt);
+  };
+  expect([await isExtended(ofAda), await isExtended(ofHal)]).toEqual([true, false]);
+});
+
+test("configured scopes are requested, and the claim's scope is dropped if the provider refuses it", async () => {
+  await invite("ada@example.org");
+  settings = { issuer: provider.issuer, ...provider.client, claim: "teams", roles: { a: "admin" }, scopes: ["more"] };
+  const requested: (string | null)[] = [];
+  const page = await logIn("ada", (url) => {
+    if (url.includes("/auth?")) requested.push(new URL(url).searchParams.get("scope"));
+    return requested.length === 1 ? url.replace(/code=[^&]+/, "error=invalid_scope") : url;
+  });
+  expect([page, ...requested]).toEqual(["/audit", "openid email profile more teams", "openid email profile more"]);
+  expect(await logIn("ada", (url) => url.replace(/code=[^&]+/, "error=invalid_scope"))).toBe("/login?problem=refused");
 });
 
 test("a response for another login and a wrong secret are both rejected", async () => {

@@ -1,6 +1,6 @@
 /**
- * Single sign-on. The identity provider authenticates the user; this file decides whether they are admitted, and in
- * which role. Passwords keep working, so nobody is locked out when the provider is down.
+ * Single sign-on. The identity provider authenticates the user; sign-on-accounts.ts decides whether they are
+ * admitted. Passwords keep working, so nobody is locked out when the provider is down.
  */
 import { SINGLE_SIGN_ON_CALLBACK, type SingleSignOnSettings } from "@redoubt/shared";
 import type { AuthContext, BetterAuthPlugin, User } from "better-auth";
@@ -14,12 +14,14 @@ import {
   causesOf,
   IdentityProvider,
   isRefusal,
+  isUnknownScope,
   newBeginning,
-  type ProviderPerson,
 } from "./identity-provider";
-import { type LogInRecords, whence } from "./log-in-audit";
+import { type LogInRecords, recordNewRole, whence } from "./log-in-audit";
+import { admit, isByClaim, Refused, type SignOnProblem } from "./sign-on-accounts";
 
 const COOKIE = "single_sign_on";
+const BEGIN = "/api/auth/single-sign-on/begin";
 /** The timeout for logging in at the provider. */
 const PATIENCE_SECONDS = 15 * 60;
 
@@ -32,22 +34,13 @@ export interface SingleSignOnParts {
 
 type InternalAdapter = AuthContext["internalAdapter"];
 
-/** The error codes that the login page reads from its URL. */
-type SignOnProblem = "provider" | "refused" | "late" | "unverified" | "uninvited" | "disabled";
-
-class Refused extends Error {
-  readonly problem: SignOnProblem;
-  constructor(problem: SignOnProblem, sentence: string) {
-    super(sentence);
-    this.problem = problem;
-  }
-}
-
-const startedSchema = beginningSchema.extend({ page: z.string() });
+const startedSchema = beginningSchema.extend({ page: z.string(), isPlain: z.boolean().optional() });
 const beginQuery = z.object({
   page: z.string().max(2_000).optional(),
   /** Set after a redirect from another address of this console. */
   moved: z.string().optional(),
+  /** Set after the provider refused a scope that it advertises, but has not assigned to this client. */
+  plain: z.string().optional(),
 });
 
 export function singleSignOn({ settings, address, records }: SingleSignOnParts) {
@@ -66,20 +59,18 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
 
   const begin = createAuthEndpoint("/single-sign-on/begin", { method: "GET", query: beginQuery }, async (context) => {
     const { createAuthCookie, secret, internalAdapter } = context.context;
-    const { page, moved } = context.query;
+    const { page, moved, plain } = context.query;
     const home = await address();
     // The cookie belongs to the address to which the provider sends people back.
     if (moved === undefined && hostOf(context.headers) !== new URL(home).host)
-      throw context.redirect(
-        `${home}/api/auth/single-sign-on/begin?${new URLSearchParams({ page: page ?? "", moved: "yes" })}`,
-      );
-    const beginning = newBeginning();
+      throw context.redirect(`${home}${BEGIN}?${new URLSearchParams({ page: page ?? "", moved: "yes" })}`);
+    const [beginning, isPlain] = [newBeginning(), plain !== undefined];
     let next: string;
     try {
-      next = await provider.addressFor(await known(), `${home}${SINGLE_SIGN_ON_CALLBACK}`, beginning);
+      next = await provider.addressFor(await known(), `${home}${SINGLE_SIGN_ON_CALLBACK}`, beginning, isPlain);
       await internalAdapter.createVerificationValue({
         identifier: beginning.state,
-        value: JSON.stringify({ ...beginning, page: pageAfterLogIn(page) }),
+        value: JSON.stringify({ ...beginning, page: pageAfterLogIn(page), isPlain }),
         expiresAt: new Date(Date.now() + PATIENCE_SECONDS * 1000),
       });
       const cookie = createAuthCookie(COOKIE, { maxAge: PATIENCE_SECONDS });
@@ -93,28 +84,52 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
   const end = createAuthEndpoint("/single-sign-on/callback", { method: "GET" }, async (context) => {
     const { createAuthCookie, secret, internalAdapter } = context.context;
     let next: string;
+    let withoutScope: string | undefined;
     try {
       const state = await context.getSignedCookie(createAuthCookie(COOKIE).name, secret);
       const kept = state ? await internalAdapter.consumeVerificationValue(state) : null;
       if (kept === null) throw new Refused("late", "came back from the provider too late, or in another browser");
-      const { page, ...beginning } = startedSchema.parse(JSON.parse(kept.value));
+      const { page, isPlain, ...beginning } = startedSchema.parse(JSON.parse(kept.value));
+      if (!isPlain)
+        withoutScope = `${await address()}${BEGIN}?${new URLSearchParams({ page, moved: "yes", plain: "yes" })}`;
       const url = new URL(`${await address()}${SINGLE_SIGN_ON_CALLBACK}`);
       url.search = new URL(context.request?.url ?? url).search;
       const provided = await known();
-      const user = await admit(internalAdapter, provided, await provider.personAt(provided, url, beginning));
+      const person = await provider.personAt(provided, url, beginning);
+      const { user, formerRole } = await admit(internalAdapter, provided, person);
+      if (formerRole !== undefined) await recordNewRole(records, context.headers, user, formerRole);
       const session = await sessionFor(internalAdapter, user);
       await setSessionCookie(context, { session, user });
       next = page;
     } catch (error) {
-      next = await refuse(context.headers, error);
+      next = withoutScope && isUnknownScope(error) ? withoutScope : await refuse(context.headers, error);
     }
     throw context.redirect(next);
   });
   return {
     id: "single-sign-on",
+    init: withFixedSessions,
     endpoints: { beginSingleSignOn: begin, endSingleSignOn: end },
   } satisfies BetterAuthPlugin;
 }
+
+/** Only a login shows a change of the claim, so use does not extend the sessions of a user whom a claim admits. */
+const withFixedSessions: NonNullable<BetterAuthPlugin["init"]> = () => ({
+  options: {
+    databaseHooks: {
+      session: {
+        update: {
+          async before(_, call) {
+            const session = call?.context.session?.session;
+            if (!session) return;
+            const accounts = await call.context.internalAdapter.findAccounts(session.userId);
+            return accounts.some(isByClaim) ? { data: { expiresAt: session.expiresAt } } : undefined;
+          },
+        },
+      },
+    },
+  },
+});
 
 function refusalOf(error: unknown): { problem: SignOnProblem; sentence: string } {
   if (error instanceof Refused) return { problem: error.problem, sentence: error.message };
@@ -128,36 +143,4 @@ async function sessionFor(accounts: InternalAdapter, { id, email }: User) {
     const isDisabled = error instanceof APIError && error.body?.code === "BANNED_USER";
     throw isDisabled ? new Refused("disabled", `${email} is disabled`) : error;
   }
-}
-
-/** Stored with a provider account: why its user is admitted. */
-const grounds = { invited: "invited", claim: "claim" } as const;
-
-/** Matches the user by the provider's stable subject ID, or on first login by a verified e-mail address. */
-async function admit(accounts: InternalAdapter, settings: SingleSignOnSettings, person: ProviderPerson): Promise<User> {
-  const { sub: accountId, email, email_verified: isVerified = settings.trustsAddresses, name } = person;
-  const key = { providerId: settings.issuer, accountId };
-  const role = roleFrom(settings, person);
-  const account = await accounts.findAccountByKey(key);
-  const known = account && (await accounts.findUserById(account.userId));
-  if (known && (account.scope !== grounds.claim || role !== undefined)) return known;
-  if (known) throw new Refused("uninvited", `${known.email} was let in for a claim that the provider no longer makes`);
-  if (email === undefined || isVerified !== true)
-    throw new Refused("unverified", "the provider names no verified e-mail address");
-  const invited = (await accounts.findUserByEmail(email))?.user;
-  if (invited === undefined && role === undefined) throw new Refused("uninvited", `${email} was not invited`);
-  const newcomer = { email, name: name || email, emailVerified: true, role };
-  const user = invited ?? (await accounts.createUser(newcomer, { method: "sso" }));
-  await accounts.linkAccount({ ...key, userId: user.id, scope: invited ? grounds.invited : grounds.claim });
-  return user;
-}
-
-/** With several claim values, the first match in the settings' order wins. */
-export function roleFrom(
-  { claim, roles = {} }: Pick<SingleSignOnSettings, "claim" | "roles">,
-  person: object,
-): string | undefined {
-  if (claim === undefined || !Object.hasOwn(person, claim)) return undefined;
-  const told = [(person as Record<string, unknown>)[claim]].flat().map(String);
-  return Object.entries(roles).find(([value]) => told.includes(value))?.[1];
 }

@@ -17,6 +17,11 @@ const provider = z.strictObject({
   trustsAddresses: z.boolean().optional(),
   /** The claim that determines the role of an uninvited user. Without it, only invited users can log in. */
   claim: word(100).optional(),
+  /** Requested besides `openid`, `email` and `profile`. The characters are those of RFC 6749, 3.3. */
+  scopes: z
+    .array(word(200).regex(/^[\x21\x23-\x5b\x5d-\x7e]+$/, "expected one scope, without spaces or quotes"))
+    .max(20, "expected at most 20 scopes")
+    .optional(),
   /** Role by value of the claim. */
   roles: z.record(z.string().max(300), z.enum(roles, `expected one of ${roles.join(", ")}`)).optional(),
 });

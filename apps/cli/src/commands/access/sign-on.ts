@@ -14,6 +14,7 @@ interface SetOptions extends CommonOptions {
   readonly secretFile?: string;
   readonly claim?: string;
   readonly role: Record<string, Role>;
+  readonly scope: string[];
   readonly trustAddresses: boolean;
   readonly unchecked: boolean;
 }
@@ -33,6 +34,7 @@ export function registerSignOn(people: Command): void {
       .option("--secret-file <file>", "file with the client secret (- for standard input)")
       .option("--claim <name>", "claim that determines the role of users who were not invited")
       .option("--role <value=role>", "map a claim value to a role (repeatable)", roleAt, {})
+      .option("--scope <name>", "request this scope too, such as groups (repeatable)", scopeAt, [])
       .option(
         "--trust-addresses",
         "treat e-mail addresses as verified if the provider omits email_verified; safe only if users cannot choose their address there",
@@ -40,13 +42,14 @@ export function registerSignOn(people: Command): void {
       )
       .option("--unchecked", "save the settings without testing them against the provider", false),
   ).action(async (issuer: string, options: SetOptions) => {
-    const { clientId, secretFile, claim, role, trustAddresses, unchecked } = options;
+    const { clientId, secretFile, claim, role, scope, trustAddresses, unchecked } = options;
     const secret = secretFile === undefined ? undefined : secretIn(secretFile);
     const provider = {
       issuer,
       clientId,
       secret,
       ...(claim !== undefined && { claim, roles: role }),
+      ...(scope.length > 0 && { scopes: scope }),
       ...(trustAddresses && { trustsAddresses: true }),
     };
     const made = await administer(options.data, async ({ people: orders }) => {
@@ -73,11 +76,14 @@ function show(signOn: SignOn, { json }: CommonOptions): void {
   else {
     print(`single sign-on is enabled with ${provider.issuer}, client ID ${provider.clientId}`);
     for (const [value, role] of Object.entries(provider.roles)) print(`${provider.claim} ${value}: ${role}`);
+    if (provider.scopes) print(`further scopes: ${provider.scopes.join(" ")}`);
     if (provider.trustsAddresses)
       print("e-mail addresses are treated as verified if the provider omits email_verified");
   }
   note(`register this redirect URI with the provider: ${callback}`);
 }
+
+const scopeAt = (name: string, before: string[]): string[] => [...before, name];
 
 function roleAt(text: string, before: Record<string, Role>): Record<string, Role> {
   const [, value = "", name] = /^(.+)=(\w+)$/.exec(text) ?? [];

@@ -48,8 +48,12 @@ export class SingleSignOnDesk {
     const callback = `${this.#parts.console.url}${SINGLE_SIGN_ON_CALLBACK}`;
     if (settings === undefined) return { callback, provider: null, problem: null };
     if (typeof settings === "string") return { callback, provider: null, problem: settings };
-    const { issuer, clientId, claim = null, roles = {}, trustsAddresses = false } = settings;
-    return { callback, provider: { issuer, clientId, claim, roles, trustsAddresses }, problem: null };
+    const { issuer, clientId, claim = null, roles = {}, trustsAddresses = false, scopes } = settings;
+    return {
+      callback,
+      provider: { issuer, clientId, claim, roles, trustsAddresses, ...(scopes && { scopes }) },
+      problem: null,
+    };
   }
 
   /** `null` disables single sign-on. An omitted secret keeps the stored one, if the provider is the same. */

@@ -42,6 +42,7 @@ interface Typed {
   readonly claim: string;
   /** "value = role" in each line. */
   readonly roles: string;
+  readonly scopes: string;
   readonly trustsAddresses: boolean;
 }
 
@@ -53,15 +54,17 @@ const typedBefore = (provider: SingleSignOn["provider"]): Typed => ({
   roles: Object.entries(provider?.roles ?? {})
     .map(([value, role]) => `${value} = ${role}`)
     .join("\n"),
+  scopes: provider?.scopes?.join(" ") ?? "",
   trustsAddresses: provider?.trustsAddresses ?? false,
 });
 
-function settingsIn({ issuer, clientId, secret, claim, roles: lines, trustsAddresses }: Typed) {
+function settingsIn({ issuer, clientId, secret, claim, roles: lines, scopes, trustsAddresses }: Typed) {
   return {
     issuer: issuer.trim(),
     clientId: clientId.trim(),
     ...(secret !== "" && { secret }),
     ...((claim.trim() !== "" || lines.trim() !== "") && { claim: claim.trim(), roles: rolesIn(lines) }),
+    ...(scopes.trim() !== "" && { scopes: scopes.trim().split(/\s+/) }),
     ...(trustsAddresses && { trustsAddresses }),
   };
 }
@@ -174,6 +177,11 @@ function SignOnFields({ typed, change, faults, hasSecret }: SignOnFieldsProps) {
         placeholder={"operations = operator\nsecurity = reviewer"}
         hint="For users without an invitation: one “value = role” per line."
         {...field("roles")}
+      />
+      <TextField
+        label="Further scopes"
+        hint="Requested besides openid, email and profile. Separate them with spaces."
+        {...field("scopes")}
       />
       <CheckField
         label="Treat e-mail addresses as verified"

@@ -38,6 +38,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   "login.refuse": "Log in from %",
   "login.removeFactor": "Remove a second factor, from %",
   "login.setPassword": "Set a password, from %",
+  "login.setRole": "Take a new role from the identity provider, from %",
   "maintenance.add": "Schedule maintenance of %",
   "maintenance.end": "End maintenance %",
   "nodes.invite": "Invite node %",

@@ -43,6 +43,8 @@ export interface SingleSignOn {
     clientId: string;
     claim: string | null;
     roles: Record<string, Role>;
+    /** Requested besides the standard ones. */
+    scopes?: string[];
     /** Treat an address as verified if the provider does not state whether it is. */
     trustsAddresses: boolean;
   } | null;
