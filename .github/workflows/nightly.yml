@@ -1,0 +1,44 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version-file: .nvmrc
+      - name: List the parts that npm test leaves out
+        id: list
+        run: |
+          all=$(node tooling/test/run.mjs --full --list --json)
+          usual=$(node tooling/test/run.mjs --list --json)
+          parts=$(jq -cn --argjson all "$all" --argjson usual "$usual" '$all.parts - $usual.parts')
+          echo "parts=$parts" >> "$GITHUB_OUTPUT"
+
+  part:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+        exclude:
+          # It needs a Debian 12 host (e2e/kubernetes/README.md).
+          - part: kubernetes
+    uses: ./.github/workflows/suite.yml
+    with:
+      node: "24"
+      parts: ${{ matrix.part }}
