@@ -2,7 +2,7 @@
 import { defineContract, secret } from "@redoubt/application";
 import { z } from "zod";
 
-const email = z.email().max(254);
+const email = z.email().max(254).toLowerCase();
 const password = secret(z.string().min(8).max(1024));
 const pin = secret(z.string().min(4).max(64));
 const text = z.string().max(1000);

@@ -49,6 +49,27 @@ describe("in the test kit", () => {
     expect(credentialOf(ann)).toBeNull();
   });
 
+  test("an address in capitals names the same account", async () => {
+    const capitals = { ...ANN, email: "Ann@Example.org" };
+    expect([(await kit.run("register", capitals)).reply.status, (await kit.run("login", capitals)).user]).toEqual([
+      409,
+      ann,
+    ]);
+  });
+
+  test("a stronger verifier replaces only the one that it was made for", async () => {
+    const input = { previous: credentialOf(ann).verifier, verifier: "stronger" };
+    const honest = await kit.execute("$rehash", input, { user: ann });
+    expect(failedCheck(withCredential(honest, credentialOf(eve)))).toBe("credential");
+    for (const verifier of ["stronger", "too late"]) {
+      const { outcome } = await kit.run("$rehash", { ...input, verifier }, { user: ann });
+      expect([outcome.pass, credentialOf(ann)]).toEqual([true, { verifier: "stronger" }]);
+    }
+    await kit.run("leave", {}, { user: ann });
+    const late = await kit.run("$rehash", { ...input, previous: "stronger" }, { user: ann });
+    expect([late.outcome.pass, credentialOf(ann)]).toEqual([true, null]);
+  });
+
   test("a refused registration stores no credential", async () => {
     const { reply, record, outcome } = await kit.run("register", ANN);
     expect([reply.status, record.writes, outcome.pass]).toEqual([409, [], true]);

@@ -4,7 +4,7 @@
  * whether the new acceptance tests are right.
  */
 
-import { isOutboxOperation } from "@redoubt/shared";
+import { isOutboxOperation, REHASH_OPERATION } from "@redoubt/shared";
 import { compareIndexes, isAllLinked } from "../data/compare-data.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
@@ -50,7 +50,7 @@ export function compareContracts(
       compareOperation(operation, next, where, problem, note);
       if (!isAllLinked(before, operation) || !isAllLinked(after, next))
         compareHome(operation, next, where, problem, note);
-    } else if (isOutboxOperation(operation.name)) continue;
+    } else if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
     else if (isInUse(operation.name)) problem(where, "", "was removed, but clients have called it within the last day");
     else note(where, "", "was removed; no client has called it within the last day");
   }

@@ -1,5 +1,5 @@
 /** The part of a reply that is meant for the regulator: testers derive it, and no client gets it. */
-import { isUserId, SESSION_OPERATION } from "@redoubt/shared";
+import { isUserId, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
 
 /** Its name in the body of the reply. */
@@ -28,7 +28,7 @@ export function splitAccountPart(body: unknown): SplitBody {
 }
 
 export const hasAccount = ({ name, account }: OperationContract): boolean =>
-  account !== undefined || name === SESSION_OPERATION;
+  account !== undefined || name === SESSION_OPERATION || name === REHASH_OPERATION;
 
 /** Applies `change` to the application's own part of a reply. */
 export function keepingAccountPart(

@@ -2,7 +2,7 @@
  * Credentials are the objects `$credential/<user>`. What a request does to one follows from its ticket, its sealed input and
  * the stored version. The execution server's worker adds that to its result, and every tester derives it again.
  */
-import { isUserId, SESSION_OPERATION } from "@redoubt/shared";
+import { isUserId, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import { z } from "zod";
 import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
@@ -53,6 +53,13 @@ function withCredentials(definition: ContractDefinition): ContractDefinition {
     readOnly: true,
     allow: ["user"],
   };
+  operations[REHASH_OPERATION] = {
+    title: "Strengthen the hash of a password",
+    input: z.strictObject({ previous: z.string(), verifier: z.string() }),
+    output: z.strictObject({}),
+    access: [{ object: OWN_CREDENTIAL, mode: "write" }],
+    allow: ["user"],
+  };
   const schema = z.strictObject({ verifier: z.string() });
   const credential = { title: "Credential", key: "{user}", schema, deletable: true };
   return { ...definition, operations, objects: { ...definition.objects, [CREDENTIAL]: credential } };
@@ -60,9 +67,9 @@ function withCredentials(definition: ContractDefinition): ContractDefinition {
 
 export const CREDENTIALS: BuiltIn = {
   extend: withCredentials,
-  handlers: { [SESSION_OPERATION]: () => ({}) },
-  // Its whole result is the account part, which checkAccount judges.
-  routines: { [SESSION_OPERATION]: { accept: () => undefined } },
+  handlers: { [SESSION_OPERATION]: () => ({}), [REHASH_OPERATION]: () => ({}) },
+  // checkAccount judges their whole results.
+  routines: { [SESSION_OPERATION]: { accept: () => undefined }, [REHASH_OPERATION]: { accept: () => undefined } },
 };
 
 interface Derived {
@@ -80,6 +87,11 @@ function derive(operation: OperationContract, input: unknown, scope: ReadonlyMap
   if (action === "login" || operation.name === SESSION_OPERATION)
     return { writes: [], part: { user, verifier: stored?.verifier ?? null } };
   if (object === undefined) return { writes: [] };
+  if (operation.name === REHASH_OPERATION) {
+    const { previous, verifier } = input as { readonly previous: string; readonly verifier: string };
+    // The password may have been changed or deleted since the login.
+    return { writes: stored?.verifier === previous ? [{ object, value: { verifier } }] : [] };
+  }
   const verifier = valueAtPath(input, passwordPathOf(operation) ?? "") as string;
   if (action === "register") return { writes: [{ object, value: { verifier } }], part: { user, verifier } };
   // An update must not bring a deleted account back.

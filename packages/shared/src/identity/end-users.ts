@@ -6,6 +6,9 @@ const USER_ID = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
 /** The built-in operation by which the regulator reads the credential of a token's user. */
 export const SESSION_OPERATION = "$session";
 
+/** The built-in operation by which the regulator replaces a verifier with a stronger one of the same password. */
+export const REHASH_OPERATION = "$rehash";
+
 export const isUserId = (id: unknown): id is string => typeof id === "string" && USER_ID.test(id);
 
 export const userPrincipal = (id: string): string => USER + id;

@@ -5,17 +5,18 @@ import {
   type ContractJson,
   OMITTED_PASSWORD,
   type OperationContract,
+  operationOf,
   passwordPathOf,
   readSentInput,
   replaceSecrets,
   valueAtPath,
 } from "@redoubt/application";
 import { type AdmitRequest, describeProblems, normaliseAddress, problemResponse } from "@redoubt/protocol";
-import { canonicalJson, LIMITS } from "@redoubt/shared";
+import { canonicalJson, LIMITS, REHASH_OPERATION } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";
 import { answerWithToken, refusalAnswer, type SplitAnswer } from "./answers.ts";
 import { HashQueue, LoginThrottle } from "./password-limits.ts";
-import { checkPassword, makeVerifier, SALT_BYTES } from "./passwords.ts";
+import { checkPassword, fingerprintOf, makeVerifier, SALT_BYTES, strongerVerifier } from "./passwords.ts";
 import { Rejection } from "./rejection.ts";
 import type { Sessions } from "./sessions.ts";
 import type { Identity, Tokens } from "./tokens.ts";
@@ -126,6 +127,7 @@ export class Accounts {
       if (outcome === "other-key") this.#parts.onOtherKey();
       if (outcome === "right") this.#throttle.succeeded(name, address);
       else this.#throttle.failed(name, address, now());
+      if (outcome === "right" && user !== null && verifier !== null) await this.#rehash(call, user, verifier, password);
       return outcome === "right";
     });
     if (!isRight || user === null || verifier === null) return refusal;
@@ -133,9 +135,23 @@ export class Accounts {
     return this.#withNewToken(call, answer, user, verifier);
   }
 
+  /** Replaces a weak verifier. The login does not wait for the write; if that fails, the next login tries again. */
+  async #rehash({ request, contract }: Call, id: string, previous: string, password: string): Promise<void> {
+    const { keys, passwordCost, submit } = this.#parts;
+    // Bundles of earlier releases lack the operation.
+    if (!operationOf(contract, REHASH_OPERATION)) return;
+    const verifier = await strongerVerifier(keys(), password, previous, passwordCost);
+    if (verifier === undefined) return;
+    const { address, sealedFor = "" } = request;
+    const inputText = canonicalJson({ previous, verifier });
+    submit({ exchange: "", address, sealedFor, endUser: { id }, operation: REHASH_OPERATION, inputText }).catch(
+      () => undefined,
+    );
+  }
+
   async #withNewToken({ contract, operation }: Call, answer: Answer, user: string, verifier: string): Promise<Answer> {
-    const { tokens } = this.#parts;
-    const token = await tokens.issue(user, tokens.fingerprintOf(verifier), contract.users?.tokenLifetimeSeconds ?? 0);
+    const { tokens, keys } = this.#parts;
+    const token = await tokens.issue(user, fingerprintOf(keys(), verifier), contract.users?.tokenLifetimeSeconds ?? 0);
     return answerWithToken(answer, operation.account?.token, token);
   }
 

@@ -1,7 +1,7 @@
 /** A gate in front of a scripted core that keeps accounts the way testers derive them, and records all that reaches it. */
 import { compileContract, refusalProblem, secret, valueAtPath } from "@redoubt/application";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
-import { canonicalJson, SESSION_OPERATION } from "@redoubt/shared";
+import { canonicalJson, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import { z } from "zod";
 import type { Answer } from "../http/index.ts";
 import { EndUserGate, type GateParts } from "./gate.ts";
@@ -115,6 +115,8 @@ export class Site {
     const sealed = valueAtPath(input, "password");
     if (operation === "login" && !this.verifiers.has(name)) return json(refusalProblem(contract, declared, "no"), 422);
     if (operation !== "login" && sealed !== undefined) this.verifiers.set(name, sealed);
+    if (operation === REHASH_OPERATION && this.verifiers.get(name) === valueAtPath(input, "previous"))
+      this.verifiers.set(name, valueAtPath(input, "verifier"));
     const hasPart = ["register", "login", SESSION_OPERATION].includes(operation);
     return json({ name, ...(hasPart && { $account: { user: name, verifier: this.verifiers.get(name) ?? null } }) });
   }

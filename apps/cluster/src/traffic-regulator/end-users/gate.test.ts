@@ -1,6 +1,13 @@
-import { describe, expect, test } from "vitest";
+import { scrypt, scryptSync } from "node:crypto";
+import { describe, expect, test, vi } from "vitest";
 import { Site } from "./gate.test-support.ts";
-import { deriveUserKeys } from "./user-keys.ts";
+import { Tokens } from "./tokens.ts";
+import { deriveUserKeys, keyedDigest } from "./user-keys.ts";
+
+vi.mock("node:crypto", async (load) => {
+  const crypto = await load<typeof import("node:crypto")>();
+  return { ...crypto, scrypt: vi.fn(crypto.scrypt) };
+});
 
 const ANN = { name: "ann", password: "correct horse" };
 const WRONG = { ...ANN, password: "wrong battery" };
@@ -155,5 +162,40 @@ describe("guessing", () => {
     expect(await register("ann", "192.0.2.1")).toBe(200);
     expect((await Promise.all(flood)).filter((status) => status === 429)).toHaveLength(34);
     expect(finished.indexOf("ann")).toBeLessThan(33);
+  });
+});
+
+describe("a verifier of an earlier release", () => {
+  const keys = deriveUserKeys("the key of this test");
+  const salt = Buffer.alloc(16, 7);
+  const hash = scryptSync(keyedDigest(keys.passwords, ANN.password), salt, 32, { N: 16, r: 8, p: 1 });
+  const weak = ["scrypt", 4, keys.id, salt.toString("base64url"), hash.toString("base64url")].join("$");
+
+  test("is replaced at the first right login, and earlier tokens stay valid until the password changes", async () => {
+    const site = new Site();
+    site.verifiers.set("ann", weak);
+    const tokens = new Tokens({ keys: () => keys, issuers: [], now: () => site.now, onIssuerFailure() {} });
+    const earlier = await tokens.issue("ann", keyedDigest(keys.fingerprints, weak).toString("base64url", 0, 12), 3600);
+    await site.call("login", WRONG);
+    expect(site.verifiers.get("ann")).toBe(weak);
+    const logins = [await site.call("login", ANN), await site.call("login", ANN)];
+    expect(site.verifiers.get("ann")).toMatch(/^scrypt\$4p3\$/);
+    expect(site.admitted.filter(({ operation }) => operation === "$rehash")).toHaveLength(1);
+    for (const token of [earlier, ...logins.map(({ body }) => body.token)])
+      expect((await site.as(token)).status).toBe(200);
+    expect((await site.as(earlier, "$rehash", { previous: weak, verifier: weak })).status).toBe(404);
+    await site.as(earlier, "update", { password: ANN.password });
+    expect((await site.as(earlier)).status).toBe(401);
+  });
+
+  test("takes as much work to refuse as a new one and as an unknown user", async () => {
+    const { site } = await withAnn();
+    site.verifiers.set("old", weak);
+    for (const name of ["ann", "old", "nobody"]) {
+      vi.mocked(scrypt).mockClear();
+      expect((await site.call("login", { ...WRONG, name })).status).toBe(422);
+      const work = vi.mocked(scrypt).mock.calls.reduce((sum, [, , , { N = 0, p = 0 }]) => sum + N * p, 0);
+      expect([name, work]).toEqual([name, 16 * 3]);
+    }
   });
 });

@@ -4,13 +4,13 @@
  */
 import { type ContractJson, operationOf } from "@redoubt/application";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
-import { SESSION_OPERATION } from "@redoubt/shared";
+import { REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
 import type { LookUpRequest } from "../http/client-api.ts";
 import type { Answer } from "../http/index.ts";
 import { Accounts, type Call } from "./accounts.ts";
 import { type SplitAnswer, splitAnswer, withoutPartInBody } from "./answers.ts";
-import { PASSWORD_COST } from "./passwords.ts";
+import { fingerprintOf, PASSWORD_COST } from "./passwords.ts";
 import { invalidToken, Rejection, rateLimited, unavailable } from "./rejection.ts";
 import { Sessions } from "./sessions.ts";
 import { Tokens } from "./tokens.ts";
@@ -85,7 +85,7 @@ export class EndUserGate {
   admit({ authorization, ...request }: AdmitRequest): void {
     const { contract, version } = this.#parts.current();
     const operation = operationOf(contract, request.operation);
-    if (request.operation === SESSION_OPERATION) {
+    if (request.operation === SESSION_OPERATION || request.operation === REHASH_OPERATION) {
       this.#parts.respond(request.exchange, problemResponse("unknown-operation"));
       return;
     }
@@ -179,7 +179,7 @@ export class EndUserGate {
     const { answer, account } = await this.#submit(request);
     if (answer.status === 429) throw new Rejection(answer);
     if (account?.user !== id) throw unavailable("The token cannot be checked at the moment.");
-    return account.verifier === null ? null : this.#tokens.fingerprintOf(account.verifier);
+    return account.verifier === null ? null : fingerprintOf(this.#keys(), account.verifier);
   }
 
   async #submit(request: AdmitRequest): Promise<SplitAnswer> {

@@ -51,12 +51,37 @@ test.each([
   ["another audience", { aud: "other" }],
   ["another issuer", { iss: "https://login.invalid" }],
   ["the cluster as its issuer", { iss: "redoubt", sub: "ann", cred: "x" }],
+  ["another client and no audience", { aud: undefined, client_id: "other" }],
+  ["this client but another audience", { aud: "other", client_id: "api" }],
+  ["neither audience nor client", { aud: undefined }],
+  ["a logout event", { events: { "http://schemas.openid.net/event/backchannel-logout": {} } }],
   ["no expiry", { exp: undefined }],
   ["a past expiry", { exp: 1 }],
   ["no subject", { sub: undefined }],
 ])("a token with %s gets 401", async (_, claims) => {
   expect((await site.as(await sign(claims))).status).toBe(401);
   expect(site.admitted).toEqual([]);
+});
+
+test.each([
+  ["JWT", 200],
+  ["at+jwt", 200],
+  ["application/at+JWT", 200],
+  ["logout+jwt", 401],
+  ["application/Logout+JWT", 401],
+  ["secevent+jwt", 401],
+])("a token of the type %s gets %i", async (typ, status) => {
+  const header = { alg: "ES256", kid: "one", typ };
+  const token = await new SignJWT(claimsWith({})).setProtectedHeader(header).sign(pairs.one.privateKey);
+  expect((await site.as(token)).status).toBe(status);
+});
+
+test("Cognito's access token and an ID token with several audiences name the same user", async () => {
+  const access = await site.as(await sign({ aud: undefined, client_id: "api", token_use: "access" }));
+  expect([access.status, access.body.name]).toEqual([
+    200,
+    (await site.as(await sign({ aud: ["x", "api"] }))).body.name,
+  ]);
 });
 
 test("a token signed with the public key as a shared secret gets 401", async () => {

@@ -1,11 +1,11 @@
 /** Issues the cluster's own tokens, and verifies them and those of the configured OpenID Connect issuers. */
 import { createHash } from "node:crypto";
 import { isUserId, trimOldest } from "@redoubt/shared";
-import { decodeJwt, errors, jwtVerify, SignJWT } from "jose";
+import { decodeJwt, errors, type JWTVerifyResult, jwtVerify, SignJWT } from "jose";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
 import { IssuerKeys } from "./issuers.ts";
 import { invalidToken, Rejection } from "./rejection.ts";
-import { keyedDigest, type UserKeys } from "./user-keys.ts";
+import type { UserKeys } from "./user-keys.ts";
 
 const OWN_ISSUER = "redoubt";
 /** Public-key algorithms only: with a symmetric one, an issuer's public key would sign tokens. */
@@ -57,11 +57,6 @@ export class Tokens {
     }
   }
 
-  /** Changes whenever the password is set, and reveals nothing about it. */
-  fingerprintOf(verifier: string): string {
-    return keyedDigest(this.#parts.keys().fingerprints, verifier).toString("base64url", 0, 12);
-  }
-
   issue(user: string, fingerprint: string, lifetimeSeconds: number): Promise<string> {
     const issuedAt = Math.floor(this.#parts.now() / 1000);
     return new SignJWT({
@@ -100,12 +95,13 @@ export class Tokens {
     }
     const trusted = this.#issuers.get(issuer);
     if (!trusted) throw invalidToken("The token's issuer is not one that this service accepts.");
-    const { payload } = await jwtVerify(token, trusted.keys.find, {
+    const verified = await jwtVerify(token, trusted.keys.find, {
       ...common,
-      audience: trusted.audiences,
       algorithms: ALGORITHMS,
       clockTolerance: CLOCK_TOLERANCE_SECONDS,
     });
+    checkPurpose(verified, trusted.audiences);
+    const { payload } = verified;
     if (typeof payload.sub !== "string" || payload.sub === "") throw invalidToken(NOT_VALID);
     // A subject is unique only within its issuer and may be any text.
     const user = `oidc~${sha256(JSON.stringify([issuer, payload.sub])).slice(0, 32)}`;
@@ -114,6 +110,22 @@ export class Tokens {
 }
 
 const NOT_VALID = "The token is not valid.";
+
+/** Types that name a purpose end in `+jwt` (RFC 8725, 3.11). Of those, only access and ID tokens identify a caller. */
+const OTHER_TYPE = /^(?!(application\/)?(at|id_token)\+jwt$).*\+jwt$/i;
+
+/** An issuer signs other tokens with the same keys and audience, such as logout tokens, which need not state their type. */
+function checkPurpose({ payload, protectedHeader }: JWTVerifyResult, audiences: readonly string[]): void {
+  if (OTHER_TYPE.test(String(protectedHeader.typ)) || isEventSet(payload.events))
+    throw invalidToken("The token is neither an access token nor an ID token.");
+  // Amazon Cognito's access tokens have no audience, and name the client instead.
+  const named = [payload.aud ?? payload.client_id].flat();
+  if (!audiences.some((audience) => named.includes(audience)))
+    throw invalidToken(`The token's "aud" claim is not valid.`);
+}
+
+/** The members of a security event token's `events` are named by URIs (RFC 8417, 2.2). */
+const isEventSet = (events: unknown): boolean => Object.keys(Object(events)).some((name) => name.includes(":"));
 
 function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTExpired) return "The token has expired.";
