@@ -13,7 +13,7 @@ import type { ControlGroup } from "./control-groups.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
 import { parseWorkerFrame } from "./execution-frames.ts";
 import { processCpuMs } from "./process-cpu.ts";
-import { causeIn } from "./sandbox-probe.ts";
+import { causeIn } from "./probe/sandbox-probe.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 export interface ExecutionWorkerOptions {

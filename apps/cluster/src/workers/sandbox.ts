@@ -9,8 +9,8 @@ import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { codeRangeBytes } from "./code-range.ts";
 import { type ControlGroup, delegatedGroup, makeControlGroup, removeLeftovers } from "./control-groups.ts";
-import { nodeDataFolders, nodeLibraries } from "./node-files.ts";
-import { PROBE_ARGUMENTS, probeFailure, withAppArmorHint } from "./sandbox-probe.ts";
+import { nodeDataFolders, nodeLibraries } from "./probe/node-files.ts";
+import { PROBE_ARGUMENTS, probeFailure, withAppArmorHint } from "./probe/sandbox-probe.ts";
 import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
 
 export interface SandboxInForce {

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { bubblewrapArguments, probeSandbox, type SandboxPrograms } from "../../workers/sandbox.ts";
-import { causeIn, withAppArmorHint } from "../../workers/sandbox-probe.ts";
+import { causeIn, withAppArmorHint } from "../../workers/probe/sandbox-probe.ts";
 import type { Mount } from "./view.ts";
 import { quoted } from "./wrappers.ts";
 

@@ -1,7 +1,7 @@
 /** The files that a separated server sees: the system's programs, Redoubt's programs, and its own part of the data folder. */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { nodeDataFolders, nodeLibraries } from "../../workers/node-files.ts";
+import { nodeDataFolders, nodeLibraries } from "../../workers/probe/node-files.ts";
 
 export interface Mount {
   readonly path: string;

@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import type { LoadedApplication } from "../applications/load-application.ts";
-import { createExecutionPool } from "./execution-pool.ts";
+import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import type { LoadedApplication } from "../../applications/load-application.ts";
+import { createExecutionPool } from "../execution-pool.ts";
 import { librariesIn } from "./node-files.ts";
 import { withAppArmorHint } from "./sandbox-probe.ts";
-import { probeSandbox } from "./sandbox.ts";
+import { probeSandbox } from "../sandbox.ts";
 
 let scratch: TemporaryDirectory;
 beforeEach(() => {
