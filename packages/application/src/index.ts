@@ -29,6 +29,7 @@ export { definitionName, mapSchemas } from "./contract/schema/schema-walk.ts";
 export * from "./contract/template.ts";
 export * from "./contract/title.ts";
 export { defineUpgrades, type Upgrades, upgradeProblems, valueNow } from "./contract/upgrades.ts";
+export { upgradeIndexProblems } from "./data/check-upgrades.ts";
 export type { DataOf, QueryRows } from "./data/data-types.ts";
 export * from "./data/hashes.ts";
 export { namedData } from "./data/named-data.ts";

@@ -4,7 +4,7 @@
  * of the acceptance tests. execution.ts is loaded once in the same way, to find operations without a handler.
  */
 import { execFile } from "node:child_process";
-import { rm, writeFile } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ContractJson, ContractProblem } from "@redoubt/application";
@@ -20,8 +20,12 @@ const run = promisify(execFile);
 const EVALUATION_LIMIT_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
+/** The application's source text, from which the check of upgrades takes sample values. */
+const SOURCES = "sources.txt";
+
 const EVALUATE_CONTRACT = `
-import { compileContract, prepareAcceptance, withStrength } from "@redoubt/application";
+import { readFileSync } from "node:fs";
+import { compileContract, prepareAcceptance, upgradeIndexProblems, withStrength } from "@redoubt/application";
 import definition from "./contract.ts";
 const contract = compileContract(definition);
 let answer = contract;
@@ -30,6 +34,8 @@ if (contract.ok) {
     const routines = await import("./acceptance.ts");
     const acceptance = prepareAcceptance(contract.value, routines.default, routines["upgrades"]);
     answer = acceptance.ok ? { ok: true, value: withStrength(acceptance.value) } : acceptance;
+    const changed = upgradeIndexProblems(contract.value, routines["upgrades"], readFileSync("${SOURCES}", "utf8"));
+    if (acceptance.ok && changed.length > 0) answer = { ok: false, error: changed };
   } catch (error) {
     answer = { ok: false, error: [{ where: "acceptance.ts", field: "", message: error instanceof Error ? error.message : String(error) }] };
   }
@@ -45,8 +51,17 @@ export async function evaluateContract(
   const code = await bundleEntry({ folder, entry: "evaluate-contract.ts", contents: EVALUATE_CONTRACT, rules: "any" });
   if (!code.ok) return code;
   await writeFile(join(work, "evaluate-contract.mjs"), code.value);
+  await writeFile(join(work, SOURCES), await sourceTextOf(folder));
   const output = await evaluate(work, "evaluate-contract.mjs", "contract.ts");
+  await rm(join(work, SOURCES));
   return output.ok ? (JSON.parse(output.value) as Result<ContractJson, readonly ContractProblem[]>) : output;
+}
+
+async function sourceTextOf(folder: string): Promise<string> {
+  const names = (await readdir(folder)).filter((name) => /(?<!\.test)\.ts$/.test(name)).sort();
+  // A file that cannot be read is none that was bundled.
+  const texts = await Promise.all(names.map((name) => readFile(join(folder, name), "utf8").catch(() => "")));
+  return texts.join("\n");
 }
 
 const EVALUATE_EXECUTION = `

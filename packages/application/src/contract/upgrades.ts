@@ -5,6 +5,7 @@
  * whether that is safe.
  */
 
+import { changedIndexedField } from "../data/index-entries.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import { objectContractOf } from "./contract-json.ts";
@@ -18,7 +19,7 @@ export const defineUpgrades = (upgrades: Upgrades): Upgrades => upgrades;
 
 type Step = (value: unknown) => unknown;
 
-function stepOf(upgrades: unknown, type: string, version: number): Step | undefined {
+export function stepOf(upgrades: unknown, type: string, version: number): Step | undefined {
   const ofType = own(upgrades, type);
   const step = own(ofType, String(version));
   return typeof step === "function" ? (step as Step) : undefined;
@@ -29,7 +30,7 @@ const own = (value: unknown, key: string): unknown =>
     ? (value as Readonly<Record<string, unknown>>)[key]
     : undefined;
 
-/** Converts a value to this contract's schema version. Throws when a step is missing or throws. */
+/** Converts a value to this contract's schema version. Throws when a step is missing, throws or changes an indexed value. */
 export function valueNow(
   contract: ContractJson,
   upgrades: unknown,
@@ -48,6 +49,9 @@ export function valueNow(
       throw new TypeError(`the upgrade of ${type.type} to version ${version} did not return a JSON value`);
     value = JSON.parse(text) as unknown;
   }
+  const changed = changedIndexedField(type, stored.value, value);
+  if (changed !== undefined)
+    throw new Error(`the upgrade of ${type.type} changes "${changed}", which is indexed or unique`);
   return value;
 }
 

@@ -1,5 +1,5 @@
 /** What an object contributes to an index, and how entries are ordered. */
-import type { IndexContract } from "../contract/contract-json.ts";
+import type { IndexContract, ObjectContract } from "../contract/contract-json.ts";
 import { sha256 } from "./hashes.ts";
 
 export type Scalar = string | number | boolean | null;
@@ -62,6 +62,20 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
   }
   const order = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
   return groups.map((group) => [...group, ...order, key]);
+}
+
+/** The fields of all indexes and unique entries of a type. */
+export const indexedFields = ({ indexes = {}, unique = [] }: ObjectContract): string[] => [
+  ...new Set([...unique.flat(), ...Object.values(indexes).flatMap(({ by, order }) => [...by, ...order.map(orderPath)])]),
+];
+
+/** The first indexed field in which two values of an object differ. An index ignores the order of an array's items. */
+export function changedIndexedField(type: ObjectContract, before: unknown, after: unknown): string | undefined {
+  return indexedFields(type).find((field) => {
+    const itemsIn = (value: unknown): Set<Scalar> => new Set([fieldValue(value, field)].flat().map(scalarOf));
+    const [old, now] = [itemsIn(before), itemsIn(after)];
+    return old.size !== now.size || [...old].some((item) => !now.has(item));
+  });
 }
 
 const RANKS: Readonly<Record<string, number>> = { object: 0, boolean: 1, number: 2, string: 3 };

@@ -1,0 +1,152 @@
+/**
+ * Indexes and references see objects as they are stored, so an upgrade must leave their fields alone. This tries each upgrade
+ * function on sample objects. It cannot prove that a function is harmless, so `valueNow` also checks every real object.
+ */
+import { canonicalJson } from "@redoubt/shared";
+import type { ContractProblem } from "../contract/compile-contract.ts";
+import type { ContractJson, JsonSchema, ObjectContract } from "../contract/contract-json.ts";
+import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
+import type { PathStep } from "../contract/template.ts";
+import { stepOf } from "../contract/upgrades.ts";
+import { changedIndexedField, fieldValue, indexedFields } from "./index-entries.ts";
+import { fieldsOf, valuesAt } from "./paths.ts";
+import { planOf } from "./plan.ts";
+
+/** Strings and numbers that are taken from an application's source. */
+const WORDS_MAX = 3_000;
+const DEPTH_MAX = 5;
+const TEXTS = [" Mixed-Case_é 1 ", "", "Ada@Example.org", "2024-02-29", "2024-02-29T23:30:00+01:00", "long ".repeat(300)];
+const NUMBERS = [7, 0, -3, 1_234_567_890_123];
+
+interface Samples {
+  readonly texts: readonly string[];
+  readonly numbers: readonly number[];
+}
+
+/** `source` is the application's code. Its literals are tried as values, because an upgrade may single one out. */
+export function upgradeIndexProblems(contract: ContractJson, upgrades: unknown, source: string): ContractProblem[] {
+  const problems: ContractProblem[] = [];
+  for (const type of Object.values(contract.objects))
+    for (let version = 2; version <= type.version; version++) {
+      const step = stepOf(upgrades, type.type, version);
+      const references = referencesOf(contract, type);
+      if (!step || indexedFields(type).length + references.length === 0) continue;
+      const change = findChange(type, references, step, samplesIn(`${String(step)}\n${source}`));
+      if (change !== undefined)
+        problems.push({
+          where: `object ${type.type}`,
+          field: "upgrades",
+          message: `the upgrade to version ${version} changes ${change}. Leave that field as it is, or declare a new object type and copy the objects into it`,
+        });
+    }
+  return problems;
+}
+
+function samplesIn(source: string): Samples {
+  const found = (pattern: RegExp): string[] =>
+    [...new Set(Array.from(source.matchAll(pattern), (match) => match.at(-1) ?? ""))].slice(0, WORDS_MAX);
+  const numbers = found(/\b\d[\d_]*(?:\.\d+)?/g).map((text) => Number(text.replaceAll("_", "")));
+  return {
+    texts: [...TEXTS, ...found(/(["'`])(.{1,200}?)\1/g), ...found(/[\p{L}_][\p{L}\d_]{0,63}/gu)],
+    numbers: [...NUMBERS, ...numbers.flatMap((number) => [number, -number])],
+  };
+}
+
+/** The paths into objects of this type that access lists follow. */
+function referencesOf(contract: ContractJson, type: ObjectContract): (readonly PathStep[])[] {
+  return Object.values(contract.operations).flatMap((operation) => {
+    const steps = operation.scoped ? planOf(contract, operation).steps : [];
+    const results = steps.filter((step) => step.type === type && !step.entry.distinct).map(({ entry }) => entry.as);
+    const paths = steps.flatMap(({ template, where, expressions: { min, max } }) => [
+      ...(template ? fieldsOf(template) : []),
+      ...[min, max, ...where.map(([, value]) => value)].flatMap((each) => ("steps" in each ? [each.steps] : [])),
+    ]);
+    return paths.filter(([root]) => results.includes(root?.name)).map((path) => path.slice(1));
+  });
+}
+
+function findChange(
+  type: ObjectContract,
+  references: readonly (readonly PathStep[])[],
+  step: (value: unknown) => unknown,
+  samples: Samples,
+): string | undefined {
+  for (let run = 0; run < Math.max(samples.texts.length, samples.numbers.length); run++)
+    for (const stride of [0, 1]) {
+      let fields = 0;
+      const before = sampleOf(type.schema, samples, () => run + stride * fields++, 0);
+      for (const removed of [undefined, ANYTHING, samples.texts[run]]) {
+        const after = attempt(step, withRemovedFields(JSON.parse(JSON.stringify(before)), removed));
+        const change = after === undefined ? undefined : describeChange(type, references, before, after);
+        if (change !== undefined) return change;
+      }
+    }
+  return undefined;
+}
+
+function describeChange(
+  type: ObjectContract,
+  references: readonly (readonly PathStep[])[],
+  before: unknown,
+  after: unknown,
+): string | undefined {
+  const shown = (value: unknown): string => JSON.stringify(value ?? null).slice(0, 60);
+  const field = changedIndexedField(type, before, after);
+  if (field !== undefined)
+    return `"${field}" (${shown(fieldValue(before, field))} becomes ${shown(fieldValue(after, field))}), which is indexed or unique, and stored objects are not indexed again`;
+  // A new reference that the upgrade leaves empty matches nothing, as it does in a stored object.
+  const reference = references.find((path) => {
+    const [old, now] = [before, after].map((value) => (valuesAt(value, path) ?? []).filter((each) => each !== null));
+    return now?.length !== 0 && canonicalJson(old) !== canonicalJson(now);
+  });
+  return reference && `"${reference.map(({ name }) => name).join(".")}", which an access list reads from the stored object as a reference`;
+}
+
+/** Undefined when the sample is nothing that the function could have been given. */
+function attempt(step: (value: unknown) => unknown, sample: unknown): unknown {
+  try {
+    return JSON.parse(JSON.stringify(step(sample)));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Only the newest schema is known, so strings and numbers ignore its constraints. */
+function sampleOf(schema: JsonSchema, samples: Samples, next: () => number, depth: number): unknown {
+  const turn = next();
+  const pick = <Value>(values: readonly Value[]): Value | undefined => values[turn % values.length];
+  const types = typesOf(schema);
+  const items = itemsOf(schema);
+  const object = alternativesOf(schema).find(({ type }) => type === "object");
+  if (depth > DEPTH_MAX) return null;
+  if (items) return [sampleOf(items, samples, next, depth + 1)];
+  if (object)
+    return Object.fromEntries([...fieldSchemas(object)].map(([name, field]) => {
+      const value = sampleOf(field, samples, next, depth + 1);
+      if (turn !== 1) return [name, value];
+      // One sample leaves everything empty that may be.
+      const isRequired = Array.isArray(object.required) && object.required.includes(name);
+      return [name, typesOf(field).has("null") ? null : isRequired || "default" in field ? value : undefined];
+    }));
+  if (types.has("string")) return pick(samples.texts);
+  if (types.has("number")) return pick([0.125, ...samples.numbers]);
+  return types.has("integer") ? pick(samples.numbers.filter(Number.isInteger)) : pick([true, false]);
+}
+
+/** Survives whatever a function does with a field whose type is not known. */
+const ANYTHING: unknown = new Proxy(() => undefined, {
+  get(_target, key) {
+    if (key === Symbol.iterator) return () => [ANYTHING].values();
+    return key === Symbol.toPrimitive || key === "toJSON" ? () => "1" : ANYTHING;
+  },
+  apply: () => ANYTHING,
+});
+
+/** Fields that only an older schema had read as `removed`. */
+function withRemovedFields(value: unknown, removed: unknown): unknown {
+  if (removed === undefined || typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  const fields = Object.entries(value).map(([name, field]) => [name, withRemovedFields(field, removed)]);
+  return new Proxy(Object.fromEntries(fields), {
+    get: (target, key) => (typeof key === "symbol" || key === "toJSON" || key in target ? Reflect.get(target, key) : removed),
+  });
+}
