@@ -36,6 +36,13 @@ export const REQUEST_HEADERS = {
   Origin: "CORS: compared with the contract's `cors.origins`.",
   "Access-Control-Request-Method": "CORS preflight.",
   "Access-Control-Request-Headers": "CORS preflight.",
+  "X-HTTP-Method-Override": "Not supported: any method but the request's own gets 400.",
+  "X-HTTP-Method": "The same.",
+  "X-Method-Override": "The same.",
+  "If-Match": "Replies have no entity tags, so it gets 412, except for `*` on a `GET`.",
+  "If-None-Match": "`*` gets 412 on any method but `GET` and `HEAD`. Otherwise the request is executed.",
+  "If-Unmodified-Since": "Gets 412 on any method but `GET` and `HEAD`.",
+  "Content-Range": "Partial writes are not supported and get 400.",
 };
 
 /** @type {Record<string, string>} */
@@ -97,6 +104,10 @@ export const PROBLEMS = {
   "unsupported-media-type": [
     "The body is not declared as UTF-8 JSON, or it is compressed.",
     "Send uncompressed `application/json`.",
+  ],
+  "precondition-failed": [
+    "The request has a condition, such as `If-Match`, that Redoubt cannot evaluate. It was not executed.",
+    "Remove the header, and put the condition into the operation's input.",
   ],
   "expectation-failed": ["`Expect` has a value other than `100-continue`.", "Remove the header."],
   "key-reused": [

@@ -13,7 +13,7 @@ const fields = {
   due: z.int().nullable(),
   tags: z.array(z.string()),
   payer: z.object({ name: z.string(), note: z.string() }),
-  parent: z.string().nullable(),
+  parent: z.string().optional(),
   note: z.string(),
 };
 
@@ -45,7 +45,9 @@ type Upgrade = (old: Old) => object;
 const RENAMED: Readonly<Record<string, string>> = { draft: "open" };
 const second = contractOf(2);
 const problemsOf = (upgrade: Upgrade): string[] =>
-  upgradeIndexProblems(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }').map(({ message }) => message);
+  upgradeIndexProblems(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }').map(
+    ({ message }) => message,
+  );
 
 test.each<[string, Upgrade]>([
   ["number", (old) => ({ ...old, number: old.number.toUpperCase() })],
@@ -66,8 +68,15 @@ test.each<[string, Upgrade]>([
 
 test.each<Upgrade>([
   ({ memo, ...rest }) => ({ ...rest, note: memo.trim() }),
-  (old) => ({ ...old, note: old.status === "open" ? old.number.toUpperCase() : "", parent: null }),
-  ({ number, status, amount, due, tags, payer }) => ({ number, status, amount, due, tags: tags.toSorted(), payer: { name: payer.name, note: "" } }),
+  (old) => ({ ...old, note: old.status === "open" ? old.number.toUpperCase() : "", parent: undefined }),
+  ({ number, status, amount, due, tags, payer }) => ({
+    number,
+    status,
+    amount,
+    due,
+    tags: tags.toSorted(),
+    payer: { name: payer.name, note: "" },
+  }),
   (old) => ({ ...structuredClone(old), note: "" }),
 ])("an upgrade that leaves them alone is allowed (%#)", (upgrade) => {
   expect(problemsOf(upgrade)).toEqual([]);
@@ -75,7 +84,8 @@ test.each<Upgrade>([
 
 test("a change that no sample shows fails when the object is read", () => {
   const upgrades = { invoice: { 2: (old: Old) => ({ ...old, number: old.number.replace(/^x{9}$/, "y") }) } };
-  const read = (number: string): unknown => valueNow(second, upgrades, "invoice/1", { schemaVersion: 1, value: { number } });
+  const read = (number: string): unknown =>
+    valueNow(second, upgrades, "invoice/1", { schemaVersion: 1, value: { number } });
   expect(read("x")).toEqual({ number: "x" });
   expect(() => read("x".repeat(9))).toThrow('changes "number", which is indexed or unique');
 });
@@ -90,5 +100,7 @@ test.each<[z.ZodRawShape, z.ZodRawShape, string[]]>([
   [{ due: z.int().optional() }, { due: z.int().nullable(), number: z.string().max(20) }, []],
 ])("a schema that has no place for stored values of an indexed field is refused (%#)", (before, after, refused) => {
   const { problems } = compareContracts(contractOf(1, before), contractOf(2, after));
-  expect(problems.map(({ message }) => message)).toEqual(refused.map((field) => expect.stringContaining(`"${field}" is indexed`)));
+  expect(problems.map(({ message }) => message)).toEqual(
+    refused.map((field) => expect.stringContaining(`"${field}" is indexed`)),
+  );
 });

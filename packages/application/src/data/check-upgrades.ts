@@ -15,7 +15,14 @@ import { planOf } from "./plan.ts";
 /** Strings and numbers that are taken from an application's source. */
 const WORDS_MAX = 3_000;
 const DEPTH_MAX = 5;
-const TEXTS = [" Mixed-Case_é 1 ", "", "Ada@Example.org", "2024-02-29", "2024-02-29T23:30:00+01:00", "long ".repeat(300)];
+const TEXTS = [
+  " Mixed-Case_é 1 ",
+  "",
+  "Ada@Example.org",
+  "2024-02-29",
+  "2024-02-29T23:30:00+01:00",
+  "long ".repeat(300),
+];
 const NUMBERS = [7, 0, -3, 1_234_567_890_123];
 
 interface Samples {
@@ -99,7 +106,10 @@ function describeChange(
     const [old, now] = [before, after].map((value) => (valuesAt(value, path) ?? []).filter((each) => each !== null));
     return now?.length !== 0 && canonicalJson(old) !== canonicalJson(now);
   });
-  return reference && `"${reference.map(({ name }) => name).join(".")}", which an access list reads from the stored object as a reference`;
+  return (
+    reference &&
+    `"${reference.map(({ name }) => name).join(".")}", which an access list reads from the stored object as a reference`
+  );
 }
 
 /** Undefined when the sample is nothing that the function could have been given. */
@@ -121,13 +131,15 @@ function sampleOf(schema: JsonSchema, samples: Samples, next: () => number, dept
   if (depth > DEPTH_MAX) return null;
   if (items) return [sampleOf(items, samples, next, depth + 1)];
   if (object)
-    return Object.fromEntries([...fieldSchemas(object)].map(([name, field]) => {
-      const value = sampleOf(field, samples, next, depth + 1);
-      if (turn !== 1) return [name, value];
-      // One sample leaves everything empty that may be.
-      const isRequired = Array.isArray(object.required) && object.required.includes(name);
-      return [name, typesOf(field).has("null") ? null : isRequired || "default" in field ? value : undefined];
-    }));
+    return Object.fromEntries(
+      [...fieldSchemas(object)].map(([name, field]) => {
+        const value = sampleOf(field, samples, next, depth + 1);
+        if (turn !== 1) return [name, value];
+        // One sample leaves everything empty that may be.
+        const isRequired = Array.isArray(object.required) && object.required.includes(name);
+        return [name, typesOf(field).has("null") ? null : isRequired || "default" in field ? value : undefined];
+      }),
+    );
   if (types.has("string")) return pick(samples.texts);
   if (types.has("number")) return pick([0.125, ...samples.numbers]);
   return types.has("integer") ? pick(samples.numbers.filter(Number.isInteger)) : pick([true, false]);
@@ -147,6 +159,7 @@ function withRemovedFields(value: unknown, removed: unknown): unknown {
   if (removed === undefined || typeof value !== "object" || value === null || Array.isArray(value)) return value;
   const fields = Object.entries(value).map(([name, field]) => [name, withRemovedFields(field, removed)]);
   return new Proxy(Object.fromEntries(fields), {
-    get: (target, key) => (typeof key === "symbol" || key === "toJSON" || key in target ? Reflect.get(target, key) : removed),
+    get: (target, key) =>
+      typeof key === "symbol" || key === "toJSON" || key in target ? Reflect.get(target, key) : removed,
   });
 }

@@ -18,7 +18,8 @@ export function compareIndexes(
       if (canonicalJson(before[field]) !== canonicalJson(after[field])) problem(field, `must not change: ${remedy}`);
   for (const field of indexedFields(before)) {
     const lost = lostValue(valuesOf(before.schema, field), valuesOf(after.schema, field));
-    if (lost !== undefined) problem("schema", `"${field}" is indexed or unique, so it must still allow ${lost}: ${remedy}`);
+    if (lost !== undefined)
+      problem("schema", `"${field}" is indexed or unique, so it must still allow ${lost}: ${remedy}`);
   }
   if (before.anyKey && !after.anyKey) problem("anyKey", "cannot be removed: objects with escaped keys may exist");
   if (before.deletable && !after.deletable)
@@ -54,10 +55,12 @@ const literalsOf = (schema: JsonSchema): unknown[] | undefined =>
 function lostValue(before: IndexedValues, after: IndexedValues): string | undefined {
   if (before.mayBeNull && !after.mayBeNull) return "null or no value";
   const types = typesOf({ anyOf: after.schemas });
-  const isKept = (type: string): boolean => type === "null" || types.has(type) || (type === "integer" && types.has("number"));
+  const isKept = (type: string): boolean =>
+    type === "null" || types.has(type) || (type === "integer" && types.has("number"));
   const type = [...typesOf({ anyOf: before.schemas })].find((each) => !isKept(each));
   if (type !== undefined) return `values of the type ${type}`;
-  const isAllowed = (value: unknown): boolean => after.schemas.some((each) => literalsOf(each)?.includes(value) ?? true);
+  const isAllowed = (value: unknown): boolean =>
+    after.schemas.some((each) => literalsOf(each)?.includes(value) ?? true);
   const literal = before.schemas.flatMap((each) => literalsOf(each) ?? []).find((value) => !isAllowed(value));
   return literal === undefined ? undefined : JSON.stringify(literal);
 }

@@ -66,7 +66,10 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
 
 /** The fields of all indexes and unique entries of a type. */
 export const indexedFields = ({ indexes = {}, unique = [] }: ObjectContract): string[] => [
-  ...new Set([...unique.flat(), ...Object.values(indexes).flatMap(({ by, order }) => [...by, ...order.map(orderPath)])]),
+  ...new Set([
+    ...unique.flat(),
+    ...Object.values(indexes).flatMap(({ by, order }) => [...by, ...order.map(orderPath)]),
+  ]),
 ];
 
 /** The first indexed field in which two values of an object differ. An index ignores the order of an array's items. */

@@ -195,6 +195,41 @@ describe("an index", () => {
     }
   });
 
+  test.each([z.iso.datetime(), z.string()])("reads few pages among thousands of times within seconds (%#)", (at) => {
+    const indexes = { newest: { order: ["-at"] }, oldest: { order: ["at"] } };
+    const list = (order: string) => ({
+      ...read,
+      input: z.object({}),
+      access: [{ query: "row", order: [order], limit: 20 }],
+    });
+    const objects = { row: { key: "{id}", schema: z.object({ at }), indexes } };
+    const log = compileContract({
+      name: "log",
+      title: "Log",
+      version: 1,
+      objects,
+      operations: { newest: list("-at"), oldest: list("at") },
+    });
+    if (!log.ok) throw new Error(JSON.stringify(log.error));
+    const changes = Array.from({ length: 4_000 }, (_, id) => ({
+      object: `row/${id}`,
+      before: null,
+      after: { at: new Date(1e12 + Math.max(1_000, id) * 3).toISOString() },
+    }));
+    const derived = deriveIndexWrites(log.value, changes, () => null);
+    if (derived.kind === "failed") throw new Error(derived.detail);
+    const pages = new Map(derived.writes.map(({ object, value }) => [object, value]));
+    for (const each of Object.values(log.value.operations)) {
+      const scope = resolveScope(
+        { contract: log.value, operation: each, input: {} },
+        facts,
+        (name) => pages.get(name) ?? null,
+      );
+      expect(scope.kind === "scope" && scope.access.size).toBe(20);
+      expect(scope.kind === "scope" && scope.reads.length - 20).toBeLessThanOrEqual(16);
+    }
+  });
+
   test("with pages that a compromised server wrote fails the request and throws nothing", () => {
     const request = { contract, operation: operation("list"), input: {} };
     const cycle = { entries: [[1, "a"]], children: [0, 0], height: 3 };

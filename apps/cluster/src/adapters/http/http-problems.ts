@@ -9,6 +9,7 @@ const PROBLEMS = {
   "encryption-required": { status: 400, title: "HTTPS is required" },
   "origin-not-allowed": { status: 403, title: "Requests from this origin are not allowed" },
   "request-timeout": { status: 408, title: "The request timed out" },
+  "precondition-failed": { status: 412, title: "Conditional requests are not supported" },
   "too-large": { status: 413, title: "The request is too large" },
   "target-too-long": { status: 414, title: "The request target is too long" },
   "expectation-failed": { status: 417, title: "The Expect header is not supported" },

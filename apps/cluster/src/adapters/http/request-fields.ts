@@ -16,6 +16,11 @@ export class RequestFields {
   origin: string | undefined = undefined;
   corsMethod: string | undefined = undefined;
   corsHeaders: string | undefined = undefined;
+  methodOverride: string | undefined = undefined;
+  ifMatch: string | undefined = undefined;
+  ifNoneMatch: string | undefined = undefined;
+  ifUnmodifiedSince: string | undefined = undefined;
+  contentRange: string | undefined = undefined;
 }
 
 export interface KnownField {
@@ -42,6 +47,13 @@ const KNOWN: readonly KnownField[] = [
   { key: "origin", name: "Origin", isList: true },
   { key: "corsMethod", name: "Access-Control-Request-Method", isList: true },
   { key: "corsHeaders", name: "Access-Control-Request-Headers", isList: true },
+  { key: "methodOverride", name: "X-HTTP-Method-Override", isList: true },
+  { key: "methodOverride", name: "X-HTTP-Method", isList: true },
+  { key: "methodOverride", name: "X-Method-Override", isList: true },
+  { key: "ifMatch", name: "If-Match", isList: true },
+  { key: "ifNoneMatch", name: "If-None-Match", isList: true },
+  { key: "ifUnmodifiedSince", name: "If-Unmodified-Since", isList: true },
+  { key: "contentRange", name: "Content-Range", isList: true },
 ];
 
 const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 }, (_, length) =>

@@ -66,14 +66,13 @@ export class ParameterValues {
     this.values[parameter.name] = this.#read(parameter, encoded);
   }
 
-  /** Unknown parameters are ignored, however they are written. */
-  readQuery(parameters: readonly Parameter[], query: string): void {
-    if (parameters.length === 0) return;
-    const given = splitQuery(query);
+  /** Removes what it reads from `given`. */
+  readQuery(parameters: readonly Parameter[], given: QueryString): void {
     for (const parameter of parameters) {
       const { name, isArray, isRequired, types, isFreeText } = parameter;
-      // `tag[]=a&tag[]=b` is how axios and jQuery write arrays.
-      const all = [...(given.get(name) ?? []), ...(isArray ? (given.get(`${name}[]`) ?? []) : [])];
+      const names = isArray ? [name, `${name}[]`, ...indexedNames(name, given)] : [name];
+      const all = names.flatMap((each) => given.get(each) ?? []);
+      for (const each of names) given.delete(each);
       // Forms and URL templates send an empty value for a field that is not set.
       const keepsEmpty = isRequired && !isArray && isFreeText;
       const texts = all
@@ -96,9 +95,20 @@ export class ParameterValues {
   }
 }
 
+/** `tag[0]`, `tag[1]` …, in the order of their numbers. */
+function indexedNames(name: string, given: QueryString): string[] {
+  const numberIn = (each: string): number => Number(each.slice(name.length + 1, -1));
+  return [...given.keys()]
+    .filter((each) => each.startsWith(name) && /^\[\d{1,9}\]$/.test(each.slice(name.length)))
+    .sort((left, right) => numberIn(left) - numberIn(right));
+}
+
 /** Values by name, still percent-encoded; undefined for a name without `=`. */
-function splitQuery(query: string): Map<string, (string | undefined)[]> {
-  const given = new Map<string, (string | undefined)[]>();
+export type QueryString = Map<string, (string | undefined)[]>;
+
+export function splitQuery(query: string): QueryString {
+  const given: QueryString = new Map();
+  if (query === "") return given;
   for (const pair of query.replaceAll("+", " ").split("&")) {
     const equals = pair.indexOf("=");
     const name = decode(equals < 0 ? pair : pair.slice(0, equals));

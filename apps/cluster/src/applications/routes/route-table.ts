@@ -13,6 +13,7 @@ import {
 } from "@redoubt/application";
 import { Cors } from "./cors.ts";
 import { type Parameter, parameterFor } from "./parameters.ts";
+import { InputFields } from "./unread-fields.ts";
 
 export interface OwnRoute {
   readonly operation: string;
@@ -22,6 +23,7 @@ export interface OwnRoute {
   /** A string is a literal segment. */
   readonly segments: readonly (string | Parameter)[];
   readonly query: readonly Parameter[];
+  readonly fields: InputFields;
   readonly readsBody: boolean;
   readonly bodyField: string | undefined;
   readonly status: number;
@@ -49,6 +51,7 @@ export class RouteTable {
   /** By the number of segments; a route with a literal segment comes before one with a parameter in its place. */
   readonly #routes = new Map<number, OwnRoute[]>();
   readonly #publicUrlFields = new Map<string, readonly string[]>();
+  readonly #fields = new Map<string, InputFields>();
 
   constructor(contract: HttpContract) {
     this.cors = contract.cors && new Cors(contract.cors);
@@ -57,6 +60,7 @@ export class RouteTable {
     for (const operation of Object.values(contract.operations)) {
       const filled = publicUrlFields(operation.input);
       if (filled.length > 0) this.#publicUrlFields.set(operation.name, filled);
+      this.#fields.set(operation.name, inputFieldsOf(operation, []));
       if (operation.route) routes.push(ownRoute(contract, operation, operation.route));
     }
     for (const route of routes.sort((a, b) => rankOf(a).localeCompare(rankOf(b)))) {
@@ -68,6 +72,11 @@ export class RouteTable {
   /** Undefined when the operation has no `publicUrl()` field. */
   publicUrlFieldsOf(operation: string): readonly string[] | undefined {
     return this.#publicUrlFields.size === 0 ? undefined : this.#publicUrlFields.get(operation);
+  }
+
+  /** For `POST /v1/operations/{name}`, which reads only its body. */
+  fieldsOf(operation: string): InputFields | undefined {
+    return this.#fields.get(operation);
   }
 
   /** `path` and `query` are percent-encoded as they came. */
@@ -100,6 +109,15 @@ function decodedOrRaw(segment: string): string {
 
 const rankOf = ({ segments }: OwnRoute): string => segments.map((each) => (typeof each === "string" ? 0 : 1)).join("");
 
+/** The fields that a client can set. */
+function inputFieldsOf({ input }: OperationContract, inQuery: readonly string[]): InputFields {
+  const filled = publicUrlFields(input);
+  return new InputFields(
+    [...fieldSchemas(input).keys()].filter((name) => !filled.includes(name)),
+    inQuery,
+  );
+}
+
 function ownRoute(contract: HttpContract, operation: OperationContract, route: OperationRoute): OwnRoute {
   const { input } = operation;
   const { query, readsBody } = routeFields(route, input);
@@ -116,6 +134,7 @@ function ownRoute(contract: HttpContract, operation: OperationContract, route: O
       return name === undefined ? segment : parameter(name);
     }),
     query: query.map(parameter),
+    fields: inputFieldsOf(operation, query),
     readsBody,
     bodyField: route.body,
     status: route.status ?? 200,

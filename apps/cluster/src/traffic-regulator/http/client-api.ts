@@ -14,17 +14,11 @@ import { clientAddress, TrustedProxies } from "./client-address.ts";
 import type { Connection } from "./connection.ts";
 import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
-import {
-  checkInput,
-  mediaTypeProblem,
-  parseBody,
-  type RequestInput,
-  tooLarge,
-  type ValidateInput,
-} from "./request-input.ts";
+import { checkInput, type RequestInput, tooLarge, type ValidateInput } from "./request-input.ts";
 import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
-import { routeInput, withPublicUrl } from "./routing/route-input.ts";
+import { operationInput, routeInput, withPublicUrl } from "./routing/route-input.ts";
 import { findRoute, type Route } from "./routing/routes.ts";
+import { unsupportedHeader } from "./unsupported-headers.ts";
 
 export interface LookUpRequest {
   readonly exchange: string;
@@ -306,9 +300,13 @@ class Exchanges {
     routes: RouteTable,
   ): void {
     const route = call.kind === "own" ? call.route : undefined;
+    const unsupported = unsupportedHeader(request.line.method, request.fields);
+    if (unsupported) {
+      connection.answer(errorAnswer(route?.errors, httpProblemResponse(unsupported)));
+      return;
+    }
     if (this.#isFull(connection, route)) return;
-    const cost =
-      request.body === "too-large" ? 0 : requestCost(request.body, call.kind === "own" ? call.query.length : 0);
+    const cost = request.body === "too-large" ? 0 : requestCost(request.body, call.query.length);
     const charge = cost === 0 ? undefined : this.#shares.charge(this.#shareOf(sender), cost, performance.now());
     if (cost > 0 && !charge) {
       this.#throttle(connection, route, OVER_SHARE);
@@ -332,7 +330,10 @@ class Exchanges {
 
   #input({ fields, body }: HttpRequest, call: OperationCall, operation: string, routes: RouteTable): RequestInput {
     if (body === "too-large") return tooLarge(this.#limits.bodyBytesMax);
-    const parsed = call.kind === "own" ? routeInput(call, fields, body) : (mediaTypeProblem(fields) ?? parseBody(body));
+    const parsed =
+      call.kind === "own"
+        ? routeInput(call, fields, body)
+        : operationInput(routes.fieldsOf(operation), call.query, fields, body);
     if (!parsed.ok) return parsed;
     const input = withPublicUrl(parsed.value, routes.publicUrlFieldsOf(operation), this.publicUrl);
     return checkInput(input, operation, this.#ports.validateInput);

@@ -62,22 +62,24 @@ describe("a request becomes one input:", () => {
     ["GET /?limit=&tag=&ids=&done=", "", "list", {}],
     ["GET /?done&_=1&%zz=%&__proto__=1&utm=a&utm=b", "", "list", { done: true }],
     ["GET /?ids=1&ids=2&ids%5B%5D=3", "", "list", { ids: [1, 2, 3] }],
+    ["GET /?ids%5B0%5D=7&ids[10]=9&ids[2]=8", "", "list", { ids: [7, 8, 9] }],
+    ["GET /?_limit=1&utm_tag=a&page_size=3&_method=get", "{}", "list", {}],
     ["GET /?tag=a+b%2Bc%26%F0%9F%90%89=d", "", "list", { tag: "a b+c&🐉=d" }],
     ["GET /?page=07", "", "list", { page: "07" }],
     ["GET /?page=7", "", "list", { page: 7 }],
     ["GET /?page=null", "", "list", { page: null }],
-    ["GET /", '{"limit":1', "list", {}],
+    ["GET /", '{"other":1', "list", {}],
     ["GET /notes/search?q=", "", "search", { q: "", in: [] }],
     ["GET /notes/%73earch/?q=a", "", "search", { q: "a", in: [] }],
     ["GET /notes/a%2Fb+%C3%A9%2541", "", "read", { id: "a/b+é%41" }],
     ["GET /notes/7/?id=8", "", "read", { id: "7" }],
     ["GET /other/7", "", "visit", { code: "other", n: 7 }],
     ["PATCH /notes/search", "", "edit", { id: "search" }],
-    ["PATCH /notes/a?notify=1&text=q", '{"id":"b","notify":false}', "edit", { id: "a", notify: true }],
+    ["PATCH /notes/a?notify=1&other=q", '{"id":"b","notify":false}', "edit", { id: "a", notify: true }],
     ["PUT /notes/a/tags", '["x"]', "tag", { id: "a", tags: ["x"] }],
     ["DELETE /notes?tag=a", "", "clear", { tag: "a" }],
     ["DELETE /notes", '{"tag":"a"}', "clear", { tag: "a" }],
-    ["POST /transfers?note=x", '{"amount":5}', "transfer", { amount: 5 }],
+    ["POST /transfers?amount=5", '{"amount":5}', "transfer", { amount: 5 }],
   ])("%s %s", async (line, body, operation, input) => {
     const { ask } = await start();
     expect(JSON.parse((await ask(line, body)).body)).toEqual([operation, input]);
@@ -89,6 +91,19 @@ describe("a request becomes one input:", () => {
     ["GET /?limit=0x10", "", "/limit"],
     ["GET /?ratio=1e999", "", "/ratio"],
     ["GET /?tag=a&tag=b", "", "/tag: expected one value"],
+    ["GET /?tag[]=a", "", "/tag: expected tag=value in the query string, got another notation"],
+    ["GET /?ratio=1&ratio[gte]=2", "", "/ratio"],
+    ["GET /?ids[0][a]=1", "", "/ids"],
+    ["GET /?ids.0=1", "", "/ids"],
+    ["GET /?filter[tag]=a", "", "/tag"],
+    ["GET /?tag!=a", "", "/tag"],
+    ["GET /?limit=1&amp;tag=a", "", "/tag"],
+    ["DELETE /notes?Tag=a", "", "/tag"],
+    ["GET /", '{"tag":"a"}', "/tag: expected tag=value in the query string, got it in the body"],
+    ["GET /", "tag=a", "/tag"],
+    ["POST /transfers?note=x", '{"amount":5}', "/note: expected it in the path or the JSON body"],
+    ["POST /v1/operations/clear?tag=a", "{}", "/tag"],
+    ["POST /notes?_method=DELETE", '{"text":"a"}', "_method"],
     ["GET /?ids=1&ids=x", "", "/ids/1"],
     ["GET /?done=maybe", "", "/done"],
     ["GET /?tag=%ff", "", "/tag: expected percent-encoded UTF-8"],
@@ -102,6 +117,23 @@ describe("a request becomes one input:", () => {
     const { ask } = await start();
     const answer = await ask(line, body, [JSON_TYPE]);
     expect([answer.status, JSON.parse(answer.body).detail]).toEqual([400, expect.stringContaining(detail)]);
+  });
+
+  test.each([
+    ["PATCH /notes/a", 'If-Match: "7"', 412],
+    ["DELETE /notes/a", "if-match: *", 412],
+    ["POST /v1/operations/clear", "If-None-Match: *", 412],
+    ["PATCH /notes/a", "If-Unmodified-Since: Sat, 29 Oct 1994 19:43:31 GMT", 412],
+    ["PATCH /notes/a", "Content-Range: bytes 0-1/9", 400],
+    ["PATCH /notes/a", "X-HTTP-Method-Override: DELETE", 400],
+    ["PATCH /notes/a", "X-HTTP-Method: DELETE", 400],
+    ["PATCH /notes/a", "X-Method-Override: patch", 200],
+    ["PATCH /notes/a", 'If-None-Match: "7"', 200],
+    ["GET /notes/a", "If-None-Match: *", 200],
+    ["GET /notes/a", "Range: bytes=0-1", 200],
+  ])("%s with %s is %i", async (line, header, status) => {
+    const { ask } = await start();
+    expect((await ask(line, "{}", [JSON_TYPE, header])).status).toBe(status);
   });
 
   test("the media type matters only for a body that is read", async () => {

@@ -3,7 +3,7 @@ import type { RouteMatch, RouteTable } from "../../../applications/routes/route-
 
 export type Route =
   | RouteMatch
-  | { readonly kind: "operation"; readonly operation: string }
+  | { readonly kind: "operation"; readonly operation: string; readonly query: string }
   | { readonly kind: "request"; readonly requestId: string }
   | { readonly kind: "openapi" | "health" | "ready" | "server" | "unknown" }
   | { readonly kind: "method"; readonly allow: string };
@@ -25,7 +25,7 @@ export function findRoute(method: string, url: string, ownRoutes: RouteTable): R
   if (path.startsWith(OPERATIONS)) {
     const operation = lastSegment(path, OPERATIONS);
     if (operation === undefined) return { kind: "unknown" };
-    return method === "POST" ? { kind: "operation", operation } : only("POST");
+    return method === "POST" ? { kind: "operation", operation, query: url.slice(path.length + 1) } : only("POST");
   }
   const isRead = method === "GET" || method === "HEAD";
   if (path.startsWith(REQUESTS)) {
