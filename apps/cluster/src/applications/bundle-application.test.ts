@@ -197,3 +197,13 @@ describe("an application is refused", () => {
     expect(await problemsOf({ contract, acceptance: ACCEPTANCE })).toContain("Access to this API has been restricted");
   });
 });
+
+test("an upgrade that changes one value of a unique field is refused", async () => {
+  const contract = CONTRACT.replace('key: "{name}",', 'key: "{name}", version: 2, unique: [["value"]],');
+  const upgrades = `
+const LOST = 4711;
+export const upgrades = { counter: { 2: ({ value }) => ({ value: value === LOST ? 0 : value }) } };`;
+  expect(await problemsOf({ contract, execution: EXECUTION + upgrades, acceptance: ACCEPTANCE + upgrades })).toContain(
+    'object counter|upgrades|the upgrade to version 2 changes "value" (4711 becomes 0)',
+  );
+});
