@@ -23,6 +23,7 @@ export * from "./contract/contract-json.ts";
 export * from "./contract/define-contract.ts";
 export * from "./contract/http-contract.ts";
 export { inputProblems, sealedInputProblems } from "./contract/input-problems.ts";
+export { nearestName } from "./contract/nearest.ts";
 export * from "./contract/refusal-problem.ts";
 export { type Narrowing, projected } from "./contract/schema/schema-inclusion.ts";
 export { definitionName, mapSchemas } from "./contract/schema/schema-walk.ts";

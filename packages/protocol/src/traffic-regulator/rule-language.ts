@@ -9,8 +9,12 @@ export interface RuleRequest {
   readonly clientId: string;
   /** Normalised: an IPv6 host is its /64. */
   readonly address: string;
+  /** As it was sent. */
   readonly inputText: string;
 }
+
+/** The request's input as handlers see it. */
+export type NormalInputOf = (request: RuleRequest) => string;
 
 /** Evaluation steps that the enforced rules may spend on one request. Rules that only count get as many again. @limit Screening rules */
 export const RULE_STEPS_MAX = 5_000_000;
@@ -25,15 +29,21 @@ export class RuleScope {
   steps = RULE_STEPS_MAX;
   /** Unique in the process, so that values derived from another request are never reused. */
   readonly serial = ++scopes;
+  readonly #normalInputOf: NormalInputOf;
   #input: unknown;
 
-  constructor(request: RuleRequest, roles: readonly string[]) {
+  constructor(
+    request: RuleRequest,
+    roles: readonly string[],
+    normalInputOf: NormalInputOf = ({ inputText }) => inputText,
+  ) {
+    this.#normalInputOf = normalInputOf;
     this.request = request;
     this.roles = roles;
   }
 
   get input(): unknown {
-    this.#input ??= parsedInput(this.request.inputText);
+    this.#input ??= parsedInput(this.#normalInputOf(this.request));
     return this.#input;
   }
 }

@@ -148,7 +148,8 @@ function registerWriting(rule: Command): void {
       const edited = await administer(options.data, async (administration) => {
         const current = await findRule(administration, name);
         const { expression = current.expression, action = current.action, reason, skipBacktest } = options;
-        await checkExpression(administration, expression);
+        // A saved expression may name a field that the current version lacks.
+        if (expression !== current.expression) await checkExpression(administration, expression);
         const definition = { ...settingsOf(options, current), name, expression, action };
         return administration.rules.save.mutate({ rule: definition, revision: current.revision, reason, skipBacktest });
       });

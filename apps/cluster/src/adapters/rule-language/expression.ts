@@ -34,9 +34,13 @@ export const compileExpression: CompileExpression = (expression) => {
   }
 };
 
-function compile(expression: string): CompiledExpression {
+export function parseExpression(expression: string): ReturnType<Environment["parse"]> {
   environment ??= createEnvironment();
-  const { ast, check } = environment.parse(expression);
+  return environment.parse(expression);
+}
+
+function compile(expression: string): CompiledExpression {
+  const { ast, check } = parseExpression(expression);
   const { valid, type, error } = check();
   if (!valid) throw error;
   const notBoolean = new Fault(ast, "the expression must be true or false");
@@ -81,7 +85,7 @@ function faultOf(input: string, error: unknown): Fault {
 }
 
 /** The operations outside of which the expression is false, if its comparisons with `operation` show that. */
-function operationsOf(node: ASTNode): string[] | undefined {
+export function operationsOf(node: ASTNode): string[] | undefined {
   if (node.op === "&&" || node.op === "||") {
     const [left, right] = node.args.map(operationsOf);
     if (node.op === "||") return left && right && [...new Set([...left, ...right])];

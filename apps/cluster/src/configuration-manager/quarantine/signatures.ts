@@ -18,6 +18,7 @@ import {
   trimOldest,
 } from "@redoubt/shared";
 import { z } from "zod";
+import { type InputForms, inputFormsOf } from "../../applications/input-forms.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import {
   type Actor,
@@ -47,8 +48,12 @@ export interface SignaturesParts {
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly regulator: Pick<RegulatorLink, "name" | "setSwitches">;
   readonly server: Pick<ServerProcess, "send">;
-  /** The contracts of all known versions. */
-  readonly applications: { readonly contracts: readonly ContractJson[] };
+  readonly applications: {
+    /** The contracts of all known versions. */
+    readonly contracts: readonly ContractJson[];
+    readonly current: string;
+    contractOf(hash: string): ContractJson;
+  };
 }
 
 interface ModeChange {
@@ -154,9 +159,10 @@ export class Signatures {
 
   async #learnedMatcher(id: string): Promise<BacktestOrder["matches"]> {
     const { pattern } = await this.#learned(id);
+    const { normaliseInput } = this.#inputForms();
     return ({ operation, clientId: principal, inputText }) =>
       operation === pattern.operation &&
-      matchesPattern(pattern, { operation, principal, input: JSON.parse(inputText) });
+      matchesPattern(pattern, { operation, principal, input: JSON.parse(normaliseInput(operation, inputText)) });
   }
 
   async #exactMatcher(id: string): Promise<BacktestOrder["matches"]> {
@@ -164,8 +170,14 @@ export class Signatures {
     if (!row) throw notFound();
     const payload = await this.#parts.database.answering((store) => store.quarantine.payload(row.requestId ?? ""));
     if (!payload) throw new AdministrationError("refused", "The attack's payload is no longer stored.");
-    const text = Buffer.from(payload).toString("utf8");
-    return ({ operation, inputText }) => operation === row.operation && inputText === text;
+    const { normaliseInput } = this.#inputForms();
+    const text = normaliseInput(row.operation, Buffer.from(payload).toString("utf8"));
+    return ({ operation, inputText }) => operation === row.operation && normaliseInput(operation, inputText) === text;
+  }
+
+  #inputForms(): InputForms {
+    const { applications } = this.#parts;
+    return inputFormsOf(applications.contractOf(applications.current));
   }
 
   async setMode({ signatureId: id, mode, skipBacktest }: ModeChange, actor: Actor): Promise<{ mode: LearnedMode }> {

@@ -3,10 +3,12 @@
  * and replicates them with it. Hits are counted by the regulator and added up here.
  */
 import { setTimeout } from "node:timers/promises";
+import type { ContractJson } from "@redoubt/application";
 import type { ManagerOpening, RuleRow } from "@redoubt/database";
-import { expressionErrorText, RuleMatcher, RuleScope } from "@redoubt/protocol";
+import { type ExpressionError, expressionErrorText, RuleMatcher, RuleScope } from "@redoubt/protocol";
 import { type RuleCounts, trimOldest } from "@redoubt/shared";
-import { compileExpression } from "../../adapters/rule-language/index.ts";
+import { checkInputFields, compileExpression } from "../../adapters/rule-language/index.ts";
+import { inputFormsOf } from "../../applications/input-forms.ts";
 import {
   type Actor,
   AdministrationError,
@@ -41,7 +43,7 @@ export interface RulesParts {
   readonly regulator: Pick<RegulatorLink, "setRules" | "readRuleCounts" | "readInputs">;
   readonly applications: {
     readonly current: string;
-    contractOf(hash: string): { readonly operations: Readonly<Record<string, unknown>> };
+    contractOf(hash: string): ContractJson;
   };
   readonly server: {
     readonly log: { error(fields: object, message: string): void };
@@ -89,10 +91,7 @@ export class Rules {
 
   check(expression: string): ExpressionCheck {
     const compiled = compileExpression(expression);
-    if (!compiled.ok) {
-      const { line, column, start, end, cause } = compiled.error;
-      return { error: { line, column, start, end, cause }, warnings: [] };
-    }
+    if (!compiled.ok) return invalid(compiled.error);
     const { applications } = this.#parts;
     const known = applications.contractOf(applications.current).operations;
     const { operations } = compiled.value;
@@ -100,7 +99,10 @@ export class Rules {
       .filter((name) => !Object.hasOwn(known, name))
       .map((name) => `The application has no operation "${name}".`);
     if (operations?.length === 0) warnings.push("No operation can satisfy this expression.");
-    return { error: null, warnings };
+    // Older bundles have no rules, and pass unknown fields on.
+    const inputs = new Map(Object.entries(known).map(([name, { input, rules }]) => [name, rules ? input : {}]));
+    const fields = checkInputFields(expression, inputs);
+    return fields.error ? invalid(fields.error) : { error: null, warnings: [...warnings, ...fields.warnings] };
   }
 
   /** @param revision the revision that was edited; null to create a rule */
@@ -184,6 +186,8 @@ export class Rules {
   /** Backtests a predicate, saved or not, with the matcher that the regulator enforces with. */
   backtest(predicate: RulePredicate & { name?: string | undefined }, actor: Actor): Backtest {
     const matcher = new RuleMatcher(compileOrRefuse(predicate.expression), predicate.rate ?? undefined);
+    const { applications } = this.#parts;
+    const { normaliseInput } = inputFormsOf(applications.contractOf(applications.current));
     // Requests are logged as they complete, which is not quite the order in which they arrived.
     let clock = 0;
     return this.backtests.start(
@@ -192,7 +196,8 @@ export class Rules {
         matches: (request, reportError) => {
           if (!matcher.appliesTo(request.operation)) return false;
           clock = Math.max(clock, request.at);
-          const { isMatch, error } = matcher.match(new RuleScope(request, request.roles), clock);
+          const scope = new RuleScope(request, request.roles, (sent) => normaliseInput(sent.operation, sent.inputText));
+          const { isMatch, error } = matcher.match(scope, clock);
           if (error) reportError(expressionErrorText(error));
           return isMatch;
         },
@@ -276,6 +281,11 @@ export class Rules {
     return result;
   }
 }
+
+const invalid = ({ line, column, start, end, cause }: ExpressionError): ExpressionCheck => ({
+  error: { line, column, start, end, cause },
+  warnings: [],
+});
 
 const authorOf = ({ name, via }: Actor, { reason }: Change): Author => ({
   name,

@@ -11,22 +11,22 @@ export interface ExactMatch {
 }
 
 /** Undefined if the request goes on like any other. */
-export function screenExact(
-  { logs, application, attribution }: AdmissionContext,
-  record: AdmittedRecord,
-): ExactMatch | undefined {
+export function screenExact(regulator: AdmissionContext, record: AdmittedRecord): ExactMatch | undefined {
+  const { logs, application, attribution, admission } = regulator;
   const { clientId } = record;
   // The same input means something different for each end user, so one user must not get it refused for all.
-  const signature = isEndUser(clientId) ? undefined : attribution.quarantine.match(record);
+  if (isEndUser(clientId)) return undefined;
+  const signature = attribution.quarantine.match(record) ?? admission.spellings.match(regulator, record);
   if (!signature) return undefined;
   const attack = logs.malformed(signature.requestId);
   // Either the input or that version may have been at fault.
   if (attack && attack.applicationVersion !== application.version)
     return { signature, action: "test-under-this-version" };
   // A reviewer confirmed what a rule had stopped, which no acceptance test may be able to see.
-  if (attack?.reason === "rule") return { signature, action: "reject" };
-  if (attack?.clientId === clientId || !attribution.inGoodStanding.has(clientId))
-    return { signature, action: "reject" };
+  const isProved =
+    attack?.reason === "rule" || attack?.clientId === clientId || !attribution.inGoodStanding.has(clientId);
+  // Another spelling is tested, because the attack may have failed by what normalising drops, such as padding.
+  if (isProved && signature.inputDigest === record.inputDigest) return { signature, action: "reject" };
   // Otherwise an attacker could get a client blocked, by sending a request that only that client may make.
   return attribution.harmlessCopies.has(record) ? undefined : { signature, action: "test-for-this-client" };
 }

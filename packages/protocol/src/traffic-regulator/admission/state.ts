@@ -5,6 +5,7 @@ import type { BaseContext } from "../context.ts";
 import type { LifecycleEntry, LifecycleState } from "../lifecycle/index.ts";
 import type { RequestLogs } from "../logs/index.ts";
 import type { CompileExpression } from "../rule-language.ts";
+import { AttackSpellings } from "./attack-spellings.ts";
 import { InvalidRequestLimiter } from "./invalid-requests.ts";
 import { LoadShedding } from "./load-shedding.ts";
 import { RuleLane } from "./rules/rule-lane.ts";
@@ -18,6 +19,7 @@ export interface AdmissionState {
   readonly shedding: LoadShedding;
   readonly rules: RuleSet;
   readonly ruleLane: RuleLane;
+  readonly spellings: AttackSpellings;
 }
 
 /** What this folder needs besides its own state. It cannot see leases, and starts requests only through `entry`. */
@@ -39,4 +41,5 @@ export const createAdmissionState = (
   shedding: new LoadShedding(),
   rules: new RuleSet(compile),
   ruleLane: new RuleLane(),
+  spellings: new AttackSpellings(),
 });

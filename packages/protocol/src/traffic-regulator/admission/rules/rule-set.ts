@@ -1,5 +1,6 @@
 /** The regulator's screening rules: compiled once, indexed by operation and value, and with their hit counts. */
 import { type ActiveRule, type RequestId, type RuleCounts, type RuleHit, ruleActions } from "@redoubt/shared";
+import { normalInputOf } from "../../input-forms.ts";
 import {
   type CompileExpression,
   type ExpressionError,
@@ -8,6 +9,7 @@ import {
   type RuleRequest,
   RuleScope,
 } from "../../rule-language.ts";
+import type { RegulatedApplication } from "../../types.ts";
 import { RuleIndex } from "./rule-index.ts";
 import { RuleMatcher } from "./rule-matcher.ts";
 
@@ -98,10 +100,11 @@ export class RuleSet {
     request: RuleRequest & { readonly requestId: RequestId },
     roles: readonly string[],
     { now, wall }: { readonly now: number; readonly wall: number },
+    application: RegulatedApplication,
   ): Ruling | undefined {
     const index = this.#byOperation.get(request.operation) ?? this.#general;
     if (index.rules.length === 0) return undefined;
-    const scope = new RuleScope(request, roles);
+    const scope = new RuleScope(request, roles, (sent) => normalInputOf(application, sent));
     let ruling: Ruling | undefined;
     let hit: RuleHit | undefined;
     let isRefilled = false;

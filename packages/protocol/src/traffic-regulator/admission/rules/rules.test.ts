@@ -2,7 +2,7 @@ import type { ActiveRule, InputPage, ReadLogMessage, RequestId, RuleCounts } fro
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { VerifiedInputs } from "../../logs/verified-inputs.ts";
-import { configurationOf, Stage } from "../../stage.test-support.ts";
+import { application, configurationOf, Stage } from "../../stage.test-support.ts";
 import type { AdmittedRecord } from "../../types.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
@@ -32,6 +32,14 @@ function read(stage: Stage, query: Partial<ReadLogMessage>) {
 const countsOf = (stage: Stage) => read(stage, { withRuleCounts: true }).ruleCounts;
 const idOf = (stage: Stage, exchange: string) =>
   stage.responses.get(exchange)?.headers["redoubt-request-id"] as RequestId;
+
+test("a rule sees the input as handlers do, and the request runs as it was sent", () => {
+  const lowering = { ...application, normaliseInput: (_operation: string, text: string) => text.toLowerCase() };
+  const stage = configure(new Stage({}, { application: lowering }), rule("reject"));
+  expect(stage.status(stage.admit("alice", { object: "A" }))).toBe(403);
+  stage.admit("alice", { object: "B" });
+  expect(stage.journal.findLast(({ kind }) => kind === "admitted")).toMatchObject({ inputText: '{"object":"B"}' });
+});
 
 describe("actions", () => {
   test("reject answers 403 without naming the rule, logs it, and blocks nobody", () => {

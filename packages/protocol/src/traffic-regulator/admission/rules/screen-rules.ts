@@ -19,7 +19,8 @@ export function screenRules(
   record: AdmittedRecord,
   roles: readonly string[],
 ): RuleOutcome {
-  const ruling = isScreened(record) ? regulator.admission.rules.screen(record, roles, regulator.step) : undefined;
+  const { admission, step, application } = regulator;
+  const ruling = isScreened(record) ? admission.rules.screen(record, roles, step, application) : undefined;
   switch (ruling?.rule.action) {
     case "reject":
       return rejection(record, ruling);

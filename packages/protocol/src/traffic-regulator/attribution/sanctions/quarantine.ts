@@ -63,6 +63,12 @@ export class Quarantine {
   readonly #exact = new Map<string, MalformedSignature>();
   /** Kept, because every checkpoint needs these megabytes. */
   #signaturesJson: EncodedJson | undefined;
+  /** Counts the changes of the signatures. */
+  revision = 0;
+
+  get signatures(): Iterable<MalformedSignature> {
+    return this.#signatures.values();
+  }
 
   /** Sets the allow list, which overrides every block and nothing else. */
   allow(allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] }): void {
@@ -147,6 +153,7 @@ export class Quarantine {
       if (oldest !== undefined) this.revoke(oldest);
     }
     this.#signaturesJson = undefined;
+    this.revision++;
     this.#signatures.set(signature.signature, signature);
     switch (signature.kind) {
       case "exact-digest":
@@ -161,6 +168,7 @@ export class Quarantine {
     const signature = this.#signatures.get(name);
     if (!signature) return;
     this.#signaturesJson = undefined;
+    this.revision++;
     this.#signatures.delete(name);
     this.#exact.delete(`${signature.operation} ${signature.inputDigest}`);
   }
