@@ -11,6 +11,7 @@ import { legitimateRequests } from "../../examples/vulnerable-shop/traffic/legit
  * @property {number} requests
  * @property {number} falsePositives an enforced signature matched, or the cluster did not serve the request
  * @property {number} suspectLane a signature of the suspect lane matched
+ * @property {number} suspectLaneAsNewCaller one would have matched for a caller without verified requests
  * @property {number} suspectLaneInCluster the cluster did run it in the suspect lane
  * @property {string} [example] the first false positive
  */
@@ -64,12 +65,14 @@ export async function countFalsePositives(shop, screen, counts) {
         requests: 0,
         falsePositives: 0,
         suspectLane: 0,
+        suspectLaneAsNewCaller: 0,
         suspectLaneInCluster: 0,
       };
       tallies.set(request.operation, tally);
       const [action, answer] = [screen(request.client, request), answers[index]];
       tally.requests++;
       if (action === "suspect-lane") tally.suspectLane++;
+      if (screen("newcomer", request) === "suspect-lane") tally.suspectLaneAsNewCaller++;
       if (answer && actions.get(answer.requestId) === "suspect-lane") tally.suspectLaneInCluster++;
       if (action !== "rejected" && answer?.isVerified !== false) continue;
       tally.falsePositives++;

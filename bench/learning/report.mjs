@@ -17,6 +17,7 @@
  * @property {number} throughCluster of these, also sent to the cluster
  * @property {number} falsePositives
  * @property {number} suspectLane fraction of `requests` that a lane signature matched
+ * @property {number} suspectLaneAsNewCaller the same, had a caller without verified requests sent them
  * @property {number} suspectLaneInCluster fraction of `throughCluster` that ran in the lane
  *
  * @typedef {object} Figures
@@ -28,6 +29,7 @@
 
 const COVERED_MIN = 0.8;
 const STOPPED_MEAN_MIN = 0.6;
+const LEGITIMATE_IN_LANE_BELOW = 0.03;
 const FLOOD_RATIO_MIN = 0.7;
 /** Sums of fractions are not exact. */
 const EPSILON = 1e-9;
@@ -49,6 +51,11 @@ export function targetsOf(figures) {
   const isStopped = meanStopped(figures) + EPSILON >= STOPPED_MEAN_MIN;
   targets.push([`stopped is at least ${STOPPED_MEAN_MIN} on average`, isStopped]);
   targets.push(["there are no false positives", legitimate.falsePositives === 0]);
+  const isLaneRare = legitimate.suspectLane < LEGITIMATE_IN_LANE_BELOW;
+  targets.push([
+    `under ${percent(LEGITIMATE_IN_LANE_BELOW)} of the legitimate requests match a signature of the suspect lane`,
+    isLaneRare,
+  ]);
   if (flood) {
     targets.push(["flood: no variant succeeds", !flood.outcomes.exploited]);
     targets.push(["flood: honest clients get no errors", flood.honestErrors === 0]);
@@ -92,6 +99,7 @@ export function linesOf(figures) {
     `${legitimate.requests} legitimate requests went through the regulator's matcher in this process, with the cluster's signatures.`,
     `${legitimate.throughCluster} of them also went through the cluster. False positives in either: ${legitimate.falsePositives}.`,
     `Signatures of the suspect lane matched ${percent(legitimate.suspectLane)} of them. The cluster ran ${percent(legitimate.suspectLaneInCluster)} of its share in the lane.`,
+    `From a caller without verified requests, ${percent(legitimate.suspectLaneAsNewCaller)} would have matched.`,
   );
   if (flood) {
     const outcomes = Object.entries(flood.outcomes).map(([outcome, count]) => `${count} ${outcome}`);

@@ -12,7 +12,14 @@ const vulnerability: Vulnerability = {
   exploited: 0,
   legitimateSuspectLane: 0,
 };
-const legitimate = { requests: 100, throughCluster: 10, falsePositives: 0, suspectLane: 0, suspectLaneInCluster: 0 };
+const legitimate = {
+  requests: 100,
+  throughCluster: 10,
+  falsePositives: 0,
+  suspectLane: 0.029,
+  suspectLaneAsNewCaller: 0.1,
+  suspectLaneInCluster: 0,
+};
 const flood = {
   addresses: 100,
   variantsPerSecond: 200,
@@ -36,6 +43,7 @@ test.each<[string, Partial<Figures>]>([
   ["add up to at least 0.8", withVulnerability({ suspectLane: 0.08 })],
   ["0.6 on average", withVulnerability({ stopped: 0.58, suspectLane: 0.42 })],
   ["no false positives", { legitimate: { ...legitimate, falsePositives: 1 } }],
+  ["under 3.0 %", { legitimate: { ...legitimate, suspectLane: 0.03 } }],
   ["flood: no variant succeeds", { flood: { ...flood, outcomes: { exploited: 1 } } }],
   ["get no errors", { flood: { ...flood, honestErrors: 1 } }],
   ["0.7 of their throughput", { flood: { ...flood, ratio: 0.699 } }],

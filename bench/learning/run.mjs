@@ -109,13 +109,14 @@ async function measure(cluster) {
   const tallies = await countFalsePositives(shop, screen, { requests, throughCluster });
   for (const [operation, { example }] of tallies)
     if (example) log(`false positive: ${operation} ${example.slice(0, 500)}`);
-  /** @param {"falsePositives" | "suspectLane" | "suspectLaneInCluster"} field */
+  /** @param {"falsePositives" | "suspectLane" | "suspectLaneAsNewCaller" | "suspectLaneInCluster"} field */
   const total = (field) => [...tallies.values()].reduce((sum, tally) => sum + tally[field], 0);
   const legitimate = {
     requests,
     throughCluster,
     falsePositives: total("falsePositives"),
     suspectLane: total("suspectLane") / requests,
+    suspectLaneAsNewCaller: total("suspectLaneAsNewCaller") / requests,
     suspectLaneInCluster: total("suspectLaneInCluster") / throughCluster,
   };
   const vulnerabilities = attacked.map(({ name, operation, detected, learningMs, variants }) => {

@@ -25,6 +25,10 @@ export interface TextPattern {
   readonly parts: readonly TextPart[];
   readonly atStart?: boolean;
   readonly atEnd?: boolean;
+  /** No letter, digit or underscore precedes the match. */
+  readonly atWordStart?: boolean;
+  /** None follows it. */
+  readonly atWordEnd?: boolean;
   readonly ignoreCase?: boolean;
   /** A harmless sequence, such as an escaped character. It is replaced with an ordinary letter before matching. */
   readonly except?: string;
@@ -52,6 +56,8 @@ export type Condition = { readonly path: FieldPath } & (
   | { readonly kind: "unknown-field"; readonly known: readonly string[] }
   /** The value is not the caller's name or, with `isPart`, does not contain it. */
   | { readonly kind: "other-caller"; readonly isPart: boolean }
+  /** The caller is none of these principals, who have had such requests verified. The path is empty. */
+  | { readonly kind: "unknown-caller"; readonly known: readonly string[] }
   /** Another value, at `other`, is equal. With the same path, an array has a duplicate. */
   | { readonly kind: "same"; readonly other: FieldPath }
 );

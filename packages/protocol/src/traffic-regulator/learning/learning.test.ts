@@ -1,6 +1,7 @@
 import type { SignatureAnswer, SignatureQuestion } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { application, configurationOf, fails, PASS, SERVERS, Stage } from "../stage.test-support.ts";
+import type { RegulatedApplication } from "../types.ts";
 
 const MANAGER = "configuration-manager-1";
 const RUNNING = { isLearningPaused: false, isBlockingPaused: false };
@@ -8,12 +9,19 @@ const corrected = { ...application, version: "corrected" };
 
 /** A regulator whose operation `put` fails for a negative amount, until the version `corrected`. */
 class Scene {
-  readonly stage = new Stage({ switches: RUNNING }, { otherVersions: [corrected] });
+  readonly stage: Stage;
+  /** The inputs of all shadow runs. */
+  readonly probed: string[] = [];
+  /** Further fields of every request. */
+  fieldsOf = (_client: string): object => ({});
   fails = (amount: number, _principal: string): boolean => amount < 0;
   #configuration = configurationOf({ switches: RUNNING });
   readonly #seen = new Set<unknown>();
 
-  constructor() {
+  constructor(changes: Partial<RegulatedApplication> = {}, fieldsOf?: Scene["fieldsOf"]) {
+    const versions = { application: { ...application, ...changes }, otherVersions: [corrected] };
+    this.stage = new Stage({ switches: RUNNING }, versions);
+    if (fieldsOf) this.fieldsOf = fieldsOf;
     this.run(300);
     for (const client of ["alice", "bob", "carol"]) for (const amount of [5, 7]) this.send(client, amount);
   }
@@ -34,7 +42,9 @@ class Scene {
           if (this.#seen.has(order)) continue;
           this.#seen.add(order);
           const { requestId, attempt, principal, applicationVersion } = order.ticket.body;
-          const isFailing = applicationVersion !== "corrected" && this.fails(JSON.parse(order.input).amount, principal);
+          const isFailing =
+            applicationVersion !== "corrected" && this.fails(Number(JSON.parse(order.input).amount), principal);
+          if (message.kind === "shadowRun") this.probed.push(order.input);
           const verdict = isFailing ? fails() : PASS;
           const sent = { ticket: order.ticket, server: to, requestId, attempt, disposable: false, run: undefined };
           if (message.kind === "shadowRun") stage.shadowVerdicts({ ...sent, run: message.run }, verdict);
@@ -49,9 +59,9 @@ class Scene {
     }
   }
 
-  send(client: string, amount: number, ms = 60): number | undefined {
+  send(client: string, amount: number | string, ms = 60): number | undefined {
     const address = `127.9.0.${client.charCodeAt(0)}`;
-    const exchange = this.stage.admit(client, { amount, object: client }, { address });
+    const exchange = this.stage.admit(client, { amount, object: client, ...this.fieldsOf(client) }, { address });
     this.run(ms);
     return this.stage.status(exchange);
   }
@@ -129,6 +139,53 @@ describe("a learned signature", () => {
     expect(scene.send("alice", -3, 200)).toBe(403);
     expect(scene.send("alice", -3, 200)).toBe(200);
   });
+});
+
+describe("an input that the schema changes", () => {
+  const coercing = { normaliseInput: (_operation: string, text: string) => text.replace(/"(-?\d+)"/, "$1") };
+
+  test("is learned from and screened as handlers see it", () => {
+    const scene = new Scene(coercing);
+    expect(scene.send("dave", "-50", 1_500)).toBe(403);
+    const before = scene.stage.dispatches.length;
+    expect([scene.send("alice", -3), scene.send("bob", "-4")]).toEqual([403, 403]);
+    expect(scene.stage.dispatches.length).toBe(before);
+    expect(scene.signatures).toMatchObject([{ mode: "enforce", hits: 2 }]);
+  });
+
+  test.each([
+    ["-50", -50],
+    [-50, "-50"],
+  ])("meets the exact signature of %j as %j, and costs no server", (attack, copy) => {
+    const scene = new Scene(coercing, () => ({ object: "shared" }));
+    scene.configure({ switches: { ...RUNNING, isExactOnly: true } });
+    expect([scene.send("dave", attack, 1_500), scene.send("alice", copy, 1_500)]).toEqual([403, 403]);
+    expect(scene.stage.factsOf("discardServer")).toHaveLength(1);
+  });
+});
+
+test("an operation with a secret is probed with a dummy, and its signature holds for any secret", () => {
+  const scene = new Scene(
+    {
+      operationOf: () => ({ allow: [], secretFields: ["pin"] }),
+      withDummySecrets: (_operation, text) => text.replace(/digest-\w+/, "dummy"),
+    },
+    (client) => ({ pin: `digest-${client}` }),
+  );
+  scene.attack();
+  expect(scene.probed.filter((input) => /digest-(?!dave)/.test(input))).toEqual([]);
+  expect(scene.probed.some((input) => input.includes("dummy"))).toBe(true);
+  expect(scene.signatures).toMatchObject([{ mode: "enforce", pattern: { anyOf: [[{ path: ["amount"] }]] } }]);
+});
+
+test("each failure in the lane extends what was learned, also while another is being learned from", () => {
+  const scene = new Scene();
+  scene.fails = (amount) => amount === 500 || amount === 7_000 || amount === 90_000;
+  expect(scene.send("dave", 500, 1_500)).toBe(403);
+  scene.send("alice", 7_000, 10);
+  scene.send("bob", 90_000, 5_000);
+  expect(scene.modes.filter((mode) => mode === "enforce")).toHaveLength(3);
+  expect(scene.stage.factsOf("discardServer")).toHaveLength(1);
 });
 
 describe("the suspect lane", () => {

@@ -8,9 +8,19 @@ import {
 } from "@redoubt/shared";
 import { digestText } from "../../digests.ts";
 import { applicationOf } from "../attribution/index.ts";
+import { normalInputOf, probeInputOf } from "../input-forms.ts";
 import type { QuarantinedRecord } from "../types.ts";
 import { commit, isWithinRate, putSignature } from "./changes.ts";
-import { type Clause, type Lesson, learnFrom, WITNESSES_MIN } from "./learner/index.ts";
+import {
+  type Answer,
+  type Attack,
+  type Clause,
+  type Lesson,
+  learnFrom,
+  type Probe,
+  WITNESSES_MIN,
+} from "./learner/index.ts";
+import { matchesClause } from "./patterns/index.ts";
 import { addJob } from "./probes.ts";
 import type { Job, LearningContext, Steps } from "./state.ts";
 import { examplesOf, findVerifiedMatch } from "./verified-traffic.ts";
@@ -22,7 +32,9 @@ const ATTACKS_PER_HOUR = 60;
 /** Attacks of one caller that are learned from per hour. @limit Learning */
 const ATTACKS_PER_CALLER_PER_HOUR = 16;
 /** Failures in the suspect lane that are learned from per hour, after all other work. @limit Learning */
-const FOLLOW_UPS_PER_HOUR = 12;
+const FOLLOW_UPS_PER_HOUR = 60;
+/** Such failures of one operation that wait to be learned from. @limit Learning */
+const FOLLOW_UPS_QUEUED_MAX = 8;
 /** Lifetime of a confirmed signature. @limit Learning */
 const CONFIRMED_LIFETIME_MS = 30 * 86_400_000;
 /** Lifetime of a weaker signature. @limit Learning */
@@ -56,8 +68,6 @@ export function considerLearning(regulator: LearningContext, entry: QuarantinedR
 
 function hindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
   if (regulator.wanted?.switches?.isLearningPaused) return "Learning was paused.";
-  if (applicationOf(regulator, entry).operationOf(entry.operation)?.hasSecrets)
-    return "Operations with secret fields are not probed.";
   if (entry.check === "process-gone") return "The attack ends whole execution servers, so it is not probed.";
   const isWithinBudget =
     regulator.learning.jobs.filter(({ kind }) => kind === "learn").length < QUEUED_MAX &&
@@ -67,14 +77,31 @@ function hindranceOf(regulator: LearningContext, entry: QuarantinedRecord): stri
 }
 
 function followUpHindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
-  const { jobs, signatures } = regulator.learning;
-  const isKnown = signatures.get(entry.lane ?? "")?.mode === "enforce";
-  if (isKnown || jobs.some(({ operation }) => operation === entry.operation)) return "Nothing new is expected.";
+  const queued = regulator.learning.jobs.filter(
+    ({ kind, operation }) => kind === "follow-up" && operation === entry.operation,
+  );
+  if (queued.length >= FOLLOW_UPS_QUEUED_MAX || isCovered(regulator, entry)) return "Nothing new is expected.";
   return (
     hindranceOf(regulator, entry) ??
     (isWithinRate(regulator, "follow-ups", hourly(FOLLOW_UPS_PER_HOUR)) ? undefined : "Too many.")
   );
 }
+
+const confirmedClauses = ({ learning, application }: LearningContext, operation: string): Clause[] =>
+  learning.signatures
+    .all()
+    .filter(({ pattern, isConfirmed }) => isConfirmed && pattern.operation === operation)
+    .flatMap(({ pattern, applicationVersion }) => (applicationVersion === application.version ? pattern.anyOf : []));
+
+/** True if a confirmed signature matches the request, or one that can tell it from ordinary requests only by its caller. */
+function isCovered({ learning, application }: LearningContext, entry: QuarantinedRecord): boolean {
+  const { operation, clientId: principal } = entry;
+  return learning.signatures.index
+    .match({ operation, principal, inputText: normalInputOf(application, entry) })
+    .some(({ isConfirmed, pattern }) => isConfirmed || pattern.anyOf.every(isAboutCallerOnly));
+}
+
+const isAboutCallerOnly = (clause: Clause): boolean => clause.every(({ kind }) => kind === "unknown-caller");
 
 export function queueLearning(regulator: LearningContext, entry: QuarantinedRecord): void {
   const { requestId, operation, check, lane } = entry;
@@ -93,19 +120,44 @@ export function endReport(regulator: LearningContext, report: LearningReport, re
   commit(regulator, { kind: "report", report: { ...report, state: "done", endedAt, ...result } });
 }
 
-function* learn(regulator: LearningContext, job: Job, entry: QuarantinedRecord): Steps {
-  const { operation, clientId: principal, inputText } = entry;
+function* lessonFrom(
+  regulator: LearningContext,
+  job: Job,
+  entry: QuarantinedRecord,
+): Generator<Probe | undefined, Lesson | undefined, Answer> {
+  const { operation, clientId: principal } = entry;
   const application = applicationOf(regulator, job);
-  const startedAt = regulator.step.now;
-  const lesson = yield* learnFrom({
+  const { fields = [], storedFields = [], secretFields = [] } = application.operationOf(operation) ?? {};
+  const attack: Omit<Attack, "inputText"> = {
     principal,
-    inputText,
     verified: yield* examplesOf(regulator, operation),
-    declaredFields: application.operationOf(operation)?.fields ?? [],
-    storedFields: application.operationOf(operation)?.storedFields ?? [],
+    known: confirmedClauses(regulator, operation),
+    declaredFields: fields,
+    storedFields,
+    secretFields,
+    normalise: (inputText) => normalInputOf(application, { operation, inputText }),
     objectsOf: (text) => JSON.stringify(application.evaluateAccess(operation, text, { principal, now: 0, seed: "" })),
-  });
-  const signatures = lesson ? yield* signaturesOf(regulator, job, lesson, principal) : [];
+  };
+  // The handler may refuse a dummy secret before it reaches the defect. Then only the attacker's own will do.
+  for (const inputText of new Set([
+    probeInputOf(application, operation, entry.inputText),
+    normalInputOf(application, entry),
+  ])) {
+    const lesson = yield* learnFrom({ ...attack, inputText });
+    if (lesson) return lesson;
+  }
+  return undefined;
+}
+
+function* learn(regulator: LearningContext, job: Job, entry: QuarantinedRecord): Steps {
+  const startedAt = regulator.step.now;
+  const waiting = regulator.learning.reports.get(job.requestId);
+  if (job.kind === "follow-up" && isCovered(regulator, entry)) {
+    if (waiting) endReport(regulator, waiting, { state: "skipped", note: "A signature covers it by now." });
+    return;
+  }
+  const lesson = yield* lessonFrom(regulator, job, entry);
+  const signatures = lesson ? yield* signaturesOf(regulator, job, lesson, entry) : [];
   for (const signature of signatures) keep(regulator, signature);
   const report = regulator.learning.reports.get(job.requestId);
   if (!report) return;
@@ -113,7 +165,8 @@ function* learn(regulator: LearningContext, job: Job, entry: QuarantinedRecord):
     durationMs: Math.round(regulator.step.now - startedAt),
     runs: job.runs,
     signatures: signatures.map(({ id }) => id),
-    note: signatures[0]?.reason ?? "The attack could not be reproduced on two execution servers.",
+    note:
+      signatures[0]?.reason ?? (lesson ? INDISTINCT : "The attack could not be reproduced on two execution servers."),
     reducedInput: lesson && lesson.reducedInput.length <= REDUCED_LENGTH_MAX ? lesson.reducedInput : null,
     guilty: lesson?.guilty.filter(({ pointer }) => pointer.length <= REDUCED_LENGTH_MAX) ?? [],
   });
@@ -123,14 +176,19 @@ function* signaturesOf(
   regulator: LearningContext,
   { requestId, operation, check, applicationVersion }: Job,
   { confirmed, suspected, isBroad }: Lesson,
-  attacker: string,
+  entry: QuarantinedRecord,
 ): Generator<undefined, LearnedSignature[], unknown> {
   const sound: Clause[] = [];
   const weak = [...suspected];
   for (const { clause } of confirmed) {
-    const isContradicted = yield* findVerifiedMatch(regulator, { operation, anyOf: [clause] }, attacker);
+    const isContradicted = yield* findVerifiedMatch(regulator, { operation, anyOf: [clause] }, entry.clientId);
     (isContradicted ? weak : sound).push(clause);
   }
+  // Each signature must match the attack that it came from.
+  const attack = { principal: entry.clientId, input: JSON.parse(normalInputOf(regulator.application, entry)) };
+  const main = sound.find((clause) => matchesClause(clause, attack));
+  if (!main) weak.push(...sound.splice(0));
+  else if (weak.length > 0 && !weak.some((clause) => matchesClause(clause, attack))) weak.push(main);
   const learnedAt = Math.trunc(regulator.step.wall);
   const signatureOf = (anyOf: readonly Clause[], terms: Terms): LearnedSignature[] => {
     const pattern: SignaturePattern = { operation, anyOf };
@@ -160,6 +218,7 @@ const BY_END_USERS: Terms = {
   reason: "Matching requests failed for other end users too, but those could all be the attacker.",
 };
 const RESEMBLES = "It covers inputs that resemble the attack and were not probed.";
+const INDISTINCT = "No pattern tells the attack from verified requests.";
 const MATCHES_VERIFIED = "Verified requests match it too.";
 const UNCONFIRMED = `The failure was not confirmed with verified requests of ${WITNESSES_MIN} other callers.`;
 

@@ -1,5 +1,6 @@
 /** Screens a new request against the learned signatures. A match never blocks a client or an address. */
 import { isSystemPrincipal, type LearnedSignature } from "@redoubt/shared";
+import { normalInputOf } from "../input-forms.ts";
 import type { AdmittedRecord } from "../types.ts";
 import { isWithinRate } from "./changes.ts";
 import { hasRoomInLane, maySkipLane, noteScreened } from "./lane.ts";
@@ -18,8 +19,9 @@ export type LearnedMatch =
 
 export function screenLearned(regulator: LearningContext, record: AdmittedRecord): LearnedMatch | undefined {
   const { signatures, standings } = regulator.learning;
-  const { requestId, operation, clientId: principal, inputText } = record;
-  if (signatures.size === 0 || isSystemPrincipal(principal)) return undefined;
+  const { requestId, operation, clientId: principal } = record;
+  if (!signatures.index.hasAnyFor(operation) || isSystemPrincipal(principal)) return undefined;
+  const inputText = normalInputOf(regulator.application, record);
   const matches = signatures.index.match({ operation, principal, inputText });
   if (matches.length === 0) return undefined;
   const { wall } = regulator.step;

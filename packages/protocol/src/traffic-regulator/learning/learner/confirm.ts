@@ -4,7 +4,7 @@
  * as those callers, once they are changed just enough to match it.
  */
 import { type Condition, isEndUser } from "@redoubt/shared";
-import { matchesClause } from "../patterns/index.ts";
+import { matchesClause, type ParsedRequest } from "../patterns/index.ts";
 import { freshValue } from "./fields.ts";
 import type { Claim, Finding, Study } from "./findings.ts";
 import { valueAt, withValue } from "./json.ts";
@@ -21,7 +21,7 @@ export interface Confirmed {
   readonly isByClients: boolean;
 }
 
-export function* confirm(study: Study, findings: readonly Finding[]): Probing<Confirmed[]> {
+export function* confirm(study: Study, findings: readonly Finding[], attack: ParsedRequest): Probing<Confirmed[]> {
   const guilty = findings.filter(({ isStateful }) => !isStateful);
   // Conditions on two fields of a list's items could be met by different items, which no probe has tried.
   const inLists = guilty.filter(({ place }) => place.some((step) => typeof step === "number"));
@@ -42,7 +42,11 @@ export function* confirm(study: Study, findings: readonly Finding[]): Probing<Co
       const other = yield* confirmClause(study, claims, WITNESSES_MIN);
       if (other) confirmed.push(other);
     }
-  return confirmed;
+  if (confirmed.some(({ clause }) => matchesClause(clause, attack)) || !guilty.some(({ verbatim }) => verbatim))
+    return confirmed;
+  const asSent = guilty.flatMap(({ verbatim, claims }) => verbatim ?? claims.slice(0, 1));
+  const last = yield* confirmClause(study, asSent, WITNESSES_MIN);
+  return last ? [...confirmed, last] : confirmed;
 }
 
 function* confirmClause(study: Study, claims: readonly Claim[], count: number): Probing<Confirmed | undefined> {
@@ -58,7 +62,7 @@ function* confirmClause(study: Study, claims: readonly Claim[], count: number): 
       verified,
     );
     const input = study.fresh.reduce((done, place) => withFreshName(done, place), changed);
-    if (!matchesClause(clause, { principal, input })) continue;
+    if (!matchesClause(clause, { principal, input: study.normalInput(input) })) continue;
     const answer = yield* study.oracle.askAs(principal, input);
     if (answer === "passes" || answer === "unknown") return undefined;
     if (answer === "refused" && failed.length === 0 && index >= count - 1) return undefined;

@@ -64,7 +64,9 @@ function selectsObject(study: Study, place: Place, replacement: unknown): boolea
 
 const BLAND = { null: [null], boolean: [false, true], number: [1, 2], string: ["a", "1"], array: [[]], object: [{}] };
 
-export const freshValue = (value: unknown): unknown => (typeof value === "number" ? value + 1_000_003 : `${value}x7`);
+/** A name like this one that nobody has taken. A mail address stays one. */
+export const freshValue = (value: unknown): unknown =>
+  typeof value === "number" ? value + 1_000_003 : String(value).replace(/@|$/, "x7$&");
 
 /** Tries ordinary values until one gives a clear answer. */
 function* replace(study: Study, { place, path }: Field): Probing<{ answer: Answer; replacement: unknown }> {
@@ -83,10 +85,13 @@ function* replace(study: Study, { place, path }: Field): Probing<{ answer: Answe
   }
   // An operation that creates an object refuses the names in verified traffic, because they are taken.
   const replacement = freshValue(value);
-  if (best.answer !== "refused" || !selectsObject(study, place, replacement)) return best;
-  if (!(yield* study.oracle.fails(withValue(study.input, place, replacement)))) return best;
-  study.fresh.push(place);
-  return { answer: "fails", replacement };
+  if (best.answer !== "refused") return best;
+  // A unique field, such as a user's mail address, names no object. Only another caller's value can clear it.
+  const fresh = selectsObject(study, place, replacement) ? replacement : isName(usual[0]) && freshValue(usual[0]);
+  if (fresh === false) return best;
+  const answer = yield* study.oracle.ask(withValue(study.input, place, fresh));
+  if (answer === "fails") study.fresh.push(place);
+  return answer === "fails" || (answer === "passes" && fresh !== replacement) ? { answer, replacement: fresh } : best;
 }
 
 /**

@@ -12,12 +12,22 @@ export interface OperationFacts {
   readonly declaredFields: readonly string[];
   /** The fields of the objects that the operation may write. */
   readonly storedFields: readonly StoredField[];
+  /** The paths of secret fields, such as `cards[].number`. Their values are digests, so nothing is learned about them. */
+  readonly secretFields?: readonly string[];
+  /** The input as handlers and signatures see it. */
+  normalise?(inputText: string): string;
 }
+
+export type Clause = readonly Condition[];
 
 export interface Study extends OperationFacts {
   readonly attacker: string;
   readonly oracle: Oracle;
   readonly traffic: Traffic;
+  /** The clauses of the operation's confirmed signatures. */
+  readonly known: readonly Clause[];
+  isSecret(place: Place): boolean;
+  normalInput(input: unknown): unknown;
   /** The attack as reduced so far. It always fails. */
   input: unknown;
   /** Fields for which the attack also works with a name that nobody has used yet. */
@@ -39,6 +49,8 @@ export interface Finding {
   readonly claims: readonly Claim[];
   /** Other forms of the same attack. Each is confirmed by itself. */
   readonly siblings?: readonly Claim[];
+  /** The attack's own value. It is tried only if no other confirmed claim matches the attack. */
+  readonly verbatim?: Claim;
   /** Guesses for the suspect lane. Of each list, the first that is rare in verified traffic is used, or else the last. */
   readonly guesses: readonly (readonly Condition[])[];
   /** Further guesses, which are used only if they are rare. */
@@ -46,6 +58,9 @@ export interface Finding {
   /** The field only selects stored data, and the fault is in that data. */
   readonly isStateful?: boolean;
 }
+
+export const broadestOf = ({ claims, guesses }: Finding): Condition | undefined =>
+  claims[0]?.condition ?? guesses[0]?.at(-1);
 
 /** A field under study. `path` is its place with wildcards wherever names were found not to matter. */
 export interface Field {

@@ -1,53 +1,5 @@
-import { canonicalJson } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { matchesClause } from "../patterns/index.ts";
-import { type Answer, learnFrom } from "./index.ts";
-
-/** Parsed JSON, whose shape differs from case to case. */
-type Input = ReturnType<typeof JSON.parse>;
-const CALLERS = ["ann", "bob", "cat", "dan"];
-
-interface Case {
-  readonly usual: (caller: string, index: number) => Input;
-  readonly attack: Input;
-  readonly fails: (input: Input, caller: string) => boolean;
-  readonly seeded?: readonly Input[];
-  readonly callers?: readonly string[];
-}
-
-/** Learns with an application that requires the usual fields, and returns what happens to an input. */
-function learn({ usual, attack, fails, seeded = [], callers = CALLERS }: Case) {
-  const required = Object.keys(usual("ann", 0));
-  const requests = callers.flatMap((principal) =>
-    [0, 1, 2, 3, 4, 5].map((index) => ({ principal, input: usual(principal, index) })),
-  );
-  const verified = [...seeded.map((input) => ({ principal: "accomplice", input })), ...requests];
-  const steps = learnFrom({
-    principal: "mallory",
-    inputText: canonicalJson(attack),
-    verified: verified.map(({ principal, input }) => ({
-      principal,
-      inputText: canonicalJson(input),
-      isRefusal: false,
-    })),
-    declaredFields: required,
-    storedFields: [],
-    objectsOf: (text) => String(JSON.parse(text).account),
-  });
-  let [next, probes] = [steps.next("unknown"), 0];
-  for (; !next.done; probes++) {
-    const input = JSON.parse(next.value.inputText);
-    const isValid = required.every((key) => key in input);
-    const answer: Answer = isValid ? (fails(input, next.value.principal) ? "fails" : "passes") : "invalid";
-    next = steps.next(answer);
-  }
-  const lesson = next.value;
-  const fateOf = (input: Input, principal = "trudy"): string => {
-    if (lesson?.confirmed.some(({ clause }) => matchesClause(clause, { principal, input }))) return "rejected";
-    return lesson?.suspected.some((clause) => matchesClause(clause, { principal, input })) ? "suspect" : "ordinary";
-  };
-  return { lesson, fateOf, probes };
-}
+import { type Case, type Input, learn } from "./learner.test-support.ts";
 
 const payment = (_caller: string, index: number) => ({ account: index, amount: 10 + index });
 const comment = (_caller: string, index: number) => ({ text: `nice words ${index}` });

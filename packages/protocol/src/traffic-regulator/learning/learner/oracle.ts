@@ -22,15 +22,17 @@ export type Probing<Result> = Generator<Probe, Result, Answer>;
 
 /** Shadow runs for reducing and generalising one attack. @limit Learning */
 const EXPLORING_RUNS_MAX = 140;
-/** Shadow runs for one attack in all, including those that confirm its signature. @limit Learning */
-const RUNS_MAX = 200;
-const PROBES_MAX = 600;
+/** Further shadow runs for well-known relatives of the attack's tokens. @limit Learning */
+const RELATIVES_RUNS_MAX = 200;
+/** Shadow runs for one attack apart from those for relatives, including those that confirm its signature. @limit Learning */
+const RUNS_MAX = 260;
+const PROBES_MAX = 900;
 const REMEMBERED_LENGTH_MAX = 4_096;
 
 export class Oracle {
   readonly #attacker: string;
   readonly #answers = new Map<string, Answer>();
-  #runs = 0;
+  readonly #runs = { attack: 0, relatives: 0 };
   #probes = 0;
 
   constructor(attacker: string) {
@@ -51,19 +53,29 @@ export class Oracle {
     return isBroken(yield* this.ask(input));
   }
 
+  /** Has its own budget, so that a long list of keywords leaves enough for the rest. */
+  *askAboutRelative(input: unknown): Probing<Answer> {
+    return yield* this.#probe(input, this.#attacker, RELATIVES_RUNS_MAX, "relatives");
+  }
+
   *askAs(principal: string, input: unknown): Probing<Answer> {
     return yield* this.#probe(input, principal, RUNS_MAX);
   }
 
-  *#probe(input: unknown, principal: string, runsMax: number): Probing<Answer> {
-    if (this.#runs + 2 > runsMax || this.#probes >= PROBES_MAX) return "unknown";
+  *#probe(
+    input: unknown,
+    principal: string,
+    runsMax: number,
+    budget: "attack" | "relatives" = "attack",
+  ): Probing<Answer> {
+    if (this.#runs[budget] + 2 > runsMax || this.#probes >= PROBES_MAX) return "unknown";
     const inputText = canonicalJson(input);
     const key = `${principal} ${inputText}`;
     const known = this.#answers.get(key);
     if (known) return known;
     this.#probes++;
     const answer = yield { principal, inputText };
-    if (answer !== "invalid") this.#runs += isBroken(answer) ? 2 : 1;
+    if (answer !== "invalid") this.#runs[budget] += isBroken(answer) ? 2 : 1;
     if (key.length <= REMEMBERED_LENGTH_MAX) this.#answers.set(key, answer);
     return answer;
   }

@@ -23,9 +23,11 @@ function* reduceAt(study: Study, place: Place, places: Place[]): Probing<void> {
     places.push(place);
     return;
   }
-  const kept = yield* shrink(entriesOf(value), (entries) =>
-    study.oracle.fails(withValue(study.input, place, fromEntries(value, entries))),
-  );
+  const kept = yield* shrink(entriesOf(value), function* (entries) {
+    const input = withValue(study.input, place, fromEntries(value, entries));
+    // A field with a default cannot be removed: handlers and signatures would still see it.
+    return lengthOf(valueAt(study.normalInput(input), place)) <= entries.length && (yield* study.oracle.fails(input));
+  });
   const smaller = fromEntries(value, kept);
   study.input = withValue(study.input, place, smaller);
   if (place.length > 0 && (yield* hoist(study, place))) yield* reduceAt(study, place, places);

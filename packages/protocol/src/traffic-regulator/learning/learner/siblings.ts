@@ -32,7 +32,7 @@ export function* withNeighbours(study: Study, finding: Finding, harmless: unknow
   if (harmless === undefined || (typeof value !== "string" && typeof value !== "number")) return finding;
   const disarmed = withValue(study.input, place, harmless);
   const others = fieldsOfType(study, typeOf(value)).filter(
-    (other) => JSON.stringify(pathOf(other.place)) !== JSON.stringify(pathOf(place)),
+    (other) => !study.isSecret(other.place) && JSON.stringify(pathOf(other.place)) !== JSON.stringify(pathOf(place)),
   );
   const moreSiblings: Claim[] = [];
   const moreGuesses: Condition[][] = [];

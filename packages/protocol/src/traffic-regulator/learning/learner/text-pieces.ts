@@ -80,8 +80,8 @@ export function* generaliseChoice(text: string, others: readonly string[], fails
   return oneOf.length === 1 ? literal(text) : { part: { oneOf }, loose: text, plain: text };
 }
 
-/** `usual` are words that verified requests have in a similar position. */
-export function* generaliseWord({ text }: Piece, usual: readonly string[], fails: FailsWith): Probing<Generalised> {
+/** A class of characters that can replace the word, or else the word itself. */
+export function* generaliseWord({ text }: Piece, fails: FailsWith): Probing<Generalised> {
   let found = literal(text);
   for (const characters of classesOf(text)) {
     const loose = SAMPLES[characters] ?? "";
@@ -89,7 +89,10 @@ export function* generaliseWord({ text }: Piece, usual: readonly string[], fails
     found = { part: { characters, min: 1 }, loose, plain: text };
   }
   const { part, loose } = found;
-  if (!("characters" in part)) return yield* generaliseChoice(text, usual, fails);
+  if (!("characters" in part)) return found;
+  // The samples start with a letter, as a tag's name must.
+  const isNameOnly = /^[a-z]/i.test(text) && part.characters !== "lower" && !(yield* fails(`7${loose}`));
+  if (isNameOnly && (yield* fails("Q"))) return { part: { characters: "letter", min: 1 }, loose: "Q", plain: text };
   // A word may matter only by its length.
   const isAnyLength = text.length === 1 || (yield* fails(loose.charAt(0)));
   return isAnyLength ? found : { ...found, part: { ...part, min: Math.min(text.length, loose.length) } };

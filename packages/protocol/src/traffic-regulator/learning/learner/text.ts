@@ -1,10 +1,11 @@
 /** Generalises a guilty string: to a length, or to the tokens that it needs, with their spacing, case and encodings. */
-import { type Condition, type TextDecoding, type TextPart, type TextPattern, textDecodings } from "@redoubt/shared";
-import { decode } from "../patterns/index.ts";
+import { type TextPart, type TextPattern, textDecodings } from "@redoubt/shared";
+import { decode, matchesClause, matchesText } from "../patterns/index.ts";
 import { type Claim, examplesOf, type Field, type Finding, type Study } from "./findings.ts";
 import { valueAt, withValue } from "./json.ts";
+import { wordsLike } from "./keywords.ts";
 import { studySize } from "./numbers.ts";
-import type { Probing } from "./oracle.ts";
+import { isBroken, type Probing } from "./oracle.ts";
 import { PARTS_MAX, shrink } from "./search.ts";
 import { guessesFor, RUN_MIN } from "./text-guesses.ts";
 import {
@@ -20,17 +21,19 @@ import {
   type Piece,
   piecesOf,
 } from "./text-pieces.ts";
+import { findRelatives } from "./text-relatives.ts";
+import { type Form, generaliseSurroundings, NAME } from "./text-surroundings.ts";
 
 const LONG_TEXT = 24;
 const FILLERS = ["Some plain words, 42 of them. ", "abcdefghijklmnopqrstuvwxyz", "7391"];
 const LITERAL_MAX = 128;
 const BREAK_PIECES_MAX = 4;
 const CHOICES_MAX = 4;
-const TAGS = ["a", "b", "i", "u", "em", "strong", "img", "script", "svg"];
+const VERBATIM_MAX = 1_024;
 const WHITESPACE = [" ", "\t", "\n", "\r"];
 
 export function* studyText(study: Study, field: Field): Probing<Finding> {
-  const { place, path } = field;
+  const { place } = field;
   const ask = (text: string) => study.oracle.ask(withValue(study.input, place, text));
   let hasThrown = false;
   const fails: FailsWith = function* (text) {
@@ -47,32 +50,98 @@ export function* studyText(study: Study, field: Field): Probing<Finding> {
   }
   const builds = fillers.map((filler) => (length: number) => cycle(filler, length));
   if (builds.length > 0) return yield* studySize(study, field, { kind: "length", size: sent.length }, builds);
-  const text = yield* plainestOf(sent, fails);
-  const needed = yield* shrink(piecesOf(text), (kept) => fails(joined(kept)));
+  const all = piecesOf(yield* plainestOf(sent, fails));
+  const needed = yield* shrink(all, (kept) => fails(joined(kept)));
   if (needed.length > PARTS_MAX) return unreduced(field, needed);
-  // Now that the cause is isolated, a handler that throws is the same defect and not another one.
-  const breaks: FailsWith = (each) => study.oracle.breaks(withValue(study.input, place, each));
-  const pieces = hasThrown ? yield* shortestBreak(needed, breaks) : needed;
+  const probes = probesOf(study, field);
+  const pieces = hasThrown ? yield* shortestBreak(needed, probes.breaks) : needed;
+  const finding = yield* studyPieces(study, field, { sent, all, pieces });
+  study.input = withValue(study.input, place, joined(needed));
+  return finding;
+}
+
+/** Once the cause is isolated, a handler that throws is the same defect and not another one. */
+function probesOf(study: Study, { place }: Field) {
+  const breaks: FailsWith = (text) => study.oracle.breaks(withValue(study.input, place, text));
+  const askAboutRelative = (text: string) => study.oracle.askAboutRelative(withValue(study.input, place, text));
+  return { breaks, askAboutRelative };
+}
+
+interface Reduced {
+  readonly sent: string;
+  /** The pieces of the attack, without the encodings that it does not need. */
+  readonly all: readonly Piece[];
+  /** Those that it needs. */
+  readonly pieces: readonly Piece[];
+}
+
+function* studyPieces(study: Study, field: Field, reduced: Reduced): Probing<Finding> {
+  const { place, path } = field;
+  const { sent, all, pieces } = reduced;
+  const { breaks, askAboutRelative } = probesOf(study, field);
   const usual = study.traffic.valuesAt(path).filter((each) => typeof each === "string");
-  const parts = yield* generalisePieces(pieces, usual, breaks);
+  const parts = yield* generalisePieces(yield* splitEventNames(pieces, breaks), usual, probesOf(study, field));
   const plain = parts.map((each) => each.plain).join("");
   const loose = parts.map((each) => each.loose).join("");
-  const { pattern, examples } = yield* generaliseSurroundings(merged(parts), loose, breaks);
-  study.input = withValue(study.input, place, joined(needed));
-  const condition: Condition = { kind: "text", path, ...pattern };
-  const isSmall = pattern.parts.every((part) => !("text" in part) || part.text.length <= LITERAL_MAX);
-  const asLiteral: Condition = { kind: "equals", path, value: plain };
+  const found = yield* generaliseSurroundings(merged(parts), loose, neighboursOf(all, pieces), breaks);
+  const isOfAttack = ({ pattern }: Form): boolean => matchesText(pattern, sent, { spent: 0 });
+  const forms = [...found.filter(isOfAttack), ...found.filter((form) => !isOfAttack(form))].filter(
+    ({ pattern }) =>
+      plain !== "" && pattern.parts.every((part) => !("text" in part) || part.text.length <= LITERAL_MAX),
+  );
+  const quoted = forms.some(isOfAttack) ? [] : (yield* quote(reduced, breaks)).filter(isOfAttack);
+  const hasRun = pieces.some(({ kind }) => kind === "run");
+  const isKnown = (text: string): boolean => {
+    const request = { principal: study.attacker, input: withValue(study.input, place, text) };
+    return study.known.some((clause) => matchesClause(clause, request));
+  };
+  const search = { attack: joined(all), forms, usual, isKnown, ask: askAboutRelative };
+  const relatives = hasRun ? [] : yield* findRelatives(search);
+  const claimOf = ({ pattern, examples }: Form): Claim => ({
+    condition: { kind: "text", path, ...pattern },
+    examples: examplesOf(study, place, examples),
+  });
+  const exactly = (value: string): Claim => ({
+    condition: { kind: "equals", path, value },
+    examples: examplesOf(study, place, [value]),
+  });
+  const pattern = found[0]?.pattern ?? { parts: [] };
+  const { guesses, hints } = guessesFor(path, pattern.parts, usual.length);
   return {
     place,
-    claims: [
-      ...(isSmall && plain !== "" ? [{ condition, examples: examplesOf(study, place, examples) }] : []),
-      ...(plain.length <= LITERAL_MAX && !pieces.some(({ kind }) => kind === "run")
-        ? [{ condition: asLiteral, examples: examplesOf(study, place, [plain]) }]
-        : []),
+    claims: [...forms.slice(0, 1).map(claimOf), ...(plain.length <= LITERAL_MAX && !hasRun ? [exactly(plain)] : [])],
+    ...(sent.length <= VERBATIM_MAX ? { verbatim: exactly(sent) } : {}),
+    siblings: [
+      ...[...quoted, ...forms.slice(1)].map(claimOf),
+      ...otherEndings(study, field, pattern, parts),
+      ...relatives.map(claimOf),
     ],
-    siblings: otherEndings(study, field, pattern, parts),
-    ...guessesFor(path, pattern.parts, usual.length),
+    guesses,
+    hints: [...[...quoted, ...forms.slice(1), ...relatives].map((form) => claimOf(form).condition), ...hints],
   };
+}
+
+function neighboursOf(all: readonly Piece[], pieces: readonly Piece[]): [string, string] {
+  const [before, after] = [all[(pieces[0]?.number ?? 0) - 1], all[(pieces.at(-1)?.number ?? all.length) + 1]];
+  return [before?.text.at(-1) ?? "", after?.text.at(0) ?? ""];
+}
+
+/** For an attack that its own reduced form does not match: the stretch of it that has the needed pieces. */
+function* quote({ all, pieces }: Reduced, fails: FailsWith): Probing<Form[]> {
+  const stretch = all.slice(pieces[0]?.number, (pieces.at(-1)?.number ?? 0) + 1);
+  const text = joined(stretch);
+  if (text === "" || text === joined(pieces) || text.length > LITERAL_MAX || !(yield* fails(text))) return [];
+  return yield* generaliseSurroundings([{ text }], text, neighboursOf(all, stretch), fails);
+}
+
+/** Splits a word such as `onerror` if any other name may follow its `on`. */
+function* splitEventNames(pieces: readonly Piece[], fails: FailsWith): Probing<readonly Piece[]> {
+  const index = pieces.findIndex(({ text }) => /^on[a-z]{3,}$/i.test(text));
+  const piece = pieces[index];
+  if (!piece) return pieces;
+  const prefix: Piece = { ...piece, kind: "mark", text: piece.text.slice(0, 2) };
+  const withName = (text: string): Piece[] => pieces.toSpliced(index, 1, prefix, { ...piece, text });
+  return (yield* fails(joined(withName("qzxk")))) ? withName(piece.text.slice(2)) : pieces;
 }
 
 /** The first pieces, if they derail the handler whatever follows them, as a quote does that ends a string. */
@@ -135,9 +204,11 @@ function unreduced({ place, path }: Field, pieces: readonly Piece[]): Finding {
 function* generalisePieces(
   pieces: readonly Piece[],
   usual: readonly string[],
-  fails: FailsWith,
+  { breaks: fails, askAboutRelative }: ReturnType<typeof probesOf>,
 ): Probing<Generalised[]> {
   const done: Generalised[] = [];
+  // Only one word gets alternatives, because no probe would try their combinations.
+  let hasChoice = pieces.length === 1;
   const textOf = (middle: string, from: number): string =>
     [...done.map(({ loose }) => loose), middle, ...pieces.slice(from).map(({ text }) => text)].join("");
   for (const [index, piece] of pieces.entries()) {
@@ -150,15 +221,23 @@ function* generalisePieces(
     const separators = pieces[index - 2]?.text === "<" ? [...WHITESPACE, "/"] : WHITESPACE;
     const failsWith: FailsWith = (replacement) => fails(textOf(replacement, index + 1));
     if (piece.kind === "run") done.push(yield* generaliseRun(piece, failsWith));
-    else if (piece.kind === "word")
-      done.push(yield* generaliseWord(piece, wordsAfter(previous?.text, usual), failsWith));
-    else if (separators.includes(piece.text)) done.push(yield* generaliseChoice(piece.text, separators, failsWith));
+    else if (piece.kind === "word") {
+      let word = yield* generaliseWord(piece, failsWith);
+      if ("text" in word.part && !hasChoice) {
+        const others = [...wordsAfter(previous?.text, usual), ...wordsLike(piece.text, previous?.text)];
+        word = yield* generaliseChoice(piece.text, others, function* (other) {
+          return isBroken(yield* askAboutRelative(textOf(other, index + 1)));
+        });
+        hasChoice = "oneOf" in word.part;
+      }
+      done.push(word);
+    } else if (separators.includes(piece.text)) done.push(yield* generaliseChoice(piece.text, separators, failsWith));
     else done.push(previous?.kind === "run" ? yield* generaliseEnding(piece, failsWith) : literal(piece.text));
   }
   return done;
 }
 
-/** The words that most often follow a mark in verified requests, and common tags after `<`. */
+/** The words that most often follow a mark in verified requests. */
 function wordsAfter(mark: string | undefined, texts: readonly string[]): string[] {
   if (mark === undefined || /^[a-z0-9 ]/i.test(mark)) return [];
   const counts = new Map<string, number>();
@@ -167,11 +246,10 @@ function wordsAfter(mark: string | undefined, texts: readonly string[]): string[
       const word = /^[a-z]{1,16}\b/i.exec(rest)?.[0].toLowerCase();
       if (word) counts.set(word, (counts.get(word) ?? 0) + 1);
     }
-  const frequent = [...counts]
+  return [...counts]
     .sort((one, other) => other[1] - one[1])
     .slice(0, CHOICES_MAX)
     .map(([word]) => word);
-  return [...new Set([...frequent, ...(mark === "<" ? TAGS : [])])];
 }
 
 /** Joins adjacent literals. */
@@ -185,52 +263,4 @@ function merged(all: readonly Generalised[]): TextPart[] {
     else parts.push(part);
   }
   return parts;
-}
-
-const encodeMarks = (text: string, encode: (code: number) => string): string =>
-  text.replace(/[!-/:-@[-`{-~]/g, (mark) => encode(mark.charCodeAt(0)));
-
-const ENCODERS: Readonly<Record<TextDecoding, (text: string) => string>> = {
-  percent: (text) => encodeMarks(text, (code) => `%${code.toString(16)}`),
-  "double-percent": (text) => encodeMarks(text, (code) => `%25${code.toString(16)}`),
-  html: (text) => encodeMarks(text, (code) => `&#${code};`),
-  unicode: (text) => encodeMarks(text, (code) => String.fromCharCode(code + 0xfee0)),
-  backslash: (text) => text.replaceAll("/", "\\"),
-};
-
-const swapCase = (text: string): string =>
-  text.replace(/[a-z]/gi, (letter) => (letter < "a" ? letter.toLowerCase() : letter.toUpperCase()));
-
-/** Finds out whether the position in the text, the case and the encoding matter. */
-function* generaliseSurroundings(
-  parts: readonly TextPart[],
-  core: string,
-  fails: FailsWith,
-): Probing<{ readonly pattern: TextPattern; readonly examples: readonly string[] }> {
-  const atEnd = !(yield* fails(`${core}text, 1`));
-  const ended = atEnd ? core : `${core}text, 1`;
-  const atStart = !(yield* fails(`1, text${ended}`));
-  const examples = [atStart ? ended : `1, text${ended}`, core];
-  const literals = parts.map((part) => ("text" in part ? part.text : "oneOf" in part ? part.oneOf[0] : "")).join("");
-  const ignoreCase = /[a-z]/i.test(literals) && (yield* fails(swapCase(core)));
-  const decodings: TextDecoding[] = [];
-  for (const decoding of textDecodings) {
-    const encode = ENCODERS[decoding];
-    if (encode(literals) === literals || (decoding === "double-percent" && !decodings.includes("percent"))) continue;
-    if (yield* fails(encode(core))) decodings.push(decoding);
-  }
-  const except = yield* findException(parts, core, fails);
-  const isAfterName = atStart && (parts[0]?.min ?? 0) >= RUN_MIN && (yield* fails(`some.name${ended}`));
-  const all = isAfterName ? [NAME, ...parts] : parts;
-  return { pattern: { parts: all, atStart, atEnd, ignoreCase, decodings, ...(except ? { except } : {}) }, examples };
-}
-
-const NAME: TextPart = { characters: "name", min: 0 };
-
-/** Applications that mishandle a character often handle its usual pairing: a line ending, or a doubled escape. */
-function* findException([first]: readonly TextPart[], core: string, fails: FailsWith): Probing<string | undefined> {
-  const mark = core.charAt(0);
-  if (!first || first.min !== undefined || !/[\r\n\\'"]/.test(mark)) return undefined;
-  const pair = /[\r\n]/.test(mark) ? "\r\n" : mark + mark;
-  return core.startsWith(pair) || (yield* fails(pair + core.slice(1))) ? undefined : pair;
 }

@@ -15,8 +15,10 @@ export interface Witness extends ParsedRequest {
   readonly roles: string;
 }
 
-/** A weak signature may send this share of verified requests to the suspect lane. */
-const RARE_SHARE = 0.02;
+/** Callers that a weak signature can except by name. @limit Learning */
+const EXCEPTED_CALLERS_MAX = 48;
+/** So many callers with a single matching request are no sign that more will come. */
+const OCCASIONAL_CALLERS = 3;
 /** Share of a field's values that must name their sender for the field to count as the caller's own. */
 const OWN_SHARE = 0.8;
 
@@ -51,9 +53,23 @@ export class Traffic {
     return [...this.others, ...this.#own].some((request) => matchesClause(clause, request));
   }
 
-  isRare(anyOf: readonly (readonly Condition[])[]): boolean {
+  /** The share of other callers' requests that match. */
+  shareOf(anyOf: readonly (readonly Condition[])[]): number {
     const matching = this.others.filter((request) => anyOf.some((clause) => matchesClause(clause, request)));
-    return matching.length <= this.others.length * RARE_SHARE;
+    return matching.length / Math.max(1, this.others.length);
+  }
+
+  /**
+   * The callers whose requests match, unless more than `share` of future requests would be matches from further callers.
+   * The callers that were seen only once estimate that share (Good–Turing).
+   */
+  regularCallersOf(clause: readonly Condition[], share: number): string[] | undefined {
+    const inputs = new Map<string, Set<string>>();
+    for (const { principal, input } of this.others.filter((request) => matchesClause(clause, request)))
+      inputs.set(principal, (inputs.get(principal) ?? new Set<string>()).add(JSON.stringify(input)));
+    const once = [...inputs.values()].filter(({ size }) => size === 1).length;
+    const isClosed = once <= Math.max(OCCASIONAL_CALLERS, share * this.others.length);
+    return isClosed && inputs.size <= EXCEPTED_CALLERS_MAX ? [...inputs.keys()].sort() : undefined;
   }
 
   /** If callers put their own name into this field: whether it is only a part of the value, and one such request. */

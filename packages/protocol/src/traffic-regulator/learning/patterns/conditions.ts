@@ -92,6 +92,8 @@ function satisfies(condition: Condition, value: unknown, principal: string, effo
       return isObject(value) && Object.keys(value).some((key) => !condition.known.includes(key));
     case "other-caller":
       return isName(value) && !namesCaller(value, principal, condition.isPart);
+    case "unknown-caller":
+      return !condition.known.includes(principal);
     default:
       return condition.kind === "present";
   }

@@ -29,9 +29,12 @@ function describePart(part: TextPart): string {
   return part.min === undefined ? JSON.stringify(part.text) : `<${part.min}+ times ${JSON.stringify(part.text)}>`;
 }
 
-function describeText({ parts, atStart, atEnd, ignoreCase, except, decodings = [] }: TextPattern): string {
+function describeText(pattern: TextPattern): string {
+  const { parts, atStart, atEnd, atWordStart, atWordEnd, ignoreCase, except, decodings = [] } = pattern;
   const verb = atStart ? (atEnd ? "is" : "starts with") : atEnd ? "ends with" : "contains";
   const notes = [
+    atWordStart && "not after a letter or digit",
+    atWordEnd && "not before a letter or digit",
     except && `apart from ${JSON.stringify(except)}`,
     ignoreCase && "in any case",
     decodings.length > 0 && `also encoded: ${decodings.join(", ")}`,
@@ -66,6 +69,8 @@ function describeTest(condition: Condition): string {
       return `has a field other than ${condition.known.join(", ")}`;
     case "other-caller":
       return condition.isPart ? "does not contain the caller's name" : "is not the caller";
+    case "unknown-caller":
+      return `is not from one of the ${condition.known.length} callers whose similar requests were verified`;
     case "same": {
       const other = describePath(condition.other);
       return other === describePath(condition.path) ? "has a duplicate" : `equals ${other}`;

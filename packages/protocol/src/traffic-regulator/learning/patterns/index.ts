@@ -15,4 +15,4 @@ export {
 export { describeCondition, describePattern, quotesValue } from "./describe.ts";
 export { Intervals, Substrings } from "./lookup-tables.ts";
 export { SignatureIndex } from "./signature-index.ts";
-export { decode } from "./text.ts";
+export { decode, isWordCharacter, matchesText } from "./text.ts";

@@ -102,7 +102,7 @@ class OperationTable<Signature extends IndexedSignature> {
 
   add(clause: Clause<Signature>): void {
     const [condition] = clause.conditions
-      .filter(({ kind }) => kind !== "absent")
+      .filter(({ kind }) => kind !== "absent" && kind !== "unknown-caller")
       .sort((one, other) => rankOf(one) - rankOf(other));
     const steps = condition?.path.filter((step) => typeof step === "string" || step.any !== "item") ?? [];
     const name = steps.findLast((step) => typeof step === "string");
@@ -151,6 +151,10 @@ export class SignatureIndex<Signature extends IndexedSignature = IndexedSignatur
     if (!entry?.all.delete(id)) return;
     entry.table = undefined;
     if (entry.all.size === 0) this.#operations.delete(operation);
+  }
+
+  hasAnyFor(operation: string): boolean {
+    return this.#operations.has(operation);
   }
 
   /** The matching signatures, strongest mode first. `inputText` is JSON of bounded depth. */

@@ -72,7 +72,7 @@ export function matchesText(pattern: TextPattern, text: string, effort: Effort):
 }
 
 function matchesAsIs(
-  { parts, atStart, atEnd, ignoreCase, except }: TextPattern,
+  { parts, atStart, atEnd, atWordStart, atWordEnd, ignoreCase, except }: TextPattern,
   given: string,
   effort: Effort,
 ): boolean {
@@ -82,9 +82,11 @@ function matchesAsIs(
   const isMissing = (part: TextPart): boolean =>
     "text" in part ? !text.includes(fold(part.text)) : text.length < (part.min ?? 0);
   if (parts.some(isMissing)) return false;
-  effort.spent += text.length * parts.length;
+  effort.spent +=
+    text.length * parts.reduce((sum, part) => sum + ("oneOf" in part ? part.oneOf.length / 16 : 0) + 1, 0);
   // The positions at which the parts so far can end.
   let ends: Uint8Array = new Uint8Array(text.length + 1).fill(1, 0, atStart ? 1 : undefined);
+  if (atWordStart) for (let at = 1; at <= text.length; at++) if (isWordAt(text, at - 1)) ends[at] = 0;
   for (const part of parts) {
     const starts = ends;
     ends = new Uint8Array(starts.length);
@@ -93,8 +95,15 @@ function matchesAsIs(
       for (const literal of "text" in part ? [part.text] : part.oneOf)
         markLiteral(text, starts, ends, fold(literal), part.min);
   }
-  return atEnd ? ends[text.length] === 1 : ends.includes(1);
+  if (atEnd) return ends[text.length] === 1;
+  return atWordEnd ? ends.some((isEnd, at) => isEnd === 1 && !isWordAt(text, at)) : ends.includes(1);
 }
+
+const WORD_CODES = Array.from({ length: 128 }, (_, code) => /\w/.test(String.fromCharCode(code)));
+
+const isWordAt = (text: string, at: number): boolean => at < text.length && WORD_CODES[text.charCodeAt(at)] === true;
+
+export const isWordCharacter = (character = ""): boolean => isWordAt(character, 0);
 
 function markLiteral(
   text: string,
