@@ -86,7 +86,7 @@ export default defineContract({
   errors: {
     invalidInput: { status: 422, body: errorBody("{detail}") },
     unauthenticated: { status: 401, body: errorBody("{detail}") },
-    other: { body: errorBody("{title}") },
+    other: { body: errorBody("{detail}") },
   },
   effects: { purge: { kind: "operation", operation: "purge" } },
   objects: {

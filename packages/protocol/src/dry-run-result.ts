@@ -1,8 +1,11 @@
-import { DRY_RUN_VALUES_MAX, type DryRunResult } from "@redoubt/shared";
+import { DRY_RUN_VALUES_MAX, type DryRunResult, type VersionReference } from "@redoubt/shared";
 import type { AcceptanceTestEffect, TestedWrite } from "./application-port.ts";
 
 /** What a tester reports about a dry run besides its verdict. It fits into a frame, and honest testers agree on it. */
-export function dryRunResultOf({ reply, writes }: Pick<AcceptanceTestEffect, "reply" | "writes">): DryRunResult {
+export function dryRunResultOf(
+  { reply, writes }: Pick<AcceptanceTestEffect, "reply" | "writes">,
+  reads: readonly VersionReference[],
+): DryRunResult {
   const kept: TestedWrite[] = [];
   let left = DRY_RUN_VALUES_MAX;
   for (const write of writes) {
@@ -11,5 +14,5 @@ export function dryRunResultOf({ reply, writes }: Pick<AcceptanceTestEffect, "re
     left -= length;
     kept.push(write);
   }
-  return { reply, writes: kept, omittedWrites: writes.length - kept.length };
+  return { reply, writes: kept, omittedWrites: writes.length - kept.length, reads };
 }

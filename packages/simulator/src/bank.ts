@@ -8,7 +8,13 @@
  * whose acceptance test is wrong for every other balance, so it may fail at first and pass later. A "pay" is
  * a deposit with three rules that its handler ignores: one about the amount, one about the caller, one about the account.
  */
-import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
+import {
+  type ApplicationPort,
+  GENESIS_OPERATION,
+  type Hasher,
+  objectClusterOf,
+  type OrdinaryInputs,
+} from "@redoubt/protocol";
 import { fail, ok } from "@redoubt/shared";
 
 export const ACCOUNTS = 12;
@@ -156,6 +162,17 @@ export const REFUND_ACCOUNT = 10;
 export const CALLER_LIMIT = 500;
 /** An account whose stamp begins with this accepts only small payments. */
 export const POISON = "poison-";
+
+/** The handler of "pay" miscounts on an account whose stamp begins with this, whatever the input. */
+export const TOXIC = "toxic-";
+/** The stamp of the inputs with which the regulator compares a failing payment. */
+export const ORDINARY = "ordinary";
+
+export function ordinaryPayments(inputText: string): OrdinaryInputs {
+  const { account = 0 } = JSON.parse(inputText) as BankInput;
+  const on = (other: number): string[] => [canonical({ account: other, amount: 1, stamp: ORDINARY })];
+  return { onSameObjects: on(account), onOtherObjects: on(account === 0 ? 1 : 0) };
+}
 
 function brokenRuleOfPayment({ input: { account = 0, amount = 0 }, principal = "", reads }: AcceptanceRecord) {
   if (amount < 0 && account !== REFUND_ACCOUNT) return "not-negative";

@@ -16,6 +16,7 @@ import { checkBoard } from "./checkers/board.ts";
 import { checkC2 } from "./checkers/replicas/c2.ts";
 import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
+import { checkFailures } from "./checkers/clients/failures.ts";
 import { checkHorizons } from "./checkers/replicas/horizons.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
@@ -43,6 +44,7 @@ import { type SeededRandom, seededRandom } from "./random.ts";
 import { Schedule } from "./schedule.ts";
 import { World } from "./world.ts";
 import type { WorldPlan } from "./world-plan.ts";
+import { withFailures } from "./worlds/attacks/failures.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
@@ -88,6 +90,9 @@ const BOARD_EVERY = 10;
 /** One seed in this many runs with a retention horizon. */
 const RETENTION_EVERY = 7;
 
+/** One seed in this many serves end users, some of whose requests fail. */
+const FAILURES_EVERY = 11;
+
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
   checkRequests,
@@ -110,6 +115,7 @@ const CHECKERS: readonly Checker[] = [
   checkBatches,
   checkBystanders,
   checkLearning,
+  checkFailures,
 ];
 
 /**
@@ -165,7 +171,8 @@ export function runSeed(
 
 function vary(plan: WorldPlan): WorldPlan {
   if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
-  return plan.seed % RETENTION_EVERY === 0 ? withRetention(plan) : plan;
+  if (plan.seed % RETENTION_EVERY === 0) return withRetention(plan);
+  return plan.seed % FAILURES_EVERY === 0 ? withFailures(plan) : plan;
 }
 
 /** Runs every checker that applies to the world's application. */

@@ -25,11 +25,10 @@ import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts"
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
 import { BatchWatch } from "./observation/batch-watch.ts";
-import { BystanderWatch } from "./observation/bystander-watch.ts";
 import { HolderWatch } from "./observation/holder-watch.ts";
-import { LearningWatch } from "./observation/learning-watch.ts";
 import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
 import { QuarantineWatch } from "./observation/quarantine-watch.ts";
+import { ClientWatches } from "./observation/watches.ts";
 import { Witness } from "./observation/witness.ts";
 import { type SeededRandom, seededRandom } from "./random.ts";
 import { Host, type HostEffect } from "./runtime/host.ts";
@@ -57,12 +56,11 @@ export class World {
   readonly #witness: Witness;
   readonly #databases: MasterDatabases;
   readonly #quarantines = new QuarantineWatch();
-  readonly #learning = new LearningWatch();
   readonly #failover: RegulatorFailover;
   readonly #waiting = new Map<string, SimulatedClient>();
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
-  readonly #bystanders = new BystanderWatch((server) => this.#intruders.isInnocent(server));
+  readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server));
   readonly #retention: SimulatedRetention | undefined;
   readonly #formerlyStored: StoredChange[] = [];
   #operationId = 0;
@@ -91,8 +89,7 @@ export class World {
       versionChosen: () => this.#count("versionsChosen"),
       fact: (fact) => {
         this.#count(`fact:${fact.kind}`);
-        this.#bystanders.reported(fact);
-        this.#learning.hear(fact, this.time.now);
+        this.#watches.reported(fact, this.time.now);
         if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.toldOfInnocent(fact);
       },
       releases: (requestId) => {
@@ -189,9 +186,8 @@ export class World {
       releases: this.#witness.releases,
       rejections: this.#witness.rejections,
       closings: this.#witness.closings,
-      learning: this.#learning,
+      ...this.#watches.observed(this.#plan.shape.isPublic === true),
       accusations: this.#witness.accusations,
-      sanctions: this.#bystanders.sanctions,
       snapshots: this.#witness.snapshots,
       lostDisks: this.#witness.lostDisks,
       stored,
@@ -302,7 +298,7 @@ export class World {
       case "execute": {
         const execute = effect as ExecuteEffect;
         this.#quarantines.executed(execute.requestId, this.time.now);
-        if (!execute.disposable) this.#learning.inSharedWorker.add(execute.requestId);
+        if (!execute.disposable) this.#watches.learning.inSharedWorker.add(execute.requestId);
         const { server } = from;
         const startMs = execute.disposable ? (this.#plan.disposableStartMs ?? 0) : 0;
         reply(
@@ -324,7 +320,7 @@ export class World {
         return;
       }
       case "publish":
-        this.#bystanders.published((effect as unknown as { readonly fact: PublishedFact }).fact);
+        this.#watches.published((effect as unknown as { readonly fact: PublishedFact }).fact);
         return;
       case "respond":
         this.#respond(effect as unknown as RespondEffect);
@@ -359,7 +355,7 @@ export class World {
     const text = canonical(input);
     const { operation: kind, key } = operation;
     operation.requestId = this.#cluster.requestIdOf(principal, key, kind, text);
-    this.#bystanders.submitted(client, operation.requestId);
+    this.#watches.submitted(client, operation.requestId);
     const admission = this.#cluster.admission(exchange, principal, address, kind, key, text);
     this.time.later(this.#random.between(0.05, 0.5), () => this.#hosts.get(this.#failover.primary)?.deliver(admission));
   }

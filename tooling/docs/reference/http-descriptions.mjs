@@ -47,6 +47,7 @@ export const REQUEST_HEADERS = {
 
 /** @type {Record<string, string>} */
 export const RESPONSE_HEADERS = {
+  "Redoubt-Reference": "With a 403 to a sanctioned caller: the ID of the request that caused the sanction.",
   "Redoubt-Request-Id":
     "The request's ID, for `GET /v1/requests/{id}`, `redoubt request show` and the console's search. Absent if the request was refused before admission.",
   "Idempotent-Replayed": "`true` if this is the stored reply to an earlier request with the same `Idempotency-Key`.",
@@ -74,8 +75,12 @@ export const PROBLEMS = {
   ],
   forbidden: ["The caller has none of the roles that the operation allows.", "Use a client that has such a role."],
   rejected: [
-    "The request was quarantined as an attack, a screening rule rejects it, or its client or address is blocked. The response never says which, so that it teaches an attacker nothing.",
-    "Do not retry. Give an operator the `requestId`, if there is one; they can release the request or lift the block.",
+    "The request was quarantined, a screening rule rejects it, or its caller or address is blocked. `detail` says what happened and `until` when a [sanction](SANCTIONS.md) ends. No check, rule or signature is named.",
+    "Do not retry. Give an operator the `reference` or the `requestId`; they can release the request or lift the block.",
+  ],
+  paused: [
+    "This operation is [paused](SANCTIONS.md#sanctions) for this end user, whose inputs made it fail repeatedly. Other operations work.",
+    "Wait until the time in `until`, or give an operator the `reference`.",
   ],
   "origin-not-allowed": [
     "A CORS preflight came from an origin that the contract does not list.",

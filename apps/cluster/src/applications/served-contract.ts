@@ -11,6 +11,7 @@ import { inputFormsOf } from "./input-forms.ts";
 import type { LoadedApplication } from "./load-application.ts";
 import { fieldsOf } from "./operation-fields.ts";
 import { openApiOf } from "./openapi.ts";
+import { ordinaryInputsOf } from "./ordinary-inputs.ts";
 import { RouteTable } from "./routes/route-table.ts";
 import { schemaCompiler } from "./schema-validators.ts";
 import { createValidators } from "./validators.ts";
@@ -41,6 +42,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
           ...fields,
           hasSecrets: operation.secrets !== undefined,
           secretFields: operation.secrets?.fields ?? [],
+          isDerived: operation.derived === true,
           ...hold,
           ...(cpuMs === undefined ? {} : { cpuMs }),
         },
@@ -63,6 +65,10 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
       operationOf(operation)?.hasSecrets
         ? sealedInputProblems(contract, operation, JSON.parse(inputText))
         : validateValue(operation, JSON.parse(inputText)),
+    ordinaryInputs: (name, ...rest) => {
+      const operation = operationOf(name) && contract.operations[name];
+      return operation ? ordinaryInputsOf(operation, ...rest) : { onSameObjects: [], onOtherObjects: [] };
+    },
     genesisObjects: contract.genesis.map(({ object }) => object),
   };
   const routes = new RouteTable(contract);

@@ -289,6 +289,10 @@ export class Manager {
       isDatabase: (target) => isDatabase(target, portBase),
     });
     const limits = new LimitIncidents(incidents);
+    feed.subscribe((event) => {
+      if (event.kind === "application.changed" && event.action !== "trial-passed")
+        void incidents.closeOperationFaults();
+    });
     this.registry.listen({
       onEnded: (view, ended) => {
         this.control.ended(view, ended);

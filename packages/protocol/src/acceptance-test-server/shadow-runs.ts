@@ -107,7 +107,7 @@ export class ShadowRuns {
     const effect = composeTest(test, shadow.record, shadow.versions);
     if (!effect) return false;
     shadow.stage = "testing";
-    if (wantsDryRunResult(effect.requestId)) shadow.result = dryRunResultOf(effect);
+    if (wantsDryRunResult(effect.requestId)) shadow.result = dryRunResultOf(effect, shadow.record.reads);
     if (effect.operation === GENESIS_OPERATION)
       this.#finish(engine, step, test, shadow, judgeGenesis(engine.applications.of(effect.applicationVersion), effect));
     else put(step, effect);

@@ -7,11 +7,13 @@
 import {
   type FeedFact,
   type FeedSeverity,
+  isServiceFault,
   type QuarantineReason,
   quarantineReasons,
   type RegulatorFact,
   type ServerName,
 } from "@redoubt/shared";
+import { diagnosisOf, sharedAddress } from "./operation-faults.ts";
 
 export interface IncidentFact {
   readonly key: string;
@@ -83,18 +85,8 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
       return { events: [misbehaved(fact, surroundings)] };
     case "hostBlocked":
       return { events: [blockEvent(fact, surroundings)] };
-    case "blockWithheld": {
-      const host = nameText(fact.address);
-      const client = fact.principal === undefined ? null : nameText(fact.principal);
-      const exemption =
-        client === null
-          ? "the address is exempt: a node, this machine, or on the allow list"
-          : "the client is on the allow list";
-      const cause = fact.isPaused ? "automatic blocking is paused" : exemption;
-      return {
-        events: [{ kind: "block.withheld", severity: "notice", host, client, requestId: fact.requestId, cause }],
-      };
-    }
+    case "blockWithheld":
+      return blockWithheld(fact);
     case "hostUnblocked": {
       const host = nameText(fact.address ?? fact.principal);
       return {
@@ -152,6 +144,18 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
   }
 }
 
+function blockWithheld(fact: Extract<RegulatorFact, { kind: "blockWithheld" }>): FactOutcome {
+  const { requestId, isPaused, isShared } = fact;
+  const host = nameText(fact.address);
+  const client = fact.principal === undefined ? null : nameText(fact.principal);
+  let cause = "the address is exempt: a node, this machine, or on the allow list";
+  if (client !== null) cause = "the client is on the allow list";
+  if (isShared) cause = "other callers in good standing use this address";
+  if (isPaused) cause = "automatic blocking is paused";
+  const event: FeedFact = { kind: "block.withheld", severity: "notice", host, client, requestId, cause };
+  return { events: [event], ...(isShared && { report: sharedAddress(host, requestId) }) };
+}
+
 function signatureChanged(fact: Extract<RegulatorFact, { kind: "signatureChanged" }>): FeedFact {
   const { signature, operation, requestId, change, text } = fact;
   const names = { signatureId: nameText(signature), operation: nameText(operation) };
@@ -163,6 +167,7 @@ function quarantined(
   { titleOf, payloadKeyOf }: FactSurroundings,
 ): FactOutcome {
   const reason = quarantineReasonOf(fact.reason);
+  const cause = diagnosisOf(fact.evidence)?.cause;
   const event: FeedFact = {
     kind: "quarantine.added",
     severity: "warning",
@@ -174,10 +179,11 @@ function quarantined(
     reason,
     check: nameText(fact.check),
     ...(payloadKeyOf && { payloadKey: payloadKeyOf(fact.operation, fact.payload) }),
+    ...(cause && { cause }),
   };
   if (reason === "rule") return { events: [event] };
   const text =
-    fact.evidence.failure === undefined
+    fact.evidence.failure === undefined && !isServiceFault(cause)
       ? `the request failed again by itself (${reason}): the request was at fault, the server is exonerated`
       : `the request failed in the same way on other servers (${nameText(fact.check)}): the server is exonerated`;
   return { events: [event], exonerates: { requestId: fact.requestId, text } };

@@ -18,3 +18,4 @@ export * from "./placement.ts";
 export * from "./rejuvenation.ts";
 export * from "./retention-plan.ts";
 export * from "./service-health/index.ts";
+export * from "./operation-faults.ts";

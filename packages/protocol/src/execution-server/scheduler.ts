@@ -6,7 +6,7 @@
  *     ▲                                               │
  *     └─────────────────── conflict ──────────────────┘
  */
-import { type ExecutionFailedMessage, LIMITS, trimOldest } from "@redoubt/shared";
+import { type ExecutionFailedMessage, isReadsOnlyRun, LIMITS, trimOldest } from "@redoubt/shared";
 import { composeReply, GENESIS_OPERATION } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
@@ -63,6 +63,10 @@ function run(engine: Engine, step: Step, execution: Execution): void {
   const { body } = execution.ticket;
   if (body.operation === GENESIS_OPERATION) {
     finishGenesis(engine, step, execution);
+    return;
+  }
+  if (execution.shadow && isReadsOnlyRun(body.requestId)) {
+    finish(engine, step, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes: [] });
     return;
   }
   put(step, {

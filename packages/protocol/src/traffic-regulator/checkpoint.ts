@@ -9,7 +9,7 @@
  * Nothing is truncated here, because every structure is already bounded in memory. The bytes come from this regulator's
  * own checksummed file, so a mismatch means a bug or another program version, and restoring throws.
  */
-import { assert, ByteReader, ByteWriter, type LoggedInput } from "@redoubt/shared";
+import { assert, ByteReader, ByteWriter, type LoggedInput, type RequestId } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
 import { restoreConfiguration } from "./commands.ts";
 import { jsonWith } from "./json-with.ts";
@@ -22,7 +22,7 @@ import {
 } from "./learning/index.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
 import type { HeldEntry } from "./logs/index.ts";
-import { applyRecord, recoverRequest } from "./recovery.ts";
+import { applyRecord, noteFailed, recoverRequest } from "./recovery.ts";
 import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, RegulatorRecord } from "./types.ts";
 
@@ -58,6 +58,8 @@ interface CarefulState {
   readonly assignments?: ReturnType<typeof exportAssignments>;
   readonly learning?: SavedObservations;
   readonly inputs?: readonly LoggedInput[];
+  /** Pending requests that must pass a shadow run before another attempt. */
+  readonly failed?: readonly RequestId[];
 }
 
 interface Pending {
@@ -100,8 +102,9 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     circuits: regulator.attribution.breaker.export(),
     recognised: [...regulator.attribution.recognised],
     assignments: exportAssignments(regulator),
-    learning: saveObservations(regulator.learning),
+    learning: saveObservations(regulator),
     inputs: logs.inputs.export(),
+    failed: [...logs.allPending()].filter(({ hasFailed }) => hasFailed).map(({ requestId }) => requestId),
   };
   const memory = new ByteWriter(64 * 1024).text(JSON.stringify(careful));
   logs.seen.save(memory);
@@ -149,7 +152,8 @@ export function restoreCheckpoint(
   for (const client of careful.recognised) regulator.attribution.recognised.add(client);
   restoreAssignments(regulator, careful.assignments ?? []);
   logs.inputs.restore(careful.inputs ?? []);
-  restoreLearning(regulator.learning, small.learning, careful.learning);
+  for (const requestId of careful.failed ?? []) noteFailed(regulator, requestId);
+  restoreLearning(regulator, small.learning, careful.learning);
   logs.seen.restore(carefulReader);
   carefulReader.end();
   regulator.records = through;

@@ -1,6 +1,6 @@
 /**
- * Every error a client can see, as problem documents (RFC 9457) with a stable `type`. A 403 never says which
- * rule, signature or block it was: that would teach an attacker.
+ * Every error a client can see, as problem documents (RFC 9457) with a stable `type`. A 403 never names a rule, a
+ * signature or a check: that would teach an attacker.
  */
 import type { RequestId } from "@redoubt/shared";
 import type { FieldProblem, RespondEffect } from "./types.ts";
@@ -10,6 +10,7 @@ const PROBLEMS = {
   unauthenticated: { status: 401, title: "Authentication is required" },
   forbidden: { status: 403, title: "This client may not call this operation" },
   rejected: { status: 403, title: "The request was rejected" },
+  paused: { status: 403, title: "This operation is paused for this caller" },
   "unknown-operation": { status: 404, title: "Unknown operation" },
   "not-found": { status: 404, title: "Path not found" },
   "method-not-allowed": { status: 405, title: "Method not allowed" },
@@ -39,6 +40,10 @@ export interface ProblemOptions {
   readonly errors?: readonly FieldProblem[];
   readonly requestId?: RequestId;
   readonly retryAfterSeconds?: number;
+  /** When the caller's sanction ends, ISO 8601. */
+  readonly until?: string;
+  /** The request that caused the sanction. */
+  readonly reference?: RequestId;
 }
 
 export const PROBLEM_TYPE_BASE = "https://redoubt.dev/problems/";
@@ -49,7 +54,7 @@ export function problemResponse(
   options: ProblemOptions = {},
 ): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
   const { status, title } = PROBLEMS[name];
-  const { detail, errors, requestId, retryAfterSeconds } = options;
+  const { detail, errors, requestId, retryAfterSeconds, until, reference } = options;
   const body = {
     type: PROBLEM_TYPE_BASE + name,
     title,
@@ -57,12 +62,15 @@ export function problemResponse(
     ...(detail === undefined ? {} : { detail }),
     ...(errors === undefined || errors.length === 0 ? {} : { errors }),
     ...(requestId === undefined ? {} : { requestId }),
+    ...(until === undefined ? {} : { until }),
+    ...(reference === undefined ? {} : { reference }),
   };
   return {
     status,
     headers: {
       "content-type": "application/problem+json",
       ...(requestId === undefined ? {} : { "redoubt-request-id": requestId }),
+      ...(reference === undefined ? {} : { "redoubt-reference": reference }),
       ...(retryAfterSeconds === undefined ? {} : { "retry-after": String(retryAfterSeconds) }),
       ...(name === "unauthenticated" ? { "www-authenticate": "Bearer" } : {}),
     },
@@ -78,13 +86,10 @@ export const describeProblems = (problems: readonly FieldProblem[]): string =>
     .join("; ");
 
 /** A refusal at admission. `counted` is its name in traffic counters and L1. */
-export interface Refusal {
+export interface Refusal extends Omit<ProblemOptions, "requestId"> {
   readonly problem: ProblemName;
   readonly counted: string;
-  readonly detail?: string;
-  readonly errors?: readonly FieldProblem[];
   readonly clientId?: string;
   /** What L1 records instead of `detail`. The client does not get it. */
   readonly logged?: string;
-  readonly retryAfterSeconds?: number;
 }

@@ -5,10 +5,10 @@
  * A recovered request is dispatched only after its domain has an epoch newer than this regulator's takeover and the
  * masters have reported what they know about it.
  */
-import { isEndUser } from "@redoubt/shared";
+import { isEndUser, type RequestId } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
-import { applicationOf, noteRecovered, restoreVersions } from "./attribution/index.ts";
+import { applicationOf, noteRecovered, noteSanction, restoreGuards, restoreVersions } from "./attribution/index.ts";
 import { rememberCommand, restoreConfiguration } from "./commands.ts";
 import { applyLearningChange, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
@@ -35,6 +35,8 @@ export function replay(regulator: RegulatorState, records: readonly (RegulatorRe
 export function begin(regulator: RegulatorState): void {
   regulator.started = true;
   regulator.leases.link.hasLedBefore = regulator.records > 0;
+  restoreGuards(regulator);
+  for (const entry of regulator.logs.allOfL1()) noteSanction(regulator.attribution.slowdowns, entry);
   for (const request of regulator.logs.allPending()) {
     note(regulator, request, { kind: "restored" });
     enter(regulator, request);
@@ -90,6 +92,9 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
     case "signatureRevoked":
       quarantine.revoke(record.signature);
       return;
+    case "cleared":
+      logs.clear(record.requestId);
+      return;
     case "learning":
       applyLearningChange(regulator.learning, record.change);
       return;
@@ -97,12 +102,9 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       logs.review(record.requestId, record.state);
       rememberCommand(regulator, record.order);
       return;
-    case "fact": {
-      const { number, at, fact } = record;
-      logs.facts.restore({ number, at, fact });
-      if (fact.kind === "discardServer") regulator.leases.servers.remove(fact.server, fact.incarnation);
+    case "fact":
+      takeFact(regulator, record);
       return;
-    }
     case "factsAcknowledged":
       logs.facts.acknowledge(record.through);
       return;
@@ -125,6 +127,19 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       forgetAmbiguous(regulator);
       return;
   }
+}
+
+function takeFact(regulator: RegulatorState, { number, at, fact }: Extract<RegulatorRecord, { kind: "fact" }>): void {
+  regulator.logs.facts.restore({ number, at, fact });
+  if (fact.kind !== "discardServer") return;
+  regulator.leases.servers.remove(fact.server, fact.incarnation);
+  noteFailed(regulator, fact.requestId);
+}
+
+/** A restart must not give a failed request another server to compromise. */
+export function noteFailed({ logs, wanted }: RegulatorState, requestId: RequestId): void {
+  const request = logs.pending(requestId);
+  if (request && request.internal !== "genesis" && !wanted?.strictPaper) request.hasFailed = true;
 }
 
 function takeAttempt(

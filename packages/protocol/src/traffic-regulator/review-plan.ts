@@ -9,6 +9,7 @@
  *   unblock  lifts every block on one name.
  */
 import {
+  anonymousPrincipal,
   isSystemPrincipal,
   type RequestId,
   type ReviewDecision,
@@ -21,6 +22,7 @@ import {
   blockFor,
   earnsSignature,
   isAddressExempt,
+  isAddressShared,
   isClientExempt,
   type MalformedSignature,
   type Quarantine,
@@ -223,6 +225,11 @@ function senderEffects(
     ...plan.entries.map((entry) => (isClient ? entry.clientId : entry.address)),
     ...plan.unblocks.filter(({ requestId }) => requestId === undefined || plan.evicted.includes(requestId)).map(nameOf),
   ]);
+  const shared = new Set(
+    plan.entries
+      .filter((entry) => isAddressShared(regulator, entry))
+      .map(({ address }) => (isClient ? anonymousPrincipal(address) : address)),
+  );
   const now = Math.trunc(regulator.step.wall);
   const lengths = new Map(plan.blocks.map((block) => [nameOf(block), (block.until ?? now) - now]));
   return [...names].map((name) => ({
@@ -233,6 +240,7 @@ function senderEffects(
     blockMs: lengths.get(name) ?? 0,
     losesBlock: lifted.has(name),
     isExempt: isClient ? isClientExempt(regulator, name) : isAddressExempt(regulator, name),
+    ...(shared.has(name) ? { isShared: true as const } : {}),
     isIndirect: !direct.has(name),
   }));
 }

@@ -15,6 +15,7 @@ import {
   enterWaiting,
   KeyQuota,
   type LifecycleState,
+  shed,
 } from "./lifecycle/index.ts";
 import { RequestLogs } from "./logs/index.ts";
 import { TrafficCounters } from "./traffic.ts";
@@ -74,9 +75,11 @@ export function createRegulatorState(
     attribution: createAttributionState({
       advance: (request, event) => advance(regulator, request, event),
       wait: (request) => enterWaiting(regulator, request),
+      shed: (request) => shed(regulator, request),
       dispatchWaiting: () => dispatchWaiting(regulator),
       hasSurvivors: (domain) => regulator.lifecycle.survivors.holdsUp(domain),
       exonerated: (requestId) => withdrawLessons(regulator, requestId),
+      examplesOf: (record) => regulator.learning.sample.successesOf(record),
     }),
     learning: createLearningState(),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),

@@ -3,6 +3,7 @@
  * docs/PROTOCOL.md §3, §5, §6 and §7.
  */
 import type {
+  Diagnosis,
   Digest,
   Epoch,
   LearnedSignature,
@@ -14,13 +15,13 @@ import type {
   RegulatorConfigurationMessage,
   RegulatorFact,
   RequestId,
+  Sanction,
   ServerName,
   SignatureHits,
   Slot,
-  StoredField,
   ToTrafficRegulator,
 } from "@redoubt/shared";
-import type { ApplicationLoadedInput, ApplicationPort } from "../application-port.ts";
+import type { ApplicationLoadedInput } from "../application-port.ts";
 import type {
   CheckpointedCore,
   CheckpointedInput,
@@ -31,10 +32,12 @@ import type {
   Random,
   RecordNumber,
 } from "../core.ts";
-import type { AdmitRequest, EndUser, FieldProblem } from "./request-types.ts";
+import type { RegulatedApplication } from "./regulated-application.ts";
+import type { AdmitRequest, EndUser } from "./request-types.ts";
 import type { CompileExpression } from "./rule-language.ts";
 import type { RegulatorStatus } from "./status.ts";
 
+export type * from "./regulated-application.ts";
 export type * from "./request-types.ts";
 export type { QuarantineReason };
 
@@ -178,8 +181,12 @@ export interface QuarantinedRecord {
   readonly signature?: string;
   /** False if nobody is blamed or blocked (circuit breaker, crashing acceptance test). */
   readonly blamed: boolean;
-  /** Rejected without a block or signature, because only timeouts or a screening rule speak against it. */
+  /** Rejected without a block of its sender and without an exact signature. */
   readonly spared?: true;
+  /** Absent if it was not executed, or if no dry runs were due. */
+  readonly diagnosis?: Diagnosis;
+  /** The step that it earned an end user. */
+  readonly sanction?: Sanction;
   /** The learned signature in whose suspect lane it failed. Such a request is spared too. */
   readonly lane?: string;
   /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
@@ -275,6 +282,8 @@ export type RegulatorRecord =
       readonly requestId: RequestId;
     }
   | { readonly kind: "signatureRevoked"; readonly signature: string }
+  /** The application was at fault, so this quarantined request no longer counts against its sender. */
+  | { readonly kind: "cleared"; readonly requestId: RequestId }
   | { readonly kind: "learning"; readonly change: LearningChange }
   | {
       readonly kind: "reviewed";
@@ -300,39 +309,6 @@ export type RegulatorRecord =
       readonly domains: readonly DomainRecord[];
       readonly heads: readonly (readonly [ObjectClusterNumber, Digest])[];
     };
-
-export interface RegulatedOperation {
-  /** Roles of the principal that may call it; empty: everybody with a key. */
-  readonly allow: readonly string[];
-  /** How long a quarantined request is held for review, in milliseconds. If absent, it is rejected immediately. */
-  readonly holdMs?: number;
-  /** CPU time it may use; absent: what its deadline allows. */
-  readonly cpuMs?: number;
-  /** Its input has secret fields, which the driver replaces. */
-  readonly hasSecrets?: boolean;
-  /** Their paths, such as `user.password` or `cards[].number`. */
-  readonly secretFields?: readonly string[];
-  /** The field names that its input schema declares, at any depth. */
-  readonly fields?: readonly string[];
-  /** The plain fields of the objects that it may write. */
-  readonly storedFields?: readonly StoredField[];
-}
-
-/** The application as the regulator sees it. */
-export interface RegulatedApplication extends ApplicationPort {
-  /** The operation of that name, or undefined; total for names that a client chose. */
-  operationOf(name: string): RegulatedOperation | undefined;
-  /** The contract violations in an input (canonical JSON text); empty if it is valid. */
-  validate(operation: string, inputText: string): readonly FieldProblem[];
-  /** The input (canonical JSON text) as handlers see it: trimmed, with defaults, and so on. An invalid one is unchanged. */
-  normaliseInput?(operation: string, inputText: string): string;
-  /** The input with a dummy for each sealed secret, so that a dry run can use it without anybody's secret. */
-  withDummySecrets?(operation: string, inputText: string): string;
-  /** The roles "user" and "anonymous" are those of end users. */
-  readonly hasUsers?: boolean;
-  /** Names of the contract's initial objects. */
-  readonly genesisObjects: readonly string[];
-}
 
 export interface TrafficRegulatorDependencies {
   readonly hasher: Hasher;

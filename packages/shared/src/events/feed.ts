@@ -7,6 +7,7 @@
 import { z } from "zod";
 import { ATTEMPT_TARGET_LENGTH_MAX, attemptActs, attemptWitnesses } from "./attempts.ts";
 import { SERVER_COMPONENTS } from "../components.ts";
+import { failureCauses } from "./diagnosis.ts";
 import { misbehaviourActs, replacementStates } from "./misbehaviour.ts";
 
 /** How urgent an event is. "critical" means that no fault tolerance is left or a wrong reply may have been released. */
@@ -169,6 +170,8 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     check: name,
     /** The same for all requests with one operation and payload. */
     payloadKey: hash.optional(),
+    /** What dry runs showed the failure to depend on. */
+    cause: z.enum(failureCauses).optional(),
   }),
   event("quarantine.changed", {
     requestId: hash,

@@ -68,7 +68,16 @@ export type RequestEventSeen =
       readonly exchanges: number;
       /** How many of the exchanges were retries, which a response header marks. */
       readonly repeated: number;
-      readonly because: "all-members" | "masters" | "closed" | "expired" | "patience" | "logged" | "withheld" | "held";
+      readonly because:
+        | "all-members"
+        | "masters"
+        | "closed"
+        | "expired"
+        | "patience"
+        | "logged"
+        | "withheld"
+        | "held"
+        | "overloaded";
     };
 
 export type RequestHop = RequestEventSeen & {

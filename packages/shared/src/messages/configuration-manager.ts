@@ -73,6 +73,8 @@ export type RegulatorFact =
       readonly principal?: string;
       /** Neither is exempt, but an administrator has paused automatic blocking. */
       readonly isPaused?: true;
+      /** The address is not exempt, but other callers in good standing use it. */
+      readonly isShared?: true;
       readonly requestId: RequestId;
       readonly reason: string;
     }
@@ -202,6 +204,8 @@ export interface ChangeDescription {
   readonly status: "pending" | "verified" | "invalid" | "read";
   /** Admission of its request, milliseconds since 1970. */
   readonly admittedAt: number;
+  /** Its sender; absent for an invalid change. */
+  readonly principal?: string;
   /** Set only for an invalid change. */
   readonly end?: ChangeEnd;
   readonly writes: readonly VersionReference[];

@@ -3,21 +3,29 @@
  * §6). Its request ID has a fixed ending, so that every server recognises it from the ticket alone, also after a
  * failover. A client would need 2^120 attempts to get such an ID for a real request.
  */
+import type { VersionReference } from "../change.ts";
 import type { RequestId, ServerName } from "../ids.ts";
 
 const MARK = "d1".repeat(15);
 const MARK_AT = 32;
 const WITH_RESULT = "01";
+const READS_ONLY = "03";
 
-/** `nonce`: at least 32 random hexadecimal digits. `withResult`: testers add the reply and the writes to their verdicts. */
+/** `nonce`: at least 32 random hexadecimal digits. `withResult`: testers add a {@link DryRunResult} to their verdicts. */
 export const dryRunId = (nonce: string, withResult: boolean): RequestId =>
   `${nonce.slice(0, MARK_AT)}${MARK}${withResult ? WITH_RESULT : "00"}` as RequestId;
+
+/** A dry run that skips the handler. Its result lists the versions that the request may read, and its verdict means nothing. */
+export const readsOnlyRunId = (nonce: string): RequestId =>
+  `${nonce.slice(0, MARK_AT)}${MARK}${READS_ONLY}` as RequestId;
+
+export const isReadsOnlyRun = (requestId: string): boolean => isDryRunId(requestId) && requestId.endsWith(READS_ONLY);
 
 /** Also accepts the name of a shadow run, which begins with the ID. */
 export const isDryRunId = (requestId: string): boolean => requestId.startsWith(MARK, MARK_AT);
 
 export const wantsDryRunResult = (requestId: string): boolean =>
-  isDryRunId(requestId) && requestId.endsWith(WITH_RESULT);
+  isDryRunId(requestId) && (requestId.endsWith(WITH_RESULT) || requestId.endsWith(READS_ONLY));
 
 /** Characters of object values that a replay compares; further objects are only counted. @limit Quarantine */
 export const DRY_RUN_VALUES_MAX = 600_000;
@@ -30,6 +38,8 @@ export interface DryRunResult {
   readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
   /** Writes that are left out because of {@link DRY_RUN_VALUES_MAX}. */
   readonly omittedWrites: number;
+  /** Absent if the testers run an older version. */
+  readonly reads?: readonly VersionReference[];
 }
 
 export type DryRunVerdict =

@@ -100,6 +100,7 @@ const dryRunResult = object({
   reply: text(LIMITS.replyBytesMax),
   writes: listOf(object({ object: objectName, before: orNull(anyText), after: anyText }), LIMITS.versionsPerChangeMax),
   omittedWrites: integer,
+  reads: optional(listOf(object(reference), LIMITS.versionsPerChangeMax)),
 });
 
 const end = object({ cause: oneOf(...changeEndCauses), slot: integer, at: finite });
@@ -121,6 +122,7 @@ const changeDescription = object({
   executionServer: name,
   status: oneOf("pending", "verified", "invalid", "read"),
   admittedAt: finite,
+  principal: optional(name),
   end: optional(end),
   writes: references,
   reads: references,

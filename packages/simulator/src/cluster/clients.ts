@@ -21,6 +21,8 @@ export interface ClientPlan {
   readonly attacks: readonly BankOperation[];
   /** Its script contains attacks, so it is no bystander. */
   readonly hasHostileScript?: boolean;
+  /** It never attacks, but its requests meet a bug and may be rejected. */
+  readonly isVictim?: boolean;
   /** Its first requests, exactly as given; they count towards `operations`. */
   readonly script?: readonly {
     readonly operation: string;
@@ -77,6 +79,10 @@ export class SimulatedClient {
 
   get isAttacker(): boolean {
     return this.#plan.attacks.length > 0 || this.#plan.hasHostileScript === true;
+  }
+
+  get isVictim(): boolean {
+    return this.#plan.isVictim === true;
   }
 
   start(): void {

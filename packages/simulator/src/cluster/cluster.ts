@@ -29,7 +29,7 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import { ACCOUNTS, accountName, bankPort, isHeld, paymentProblems, SECOND_VERSION } from "../bank.ts";
+import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import type { ManagerPlan } from "./manager.ts";
@@ -60,6 +60,8 @@ export interface ClusterShape {
   readonly holdMs?: number;
   /** The regulator generalises attacks. Otherwise it keeps only exact signatures. */
   readonly learns?: boolean;
+  /** End users may call the bank, and the regulator looks for the cause of a failed payment. */
+  readonly isPublic?: boolean;
   /** The age at which history is dropped. If absent, everything is kept. */
   readonly retentionMs?: number;
 }
@@ -127,14 +129,15 @@ const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
 });
 
 /** As the regulator sees it. */
-const regulate = (port: ApplicationPort, { holdMs, application }: ClusterShape): RegulatedApplication => ({
+const regulate = (port: ApplicationPort, { holdMs, application, isPublic }: ClusterShape): RegulatedApplication => ({
   ...port,
   operationOf: (name) => ({
-    allow: application === "board" ? ["user"] : [],
+    allow: application === "board" ? ["user"] : isPublic ? ["anonymous"] : [],
     ...(holdMs !== undefined && isHeld(name) ? { holdMs } : {}),
   }),
   validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
-  hasUsers: application === "board",
+  hasUsers: application === "board" || isPublic === true,
+  ...(isPublic && { ordinaryInputs: (_operation: string, inputText: string) => ordinaryPayments(inputText) }),
   genesisObjects:
     application === "board" ? boardGenesis() : Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
 });

@@ -15,8 +15,8 @@ export class BystanderWatch {
     this.#isInnocent = isInnocent;
   }
 
-  submitted({ name, principal, address, isAttacker }: SimulatedClient, requestId: RequestId): void {
-    if (!isAttacker) for (const key of [requestId, principal, address]) this.#clients.set(key, name);
+  submitted({ name, principal, address, isAttacker, isVictim }: SimulatedClient, requestId: RequestId): void {
+    if (!isAttacker && !isVictim) for (const key of [requestId, principal, address]) this.#clients.set(key, name);
   }
 
   reported(fact: RegulatorFact): void {

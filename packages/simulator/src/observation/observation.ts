@@ -16,6 +16,7 @@ import {
   verifiedRequests,
 } from "@redoubt/shared";
 import type { BankInput } from "../bank.ts";
+import type { FailureRecord } from "./failure-watch.ts";
 import type { LearningRecord } from "./learning-watch.ts";
 
 export interface ClientOperation {
@@ -127,6 +128,8 @@ export interface Observation {
   readonly rejections: readonly Rejection[];
   readonly closings: readonly Closing[];
   readonly learning?: LearningRecord;
+  /** In worlds whose bank is public. */
+  readonly failures?: FailureRecord;
   readonly accusations?: readonly Accusation[];
   readonly sanctions?: readonly Sanction[];
   /** Earlier states of replicas' disks; the last one of each replica is its disk at the end. */

@@ -18,6 +18,7 @@ import { collidingKeys } from "./attacks/colliding-keys.ts";
 import { denied } from "./attacks/denials.ts";
 import { doubled } from "./attacks/double-effects.ts";
 import { elections } from "./outages/elections.ts";
+import { FAILURE_WORLDS } from "./attacks/failures.ts";
 import { forged } from "./attacks/forgers.ts";
 import { held } from "./attacks/held.ts";
 import { overtaken } from "./outages/overtaking.ts";
@@ -57,6 +58,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   elections,
   "every-tenth-batch": everyTenthBatch,
   "failing-entries": failingEntries,
+  ...FAILURE_WORLDS,
   forgers: forged,
   held,
   "joined-survivors": joinedSurvivors,

@@ -1,8 +1,14 @@
 /** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
 import { evaluateAccess, operationOf } from "@redoubt/application";
 import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
-import { quarantineReasonOf } from "@redoubt/protocol";
-import { checkTitle, type QuarantineState, type RequestHop, type RequestTraceSeen } from "@redoubt/shared";
+import { causeSentence, diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
+import {
+  checkTitle,
+  type Diagnosis,
+  type QuarantineState,
+  type RequestHop,
+  type RequestTraceSeen,
+} from "@redoubt/shared";
 import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "../administration/index.ts";
 import type { PortParts } from "./parts.ts";
 
@@ -39,6 +45,7 @@ interface Evidence {
   readonly detail: string;
   readonly executionServer: string;
   readonly blamed: boolean;
+  readonly diagnosis: Diagnosis | undefined;
   /** The hops that the regulator recorded; empty if a signature blocked the request at admission. */
   readonly hops: readonly RequestHop[];
 }
@@ -49,6 +56,7 @@ function evidenceOf(row: QuarantineRow): Evidence {
     detail: typeof detail === "string" ? detail : "",
     executionServer: typeof executionServer === "string" ? executionServer : "",
     blamed: (evidence as { blamed?: unknown } | undefined)?.blamed !== false,
+    diagnosis: diagnosisOf(evidence),
     hops: (evidence as { trace?: RequestTraceSeen } | undefined)?.trace?.hops ?? [],
   };
 }
@@ -184,7 +192,7 @@ export function versionsOfRequest(
 
 async function confidenceOf(
   { database, registry }: PortParts,
-  { executionServer, hops }: Evidence,
+  { executionServer, hops, diagnosis }: Evidence,
 ): Promise<QuarantineItem["confidence"]> {
   const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
   const failures = incidents.filter(
@@ -198,8 +206,14 @@ async function confidenceOf(
     overloaded: null,
     intrusionAlerts: null,
     acceptedElsewhere,
-    sentence,
+    sentence: diagnosis && diagnosis.cause !== "untested" ? diagnosisText(diagnosis) : sentence,
   };
+}
+
+function diagnosisText(diagnosis: Diagnosis): string {
+  const names = diagnosis.objects.map(({ object, number }) => `${object} (version ${number})`);
+  const objects = names.length === 0 ? "" : ` It read ${names.join(", ")}.`;
+  return `It failed on other servers too. ${causeSentence(diagnosis)}${objects}`;
 }
 
 /** Evidence on whether the failure was a coincidence: where the request failed and whether it ever passed. Pure. */

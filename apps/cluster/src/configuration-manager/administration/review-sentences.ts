@@ -12,11 +12,20 @@ function durationText(ms: number): string {
   return ms % HOUR_MS === 0 ? `for ${counted(ms / HOUR_MS, "hour")}` : `for ${counted(Math.ceil(ms / 1000), "second")}`;
 }
 
-function headingOf({ wasBlocked, isBlocked, losesBlock, isExempt, isIndirect, blockMs }: SenderEffect): string {
+function headingOf({
+  wasBlocked,
+  isBlocked,
+  losesBlock,
+  isExempt,
+  isShared,
+  isIndirect,
+  blockMs,
+}: SenderEffect): string {
   const why = isIndirect ? " (sent the same payload)" : "";
   if (isBlocked && !wasBlocked) return `Blocks ${durationText(blockMs)}${why}`;
   if (wasBlocked && !isBlocked) return `Unblocks${why}`;
   if (isBlocked) return losesBlock ? "Stays blocked for another reason" : "Stays blocked";
+  if (isShared && !isExempt) return "Not blocked (other callers use this address)";
   return isExempt ? "Not blocked (on the allow list, or an address of the cluster)" : "Not blocked";
 }
 

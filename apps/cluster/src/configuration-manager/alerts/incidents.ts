@@ -4,14 +4,20 @@
  */
 import { randomUUID } from "node:crypto";
 import type { Incident } from "@redoubt/database";
-import { type IncidentFact, sentenceText } from "@redoubt/protocol";
+import { type IncidentFact, OPERATION_FAULT, SHARED_ADDRESS, sentenceText } from "@redoubt/protocol";
 import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
 /** How long a discarded server's incident waits for a verdict before it is closed with no fault attributed. */
 const VERDICT_LIMIT_MS = 10 * 60_000;
-const NEAR_LIMIT_QUIET_MS = 24 * 60 * 60_000;
+const QUIET_MS = 24 * 60 * 60_000;
+/** Warnings that are closed when they have not recurred for that long, with the reason. */
+const QUIET_ENDINGS: Readonly<Record<string, string>> = {
+  "near-limit": "no request has come close to the limit for a day",
+  [OPERATION_FAULT]: "no request has failed in this way for a day",
+  [SHARED_ADDRESS]: "no attack has come from this address for a day",
+};
 const OPEN_READ_MAX = 500;
 
 interface IncidentObserver {
@@ -75,6 +81,14 @@ export class Incidents {
     });
   }
 
+  /** A fault that the new version has too opens a new incident. */
+  closeOperationFaults(): Promise<void> {
+    return this.#inOrder(async () => {
+      for (const { key } of await this.openOfKind(OPERATION_FAULT))
+        await this.#close(key, "another version of the application is active");
+    });
+  }
+
   /** Closes the incident of a server that was discarded over this request, and passes the server's name to `told`. */
   exonerate(requestId: string, text: string, told: (server: string) => void): Promise<void> {
     return this.#inOrder(async () => {
@@ -94,9 +108,9 @@ export class Incidents {
         if (Date.now() - incident.openedAt.getTime() < VERDICT_LIMIT_MS) continue;
         await this.#close(incident.key, "replaced; no fault was found in the server or the request");
       }
-      for (const { key, updatedAt } of await this.openOfKind("near-limit"))
-        if (Date.now() - updatedAt.getTime() >= NEAR_LIMIT_QUIET_MS)
-          await this.#close(key, "no request has come close to the limit for a day");
+      for (const [kind, text] of Object.entries(QUIET_ENDINGS))
+        for (const { key, updatedAt } of await this.openOfKind(kind))
+          if (Date.now() - updatedAt.getTime() >= QUIET_MS) await this.#close(key, text);
     });
   }
 

@@ -2,6 +2,7 @@
 import { requestTitle } from "@redoubt/application";
 import type { Manager } from "../manager.ts";
 import { FactIntake } from "./facts.ts";
+import { writersOf } from "./writers.ts";
 
 /** @param needsTwoPersons whether a request quarantined for this reason needs a second person for its release */
 export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string) => boolean): FactIntake {
@@ -20,6 +21,7 @@ export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string)
       }
     },
     severityOf: (reason) => (needsTwoPersons(reason) ? "high" : "low"),
+    writersOf: (objects) => writersOf(manager.state, objects),
     discard: (name, incarnation, because) => {
       manager.isolation.discard(name, incarnation, because);
       manager.failures.discarded(registry.server(name), incarnation);

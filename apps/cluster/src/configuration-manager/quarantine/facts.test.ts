@@ -33,6 +33,7 @@ async function openIntake(): Promise<FactIntake> {
 
 const newIntake = (): FactIntake =>
   new FactIntake({
+    writersOf: async (objects) => objects.map((each) => ({ ...each, requestId: null, writer: null })),
     database: manager.database,
     feed: manager.feed,
     incidents: manager.incidents,

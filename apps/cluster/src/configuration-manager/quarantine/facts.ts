@@ -7,8 +7,22 @@
  */
 import { createHash } from "node:crypto";
 import { type ManagerOpening, type ManagerStore, type NewQuarantinedRequest, payloadKeyOf } from "@redoubt/database";
-import { nameText, orderedBy, outcomeOfFact, quarantineReasonOf } from "@redoubt/protocol";
-import { type NumberedFact, quarantineStateSchema, type RegulatorFact, type ServerName } from "@redoubt/shared";
+import {
+  diagnosisOf,
+  nameText,
+  operationFault,
+  orderedBy,
+  outcomeOfFact,
+  quarantineReasonOf,
+  type WrittenVersion,
+} from "@redoubt/protocol";
+import {
+  type Diagnosis,
+  type NumberedFact,
+  quarantineStateSchema,
+  type RegulatorFact,
+  type ServerName,
+} from "@redoubt/shared";
 import { z } from "zod";
 import type { Incidents } from "../alerts/incidents.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
@@ -44,6 +58,7 @@ export interface FactsParts {
   readonly nodeOf: (server: ServerName) => string;
   readonly titleOf: (operation: string, payload: string) => string;
   readonly severityOf: (reason: string) => "low" | "high";
+  readonly writersOf: (objects: Diagnosis["objects"]) => Promise<WrittenVersion[]>;
   /** Fences a process immediately and kills it. Idempotent. */
   readonly discard: (server: ServerName, incarnation: string, because: string) => void;
   /** Stores what counts towards replacing a replica or an acceptance test server. Idempotent. */
@@ -146,6 +161,7 @@ export class FactIntake {
     const { database, feed, incidents, regulator, nodeOf, titleOf } = this.#parts;
     const when = new Date(at);
     await database.persistently((store) => this.#applyRows(store, fact, `${number}:${at}`, when));
+    if (fact.kind === "quarantined") await this.#reportFault(fact);
     const outcome = outcomeOfFact(fact, { nodeOf, titleOf, isoOf, payloadKeyOf });
     this.#unfinished.push(feed.recordOnce(`regulator ${number}:${at}`, ...outcome.events));
     if (fact.kind === "misbehaviour") this.#parts.misbehaved?.(fact);
@@ -153,6 +169,13 @@ export class FactIntake {
     if (outcome.close) this.#unfinished.push(incidents.close(outcome.close.key, outcome.close.text));
     if (outcome.exonerates) this.#exonerate(outcome.exonerates.requestId, outcome.exonerates.text);
     regulator.noteFact(fact);
+  }
+
+  /** Precedes the request's own event, which joins this incident. */
+  async #reportFault(fact: FactOf<"quarantined">): Promise<void> {
+    const objects = diagnosisOf(fact.evidence)?.objects ?? [];
+    const fault = operationFault(fact, objects.length === 0 ? [] : await this.#parts.writersOf(objects));
+    if (fault) await this.#parts.incidents.report(fault);
   }
 
   #exonerate(requestId: string, text: string): void {

@@ -73,6 +73,17 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Fix the application or roll it back.",
     path: "/applications",
   },
+  "operation-fault": {
+    isPerSubject: true,
+    did: "These requests are rejected, and nobody is sanctioned for them.",
+    asks: "Fix the application, or correct the data.",
+    path: "/quarantine",
+  },
+  "shared-address": {
+    did: "Other callers at this address are still served.",
+    asks: "If it is a proxy, start the cluster with --trust-proxy.",
+    path: "/incidents",
+  },
   "machine-too-slow": {
     did: "Fewer requests are admitted at a time.",
     asks: "Stop other work on the machine, or add CPUs.",

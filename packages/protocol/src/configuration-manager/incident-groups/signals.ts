@@ -1,6 +1,14 @@
 /** What a feed event means for incidents. Covers the whole catalogue: a new kind of event must be handled here. */
-import type { FeedEvent, FeedEventKind, FeedEventOf, FeedSeverity, QuarantineState } from "@redoubt/shared";
+import {
+  type FeedEvent,
+  type FeedEventKind,
+  type FeedEventOf,
+  type FeedSeverity,
+  isServiceFault,
+  type QuarantineState,
+} from "@redoubt/shared";
 import { convictionWords, DEADLINE_PASSED } from "../fact-outcome.ts";
+import { OPERATION_FAULT } from "../operation-faults.ts";
 import { adviceFor } from "./advice.ts";
 import type { Headline } from "./group.ts";
 
@@ -134,6 +142,12 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
   const [client, host] = [plain(event.client, TITLE_MAX), plain(event.host, TITLE_MAX)];
   const thread = requestThread(requestId);
   const failure = checkFailure(event);
+  // It is a line in its operation's incident, which was reported just before, and needs no review of its own.
+  if (isServiceFault(event.cause))
+    return {
+      threads: [`${OPERATION_FAULT}:${operation}`, thread],
+      text: `request from ${client} rejected: ${plain(event.title)} ${failure}`,
+    };
   return {
     // Several requests of one client at once are one attack.
     threads: event.payloadKey === undefined ? [thread] : [thread, `payload:${event.payloadKey}`],

@@ -27,7 +27,7 @@ test.each([true, false])("a verdict has the reply and the writes only on request
   member.receive(EXECUTION_SERVER, { kind: "shadowResult", run: shadowRunName(record.ticket.body), record });
   const writes = [{ object: "account/1", before: null, after: "100" }];
   expect(member.sent("traffic-regulator", "shadowVerdict").map(({ result }) => result)).toEqual([
-    withResult ? { reply: record.reply, writes, omittedWrites: 0 } : undefined,
+    withResult ? { reply: record.reply, writes, omittedWrites: 0, reads: record.reads } : undefined,
   ]);
   expect(member.accepted()).toEqual([]);
 });
@@ -35,6 +35,6 @@ test.each([true, false])("a verdict has the reply and the writes only on request
 test("writes beyond the limit are counted", () => {
   const large = { object: "a", before: null, after: "x".repeat(DRY_RUN_VALUES_MAX * 0.6) };
   const small = { object: "b", before: "1", after: "2" };
-  const { writes, omittedWrites } = dryRunResultOf({ reply: "", writes: [large, large, small] });
+  const { writes, omittedWrites } = dryRunResultOf({ reply: "", writes: [large, large, small] }, []);
   expect([writes.map(({ object }) => object), omittedWrites]).toEqual([["a", "b"], 1]);
 });

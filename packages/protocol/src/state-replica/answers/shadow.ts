@@ -75,7 +75,7 @@ export class ShadowTests {
     if (wantsDryRunResult(body.requestId))
       withRecords(replica, step, (_later, needs) => {
         const effect = composeTest(replica, test, record, needs);
-        if (effect) shadow.result = dryRunResultOf(effect);
+        if (effect) shadow.result = dryRunResultOf(effect, record.reads);
       });
     runTest(replica, step, test, record, (later, verdict) => this.tested(replica, later, test, verdict));
   }

@@ -33,6 +33,7 @@ const ofEntry = (entry: ChangeEntry, status: ChangeDescription["status"]): Chang
     executionServer,
     status,
     admittedAt: now,
+    principal: entry.record.ticket.body.principal,
     writes: entry.manifest.writes,
     reads: entry.record.reads,
   };

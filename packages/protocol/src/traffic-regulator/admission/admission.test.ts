@@ -244,7 +244,11 @@ describe("blocks and signatures", () => {
     ]);
     expect(stage.core.isBlocked({ principal: "alice", address: "127.9.0.7" })).toBe(false);
     expect(stage.status(stage.admit("alice", { object: "a" }, { key: "key-a", address: "127.9.0.7" }))).toBe(403);
-    expect(stage.dispatch("bob", { object: "a" }).attempt).toBe(1);
+    const copy = stage.admit("bob", { object: "a" });
+    stage.shadowVerdicts(stage.shadowRuns.at(-1) as Dispatched, PASS);
+    stage.pass(PACING_MS);
+    stage.answerAll(stage.dispatches.at(-1) as Dispatched);
+    expect(stage.status(copy)).toBe(200);
   });
 
   test("a re-run is a new request, alone in its worker, at most once", () => {
@@ -369,7 +373,7 @@ describe("logs", () => {
     const verified = stage.dispatch("bob", { object: "b" });
     stage.answerAll(verified);
     const malformed = condemn(stage, "alice", "a");
-    const pending = stage.dispatch("carol", { object: "c" });
+    const pending = stage.dispatch("bob", { object: "c" });
     const ids = (log: "L1" | "L2" | "L3"): unknown[] => {
       stage.message("configuration-manager-1", { kind: "readLog", query: log, log, limit: 10 });
       const page = stage.sentOf("logPage").at(-1)?.message;

@@ -5,7 +5,7 @@
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
-import type { MalformedSignature } from "../attribution/index.ts";
+import { type MalformedSignature, pauseOf, sanctionNotice } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
 import { heldResponse, isPastWindow, refuseBelowQuorum, replyResponse } from "../lifecycle/index.ts";
@@ -15,7 +15,7 @@ import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
 import { screenExact } from "./exact-signatures.ts";
-import { refuseLearned } from "./learned.ts";
+import { refuseForLane, refuseLearned } from "./learned.ts";
 import { screenRules } from "./rules/screen-rules.ts";
 import { type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
@@ -81,6 +81,12 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     admittedAt: Math.trunc(regulator.step.wall),
     seed: dependencies.makeKey() as AdmittedRecord["seed"],
   };
+  const pause =
+    use === "same-request" ? undefined : pauseOf(regulator.attribution.quarantine, record, regulator.step.wall);
+  if (pause) {
+    refuse(regulator, request, { problem: "paused", counted: "blocked", ...sanctionNotice("paused", pause) });
+    return;
+  }
   const exact = screenExact(regulator, record);
   if (exact?.action === "reject") {
     quarantineBySignature(regulator, exchange, record, exact.signature);
@@ -98,6 +104,10 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   }
   if (regulator.lifecycle.quorum.isMissing) {
     refuseBelowQuorum(regulator, exchange);
+    return;
+  }
+  if (use !== "same-request" && regulator.admission.entry.lacksRoomInLane(record)) {
+    refuseForLane(regulator, exchange, record);
     return;
   }
   const refusal =
@@ -249,13 +259,9 @@ function quarantineBySignature(
 
 /** Refuses the request. If the request itself was invalid or unauthorised, logs it in L1. */
 function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Refusal): void {
-  const { problem, counted, detail, errors, clientId, retryAfterSeconds } = refusal;
+  const { problem, counted, detail, clientId } = refusal;
   regulator.traffic.count(`rejected.${counted}`);
-  const response = problemResponse(problem, {
-    ...(detail === undefined ? {} : { detail }),
-    ...(errors === undefined ? {} : { errors }),
-    ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
-  });
+  const response = problemResponse(problem, refusal);
   // A validation error can quote the input, such as the name of an unknown field.
   const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
   if (INVALID.has(counted))

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { application, credentialOf, type Dispatched, fails, Stage } from "../stage.test-support.ts";
+import { application, credentialOf, type Dispatched, Stage } from "../stage.test-support.ts";
 import type { RegulatedApplication, RegulatedOperation } from "../types.ts";
 
 const OPERATIONS: Readonly<Record<string, RegulatedOperation>> = {
@@ -13,30 +13,9 @@ const SHARED = "198.51.100.7";
 const OBJECT = { object: "account/1" };
 
 const as = (id: string | null, more: Record<string, unknown> = {}) => ({ endUser: { id }, address: SHARED, ...more });
-/** Each attack costs a server. */
-const executionServers = Array.from({ length: 12 }, (_, index) => `execution-server-${index + 1}`).map((server) => ({
-  server,
-  incarnation: "1",
-  publicKey: `key of ${server}`,
-}));
-const open = (pendingRequestsMax = 4096): Stage =>
-  new Stage({ executionServers }, { application: site, pendingRequestsMax });
+const open = (pendingRequestsMax = 4096): Stage => new Stage({}, { application: site, pendingRequestsMax });
 const statusOf = (stage: Stage, options: Record<string, unknown>): number | undefined =>
   stage.responses.get(stage.admit("alice", OBJECT, options))?.status;
-
-function attack(stage: Stage, options: Record<string, unknown>): number | undefined {
-  const request = stage.dispatch("", OBJECT, options);
-  stage.answerAll(request, { verdict: fails() });
-  for (let done: Dispatched | undefined; ; ) {
-    stage.pass(50);
-    const run = stage.shadowRuns.findLast(({ requestId }) => requestId === request.requestId);
-    if (!run || run === done) break;
-    stage.shadowVerdicts(run, fails());
-    done = run;
-  }
-  stage.decide({ kind: "closed", requestId: request.requestId, home: request.ticket.body.home });
-  return stage.status(request.exchange);
-}
 
 describe("roles", () => {
   test("the ticket names the user, or the address of an anonymous caller", () => {
@@ -78,41 +57,6 @@ describe("secrets", () => {
     expect(statusOf(stage, as(null, { operation: "sealed", sealedFor: site.version, inputProblem }))).toBe(400);
     expect(stage.core.logs).toMatchObject({ L1: 1, L3: 0 });
     expect(JSON.stringify(stage.journal)).not.toMatch(/hunter2|account\/1/);
-  });
-});
-
-describe("an attack", () => {
-  test("by a user blocks that user, and neither the address nor the same input from others", () => {
-    const stage = open();
-    expect(attack(stage, as("mallory"))).toBe(403);
-    expect(statusOf(stage, as("mallory", { address: "203.0.113.1" }))).toBe(403);
-    expect(stage.factsOf("signatureLearned")).toEqual([]);
-    expect(stage.factsOf("blockWithheld")).toEqual([]);
-    for (const other of ["ann", null]) stage.dispatch("", OBJECT, as(other));
-  });
-
-  test("by an anonymous caller blocks anonymous calls from its address for an hour, and no user", () => {
-    const stage = open();
-    expect(attack(stage, as(null))).toBe(403);
-    expect(statusOf(stage, as(null))).toBe(403);
-    stage.dispatch("", OBJECT, as("ann"));
-    stage.dispatch("", OBJECT, as(null, { address: "203.0.113.1" }));
-    const block = stage.journal.find((record) => record.kind === "blocked");
-    expect(block).toMatchObject({ principal: `anonymous:${SHARED}`, until: (block?.at ?? 0) + 3_600_000 });
-  });
-
-  test("by an anonymous caller behind an exempt address blocks nobody", () => {
-    const stage = open();
-    expect(attack(stage, as(null, { address: "127.0.0.1" }))).toBe(403);
-    stage.dispatch("", OBJECT, as(null, { address: "127.0.0.1" }));
-  });
-
-  test("by many users does not open the circuit breaker", () => {
-    const stage = open();
-    const users = ["u1", "u2", "u3", "u4"];
-    for (const id of users) stage.answerAll(stage.dispatch("", { object: `account/${id}` }, as(id)));
-    expect(users.map((id) => attack(stage, as(id)))).toEqual([403, 403, 403, 403]);
-    expect(stage.factsOf("breakerTripped")).toEqual([]);
   });
 });
 

@@ -5,7 +5,10 @@ import { problemResponse } from "../problems.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import type { AdmissionContext } from "./state.ts";
 
-const RETRY_AFTER_SECONDS = 2;
+export function refuseForLane(regulator: AdmissionContext, exchange: string, record: AdmittedRecord): void {
+  regulator.traffic.count("rejected.lane-full");
+  respond(regulator, exchange, regulator.admission.entry.laneFullResponse(record));
+}
 
 export function refuseLearned(
   regulator: AdmissionContext,
@@ -16,8 +19,7 @@ export function refuseLearned(
 ): void {
   const { requestId } = record;
   if (match.action !== "reject") {
-    regulator.traffic.count("rejected.lane-full");
-    respond(regulator, exchange, problemResponse("overloaded", { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS }));
+    refuseForLane(regulator, exchange, record);
     return;
   }
   regulator.traffic.count("screen.learned");

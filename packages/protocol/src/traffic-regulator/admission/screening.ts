@@ -14,6 +14,7 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
+import { sanctionNotice } from "../attribution/index.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
 import { endUserClient } from "./end-users.ts";
@@ -61,12 +62,13 @@ export function screenSender(
   const address = normaliseAddress(request.address);
   // The driver checks a blocked user's token too, since that user may still ask about a held request.
   const mayBeBlocked = request.operation !== SESSION_OPERATION || !request.endUser;
-  if (mayBeBlocked && attribution.quarantine.isAddressBlocked(address, step.wall))
-    return refused({ problem: "rejected", counted: "blocked" });
+  const ofAddress = mayBeBlocked && attribution.quarantine.blockOfAddress(address, step.wall);
+  if (ofAddress) return refused({ problem: "rejected", counted: "blocked", ...sanctionNotice("address", ofAddress) });
   const client = admission.clients.find(request);
   if (!client) return refused({ problem: "unauthenticated", counted: "credential" });
-  if (mayBeBlocked && attribution.quarantine.isPrincipalBlocked(client.id, step.wall))
-    return refused({ problem: "rejected", counted: "blocked", clientId: client.id });
+  const own = mayBeBlocked && attribution.quarantine.blockOfPrincipal(client.id, step.wall);
+  if (own)
+    return refused({ problem: "rejected", counted: "blocked", clientId: client.id, ...sanctionNotice("blocked", own) });
   const text = screenOperation(application, request, client) ?? screenText(application, request);
   return text ? refused({ ...text, clientId: client.id }) : { kind: "passed", client, address };
 }

@@ -64,6 +64,7 @@ export function failAttempt(regulator: AttributionContext, request: PendingReque
     noteAttempt(regulator, request, attempt, { outcome: "failed", check, detail });
     suspect(regulator, request);
     request.disposition = dispositionAfter(regulator, request, failed);
+    request.hasFailed = request.disposition === "shadow";
     note(regulator, request, { kind: "failed", attempt: number, server, detector, check, detail });
     publish(regulator, { kind: "attemptFailed", requestId, attempt: number, server, cause: `${detector}: ${check}` });
   }

@@ -7,10 +7,12 @@
  *
  *   shadow-runs/      repeats a failed request in isolation and acts on the result
  *   dry-runs/         runs any input in the same way, and only reports what happened
+ *   diagnosis/        finds out whether a reproduced failure comes from the input, stored data or the operation
  *   lateness/         decides whether a timeout is the server's fault
  *   misbehaviour/     detects protocol violations by execution servers, replicas and testers
  *   circuit-breaker/  recognises a faulty application version, so that clients are not blamed for it
- *   sanctions/        blocks senders, learns signatures, and revokes both
+ *   sanctions/        slows and blocks senders, learns signatures, and revokes all of it
+ *   guards.ts         sends requests to the suspect lane after their operation has failed
  *
  * Input: failed and late attempts, conflicting answers, refusals and shadow run results. Output: discarded servers,
  * quarantined requests, and events with evidence for the manager.
@@ -31,6 +33,7 @@ export {
   restoreVersions,
 } from "./circuit-breaker/versions.ts";
 export { BATCHED_MAX } from "./co-resident.ts";
+export { stopDiagnosis } from "./diagnosis/diagnosis.ts";
 export { advanceDryRuns, cancelDryRuns, DRY_RUNS_MAX, startDryRun } from "./dry-runs/dry-runs.ts";
 export type { DryRunOrder } from "./dry-runs/registry.ts";
 export { onDryRunFailed } from "./dry-runs/results.ts";
@@ -44,6 +47,7 @@ export {
   onServerGone,
   RefusalTally,
 } from "./failures.ts";
+export { type LaneNeed, laneNeedOf, restoreGuards } from "./guards.ts";
 export { judgeLate, type Lateness, maintainLateness, noteInTime, noteStarved, probeCpu } from "./lateness/index.ts";
 export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./misbehaviour/audits.ts";
 export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
@@ -52,16 +56,21 @@ export { continueInquiries } from "./misbehaviour/inquiries.ts";
 export { noteMember, noteMisbehaviour } from "./misbehaviour/misbehaviour.ts";
 export { checkReplyText, compareVotes, noteVerdict, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
 export { loseAttempt, loseAttempts, startRuns } from "./rescheduling.ts";
-export { block, review, unblock } from "./sanctions/exoneration.ts";
+export { block, review, revokeSanctions, unblock } from "./sanctions/exoneration.ts";
+export { pauseOf, rejectionNotice, sanctionNotice } from "./sanctions/notices.ts";
 export type { Block, MalformedSignature, Quarantine, Unblock } from "./sanctions/quarantine.ts";
 export {
+  applySanction,
   blockFor,
+  decideSanction,
   earnsSignature,
   isAddressExempt,
+  isAddressShared,
   isClientExempt,
   learn,
   signatureFor,
 } from "./sanctions/sanctions.ts";
+export { noteSanction } from "./sanctions/steps.ts";
 export { clearSuspicion } from "./sanctions/suspects.ts";
 export { noteAttribution } from "./shadow-runs/outcomes.ts";
 export {
@@ -71,5 +80,6 @@ export {
   onShadowFailed,
   onShadowVerdict,
 } from "./shadow-runs/shadow-runs.ts";
+export type { SavedStandings } from "./standings.ts";
 export { type AttributionState, createAttributionState } from "./state.ts";
 export { isByTimeAlone } from "./strikes.ts";

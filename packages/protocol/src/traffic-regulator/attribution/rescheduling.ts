@@ -9,7 +9,7 @@ import { type ExecutionServer, requestEpochChange, reviewPlacement } from "../le
 import { type PendingRequest, reportEvent } from "../logs/index.ts";
 import type { Finding } from "./failures.ts";
 import { suspect } from "./sanctions/suspects.ts";
-import { classifyFailure, noteAttribution } from "./shadow-runs/outcomes.ts";
+import { blameOfShadowRun, classifyFailure, noteAttribution } from "./shadow-runs/outcomes.ts";
 import type { ShadowRun } from "./shadow-runs/registry.ts";
 import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
 import type { AttributionContext } from "./state.ts";
@@ -18,7 +18,12 @@ import { isStruckOut } from "./strikes.ts";
 /** Concurrent runs, in total and per principal: failing must not gain a client more CPU (docs/PROTOCOL.md §6). */
 const RUNS_MAX = 8;
 const RUNS_PER_PRINCIPAL_MAX = 2;
-const INCONCLUSIVE_MAX = 6;
+/** Inconclusive runs after which a request that has not failed itself gets its attempt, in a dedicated worker. */
+const INCONCLUSIVE_OF_BYSTANDER_MAX = 6;
+/** Inconclusive shadow runs after which a request that has failed is closed without blame. @limit Quarantine */
+const INCONCLUSIVE_MAX = 24;
+/** How long a discarded server's successor is awaited before another server is replaced to get a fresh process. */
+const SUCCESSOR_MS = 20_000;
 const PAUSE_MS = 100;
 
 /** Gives this process no more work, notifies the manager, and moves its domain and its other requests. */
@@ -79,13 +84,21 @@ export function repeat(regulator: AttributionContext, run: ShadowRun): void {
       check: "strikes",
       detail: "failed on distinct processes",
     });
-  } else if (request.state === "shadowing" && times > INCONCLUSIVE_MAX) {
-    // The fault cannot be attributed, so the request is dispatched again in a dedicated worker.
-    noteAttribution(regulator, request, { guilty: "network", servers: [], check: "shadow-run", detail: "" });
-    suspect(regulator, request);
-    shadows.drop(request);
-    regulator.attribution.callbacks.advance(request, "innocent");
-  } else again(regulator, run, 1);
+  } else if (request.state === "shadowing" && times > inconclusiveMaxOf(request)) giveUpAttribution(regulator, request);
+  else again(regulator, run, 1);
+}
+
+const inconclusiveMaxOf = ({ hasFailed }: PendingRequest): number =>
+  hasFailed ? INCONCLUSIVE_MAX : INCONCLUSIVE_OF_BYSTANDER_MAX;
+
+function giveUpAttribution(regulator: AttributionContext, request: PendingRequest): void {
+  noteAttribution(regulator, request, { guilty: "network", servers: [], check: "shadow-run", detail: "" });
+  regulator.attribution.shadows.drop(request);
+  if (request.hasFailed) {
+    request.blame ??= blameOfShadowRun(request, "shadow-run", "it failed once, and further shadow runs gave no result");
+    request.blamed = false;
+  } else suspect(regulator, request);
+  regulator.attribution.callbacks.advance(request, request.hasFailed ? "malformed" : "innocent");
 }
 
 /** Members refuse reads of aborted versions, or wait for them until the run times out. */
@@ -130,7 +143,7 @@ function awaitFreshProcess(regulator: AttributionContext, request: PendingReques
   const since = shadows.stuckSince.get(request) ?? now;
   shadows.stuckSince.set(request, since);
   const [struck] = regulator.leases.servers.live;
-  if (!struck || now - since < FRESH_PROCESS_MS) return;
+  if (!struck || now - since < FRESH_PROCESS_MS || regulator.leases.servers.isMissingSince(now - SUCCESSOR_MS)) return;
   shadows.stuckSince.delete(request);
   const detail = "no other process could confirm its shadow run";
   const finding = { detector: "acceptance-test", check: "shadow-run", detail } as const;

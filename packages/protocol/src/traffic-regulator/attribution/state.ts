@@ -3,11 +3,13 @@ import type { RequestId } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";
 import type { Domain, LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
+import type { AdmittedRecord } from "../types.ts";
 import { BatchFates } from "./batch-fates.ts";
 import { Breaker } from "./circuit-breaker/breaker.ts";
 import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
 import { VersionProgress } from "./circuit-breaker/versions.ts";
 import { DryRuns } from "./dry-runs/registry.ts";
+import { Guards } from "./guards.ts";
 import { LatenessWatch } from "./lateness/index.ts";
 import { Accusations } from "./misbehaviour/accusations.ts";
 import { Audits } from "./misbehaviour/audits.ts";
@@ -16,8 +18,10 @@ import { Inquiries } from "./misbehaviour/inquiry-state.ts";
 import { MisbehaviourLedger } from "./misbehaviour/misbehaviour.ts";
 import { HarmlessCopies } from "./sanctions/harmless-copies.ts";
 import { Quarantine } from "./sanctions/quarantine.ts";
+import type { Slowdowns } from "./sanctions/steps.ts";
 import { Suspects } from "./sanctions/suspects.ts";
 import { ShadowRuns } from "./shadow-runs/registry.ts";
+import { Standings } from "./standings.ts";
 
 /** Callbacks through which attribution moves requests on. The creator of this state supplies them. */
 export interface LifecycleCallbacks {
@@ -25,12 +29,16 @@ export interface LifecycleCallbacks {
   advance(request: PendingRequest, event: RequestEvent): boolean;
   /** Queues the request for another dispatch. */
   wait(request: PendingRequest): void;
+  /** Answers 503 to a request that has had no attempt, and forgets it. */
+  shed(request: PendingRequest): void;
   /** Dispatches waiting requests, because capacity may have become free. */
   dispatchWaiting(): void;
   /** True while batches that survived the domain's last settlement are neither verified nor aborted. */
   hasSurvivors(domain: Domain): boolean;
   /** A quarantined request has turned out to be no attack. */
   exonerated(requestId: RequestId): void;
+  /** Inputs of this request's operation that have succeeded, those of other callers first. */
+  examplesOf(record: AdmittedRecord): readonly string[];
 }
 
 export interface AttributionState {
@@ -50,7 +58,10 @@ export interface AttributionState {
   readonly shadows: ShadowRuns;
   readonly dryRuns: DryRuns;
   readonly recentFailures: RecentFailures;
-  /** Clients with a verified request. End users are never among them: anybody could open a circuit with three accounts. */
+  readonly standings: Standings;
+  readonly guards: Guards;
+  readonly slowdowns: Slowdowns;
+  /** Clients with a key and a verified request. */
   readonly inGoodStanding: Set<string>;
   /** Principals that have sent a request that matches a signature. */
   readonly recognised: Set<string>;
@@ -82,6 +93,9 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   dryRuns: new DryRuns(),
   recentFailures: new RecentFailures(),
   harmlessCopies: new HarmlessCopies(),
+  standings: new Standings(),
+  guards: new Guards(),
+  slowdowns: new Map(),
   inGoodStanding: new Set(),
   recognised: new Set(),
   withheld: new Set(),

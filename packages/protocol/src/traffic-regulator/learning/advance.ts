@@ -1,5 +1,6 @@
 /** Learning's part of every step of the regulator. With nothing to do, it costs a few comparisons. */
 import { isPrimary } from "../context.ts";
+import { listAppeals, queueAppeals } from "./appeals.ts";
 import { reviewLane } from "./lane.ts";
 import { dropJobs, runJobs } from "./probes.ts";
 import type { LearningContext } from "./state.ts";
@@ -21,7 +22,9 @@ export function advanceLearning(regulator: LearningContext): void {
   }
   if (isUpkeepDue) {
     learning.upkeepAt = now + UPKEEP_MS;
+    if (learning.version !== application.version) listAppeals(regulator);
     learning.version = application.version;
+    queueAppeals(regulator);
     runUpkeep(regulator);
   }
   runJobs(regulator);

@@ -1,54 +1,10 @@
 /**
- * What the regulator remembers about callers: who is established, and a few verified inputs of each. The sample has a
- * fixed share per caller, so no amount of traffic from one caller displaces the others.
+ * A few verified inputs of each caller. The sample has a fixed share per caller, so no amount of traffic from one caller
+ * displaces the others.
  */
-import { isEndUser, trimOldest } from "@redoubt/shared";
+import { isEndUser } from "@redoubt/shared";
 import type { AdmittedRecord } from "../types.ts";
 import type { VerifiedExample } from "./learner/index.ts";
-
-/** Verified requests after which a caller is established: a learned signature alone no longer rejects it. @limit Learning */
-const ESTABLISHED_REQUESTS = 20;
-/** How long a caller is not established after one of its requests has failed in the suspect lane. @limit Learning */
-const DISTRUST_MS = 3_600_000;
-const CALLERS_MAX = 20_000;
-
-export class Standings {
-  /** End users have their own table, because any number of them could push clients out of a shared one. */
-  readonly #ofClients = new Map<string, number>();
-  readonly #ofEndUsers = new Map<string, number>();
-  readonly #distrustedUntil = new Map<string, number>();
-
-  #tableOf(principal: string): Map<string, number> {
-    return isEndUser(principal) ? this.#ofEndUsers : this.#ofClients;
-  }
-
-  countVerified(principal: string): void {
-    const table = this.#tableOf(principal);
-    const count = table.get(principal) ?? 0;
-    if (count >= ESTABLISHED_REQUESTS) return;
-    table.set(principal, count + 1);
-    if (count === 0) trimOldest(table, CALLERS_MAX);
-  }
-
-  distrust(principal: string, wall: number): void {
-    this.#distrustedUntil.set(principal, wall + DISTRUST_MS);
-    trimOldest(this.#distrustedUntil, CALLERS_MAX);
-  }
-
-  of(principal: string, wall: number): "established" | "new" | "distrusted" {
-    if (wall < (this.#distrustedUntil.get(principal) ?? 0)) return "distrusted";
-    return (this.#tableOf(principal).get(principal) ?? 0) >= ESTABLISHED_REQUESTS ? "established" : "new";
-  }
-
-  export(): { readonly verified: [string, number][]; readonly distrusted: [string, number][] } {
-    return { verified: [...this.#ofClients, ...this.#ofEndUsers], distrusted: [...this.#distrustedUntil] };
-  }
-
-  restore({ verified, distrusted }: ReturnType<Standings["export"]>): void {
-    for (const [principal, count] of verified) this.#tableOf(principal).set(principal, count);
-    for (const [principal, until] of distrusted) this.#distrustedUntil.set(principal, until);
-  }
-}
 
 const SAMPLED_CLIENTS = 24;
 const SAMPLED_END_USERS = 8;
@@ -92,6 +48,16 @@ export class VerifiedSample {
         examples.map((example) => ({ principal, ...example })),
       ),
     );
+  }
+
+  /** The latest successful input of each sampled caller, this record's own caller last. */
+  successesOf({ operation, clientId }: AdmittedRecord): string[] {
+    const latest = new Map<string, string>();
+    for (const { principal, inputText, isRefusal } of this.of(operation))
+      if (!isRefusal) latest.set(principal, inputText);
+    return [...latest]
+      .sort(([one], [other]) => Number(one === clientId) - Number(other === clientId))
+      .map(([, text]) => text);
   }
 
   export(): [operation: string, principal: string, share: Share][] {

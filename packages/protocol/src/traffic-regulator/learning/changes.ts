@@ -8,11 +8,12 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { type BucketRules, TokenBucket } from "../../token-bucket.ts";
+import type { SavedStandings } from "../attribution/index.ts";
 import { append, type BaseContext } from "../context.ts";
 import { type EncodedJson, jsonWith } from "../json-with.ts";
 import { reportEvent } from "../logs/index.ts";
 import type { AdmittedRecord, LearningChange } from "../types.ts";
-import type { Standings, VerifiedSample } from "./callers.ts";
+import type { VerifiedSample } from "./callers.ts";
 import { type HitCounts, LEARNED_MAX } from "./signature-store.ts";
 import type { LearningContext, LearningState } from "./state.ts";
 
@@ -68,14 +69,14 @@ export function demote(regulator: LearningContext, id: string, reason: string): 
 
 /** Called for every verified request, also when the journal is replayed. */
 export function noteVerified(
-  { learning, application }: Pick<LearningContext, "learning" | "application">,
+  { learning, attribution, application }: Pick<LearningContext, "learning" | "attribution" | "application">,
   record: AdmittedRecord,
   status: number,
 ): void {
   if (record.operation.startsWith("$") || record.operation === GENESIS_OPERATION || isSystemPrincipal(record.clientId))
     return;
   learning.share.verified++;
-  learning.standings.countVerified(record.clientId);
+  attribution.standings.countVerified(record);
   const inputText = application.withDummySecrets?.(record.operation, record.inputText) ?? record.inputText;
   learning.sample.add(inputText === record.inputText ? record : { ...record, inputText }, status >= 400);
 }
@@ -101,7 +102,7 @@ export interface SavedLessons {
 /** The part that also changes without journal records. */
 export interface SavedObservations {
   readonly hits: HitCounts;
-  readonly standings: ReturnType<Standings["export"]>;
+  readonly standings: SavedStandings;
   readonly sample: ReturnType<VerifiedSample["export"]>;
 }
 
@@ -109,7 +110,10 @@ export interface SavedObservations {
 export const saveLessons = ({ signatures, reports }: LearningState): EncodedJson =>
   jsonWith({ reports: [...reports.values()] }, { signatures: signatures.json() });
 
-export const saveObservations = ({ signatures, standings, sample }: LearningState): SavedObservations => ({
+export const saveObservations = ({
+  learning: { signatures, sample },
+  attribution: { standings },
+}: LearningContext): SavedObservations => ({
   hits: signatures.exportHits(),
   standings: standings.export(),
   sample: sample.export(),
@@ -117,7 +121,7 @@ export const saveObservations = ({ signatures, standings, sample }: LearningStat
 
 /** Checkpoints of earlier versions have neither part. */
 export function restoreLearning(
-  learning: LearningState,
+  { learning, attribution }: LearningContext,
   lessons: SavedLessons | undefined,
   observations: SavedObservations | undefined,
 ): void {
@@ -125,6 +129,6 @@ export function restoreLearning(
   for (const signature of lessons.signatures) learning.signatures.put(signature);
   for (const report of lessons.reports) learning.reports.set(report.requestId, report);
   learning.signatures.restoreHits(observations.hits);
-  learning.standings.restore(observations.standings);
+  attribution.standings.restore(observations.standings);
   learning.sample.restore(observations.sample);
 }

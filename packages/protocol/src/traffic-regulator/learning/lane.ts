@@ -1,13 +1,15 @@
 /**
- * The suspect lane for requests that match a learned signature (docs/LEARNING.md). Such a request starts with a shadow
- * run, so a failure costs no execution server and no epoch, and blocks nobody. If it passes, it runs in its own worker.
+ * The suspect lane, for requests that match a learned signature (docs/LEARNING.md) or whose operation is guarded
+ * (docs/SANCTIONS.md). Such a request starts with a shadow run, so a failure costs no execution server and no epoch.
  *
  * The lane is small on purpose. It has one place for established callers and one for all others, who also wait out the
- * pauses of `share.ts`. Where a weak signature's recent matches have mostly passed, further ones take the ordinary path
- * instead of waiting.
+ * pauses of `share.ts`. A request that does not get its place soon is answered with 503. Where a weak signature's recent
+ * matches have mostly passed, further ones take the ordinary path instead of waiting.
  */
-import { isLearnedSignatureId, type ScreenedRequest, trimOldest } from "@redoubt/shared";
+import { isEndUser, isLearnedSignatureId, isServiceFault, type ScreenedRequest, trimOldest } from "@redoubt/shared";
+import { type LaneNeed, laneNeedOf } from "../attribution/index.ts";
 import type { PendingRequest } from "../logs/index.ts";
+import { problemResponse } from "../problems.ts";
 import type { AdmittedRecord, QuarantinedRecord } from "../types.ts";
 import { demote } from "./changes.ts";
 import { considerLearning } from "./lessons.ts";
@@ -15,8 +17,11 @@ import type { LearningContext } from "./state.ts";
 
 /** Requests of callers that are not established that may wait for the suspect lane; more get 503. @limit Learning */
 const WAITING_MAX = 8;
+/** Time that a request waits for the suspect lane before it gets 503. @limit Learning */
+const WAIT_MAX_MS = 4_000;
 const WAITING_PER_CALLER_MAX = 2;
 const ESTABLISHED_WAITING_MAX = 32;
+const RETRY_AFTER_SECONDS = 2;
 /** One failure outweighs this many passes. */
 const SCORE_MAX = 4;
 const SCORES_MAX = 10_000;
@@ -31,8 +36,8 @@ export function noteScreened({ learning: { screened } }: LearningContext, what: 
   trimOldest(screened, SCREENED_MAX);
 }
 
-const standingOf = ({ learning, step }: LearningContext, { clientId }: Caller) =>
-  learning.standings.of(clientId, step.wall);
+const standingOf = ({ attribution, step }: LearningContext, { clientId }: Caller) =>
+  attribution.standings.of(clientId, step.wall);
 
 const scoreName = (regulator: LearningContext, id: string, caller: Caller): string =>
   `${id} ${standingOf(regulator, caller)}`;
@@ -59,60 +64,104 @@ export function maySkipLane(regulator: LearningContext, id: string, caller: Call
 }
 
 export function hasRoomInLane(regulator: LearningContext, caller: Caller): boolean {
+  const { lane, share } = regulator.learning;
   const isEstablished = (each: Caller): boolean => standingOf(regulator, each) === "established";
-  const waiting = [...regulator.learning.lane.waiting].map(({ record }) => record);
+  const waiting = [...lane.waiting.keys()].map(({ record }) => record);
   if (isEstablished(caller)) return waiting.filter(isEstablished).length < ESTABLISHED_WAITING_MAX;
+  if (share.pausedUntil >= regulator.step.now + WAIT_MAX_MS) return false;
   const own = waiting.filter(({ clientId }) => clientId === caller.clientId).length;
   return own < WAITING_PER_CALLER_MAX && waiting.filter((each) => !isEstablished(each)).length < WAITING_MAX;
 }
 
-/** How a request that is ready for dispatch goes on. */
-export function routeOf(regulator: LearningContext, request: PendingRequest): "ordinary" | "wait" | "shadow" | "alone" {
-  const { record, requestId } = request;
-  if (record.lane === undefined) return "ordinary";
-  // Screening rules bound their own use of the lane.
-  if (!isLearnedSignatureId(record.lane)) return "alone";
-  const { lane, share, signatures } = regulator.learning;
-  const { now } = regulator.step;
-  const known = lane.routes.get(request);
-  if (known) return known === "inside" ? "alone" : "ordinary";
-  lane.waiting.delete(request);
-  if (maySkipLane(regulator, record.lane, record)) {
-    lane.routes.set(request, "skipped");
-    regulator.learning.screened.delete(requestId);
-    return "ordinary";
-  }
-  const isEstablished = standingOf(regulator, record) === "established";
-  const isTaken = [...lane.running.values()].some((other) => other.isEstablished === isEstablished);
-  if (isTaken || (!isEstablished && now < share.pausedUntil)) {
-    lane.waiting.add(request);
-    return "wait";
-  }
-  lane.routes.set(request, "inside");
-  lane.running.set(request, { ...share.begin(now), isEstablished });
-  // Variants of an attack must not open the circuit breaker, which would withdraw the signature. Failures of ordinary
-  // inputs, and those under a new version, may be a bug.
-  request.cameSuspect = !request.onTrial && !(isEstablished && signatures.get(record.lane)?.isBroad);
-  regulator.traffic.count("screen.lane");
-  return "shadow";
+export const lacksRoomInLane = (regulator: LearningContext, record: AdmittedRecord): boolean =>
+  laneNeedOf(regulator, record) === "required" && !hasRoomInLane(regulator, record);
+
+export function laneFullResponse(
+  { learning: { share }, step }: LearningContext,
+  { requestId }: AdmittedRecord,
+): ReturnType<typeof problemResponse> {
+  const retryAfterSeconds = Math.max(RETRY_AFTER_SECONDS, Math.ceil((share.pausedUntil - step.now) / 1_000));
+  const detail = "Requests like this one are checked one at a time, and too many are waiting. It was not executed.";
+  return problemResponse("overloaded", { requestId, detail, retryAfterSeconds });
 }
 
-/** Frees the places of requests that have ended. */
+type Route = "ordinary" | "wait" | "shadow" | "alone";
+
+/** How a request that is ready for dispatch goes on. */
+export function routeOf(regulator: LearningContext, request: PendingRequest): Route {
+  const { record, requestId } = request;
+  const { lane, signatures, screened } = regulator.learning;
+  const known = record.lane === undefined ? undefined : lane.routes.get(request);
+  if (known === "inside") return "alone";
+  const isLearned = record.lane !== undefined && isLearnedSignatureId(record.lane);
+  if (isLearned && !known && !maySkipLane(regulator, record.lane, record)) {
+    if (!takePlace(regulator, request)) return wait(regulator, request);
+    lane.routes.set(request, "inside");
+    // Variants of an attack must not open the circuit breaker, which would withdraw the signature. Failures of ordinary
+    // inputs, and those under a new version, may be a bug.
+    const isOrdinary = standingOf(regulator, record) === "established" && signatures.get(record.lane)?.isBroad;
+    request.cameSuspect = !request.onTrial && !isOrdinary;
+    return "shadow";
+  }
+  if (isLearned && !known) {
+    lane.routes.set(request, "skipped");
+    screened.delete(requestId);
+  }
+  const need = needOf(regulator, request);
+  if ((need === "required" || need === "if-free") && takePlace(regulator, request)) return "shadow";
+  if (need === "required" || need === "undecided") return wait(regulator, request);
+  if (lane.waiting.size > 0) lane.waiting.delete(request);
+  // Screening rules bound their own use of dedicated workers.
+  return record.lane === undefined || isLearned ? "ordinary" : "alone";
+}
+
+/** Nobody waits for the lane twice, nor after an administrator's release. */
+const needOf = (regulator: LearningContext, request: PendingRequest): LaneNeed =>
+  request.hasPassedShadowRun || request.suspect || request.internal || request.record.released
+    ? "none"
+    : laneNeedOf(regulator, request.record);
+
+function takePlace(regulator: LearningContext, request: PendingRequest): boolean {
+  const { lane, share } = regulator.learning;
+  const { now } = regulator.step;
+  if (lane.running.has(request)) return true;
+  const isEstablished = standingOf(regulator, request.record) === "established";
+  if ([...lane.running.values()].some((other) => other.isEstablished === isEstablished)) return false;
+  // A request that has had an attempt cannot be shed, so it does not wait out a pause either.
+  if (!isEstablished && now < share.pausedUntil && request.attempt === 0) return false;
+  lane.waiting.delete(request);
+  lane.running.set(request, { ...share.begin(now), isEstablished });
+  regulator.traffic.count("screen.lane");
+  return true;
+}
+
+function wait({ learning: { lane }, step }: LearningContext, request: PendingRequest): "wait" {
+  if (!lane.waiting.has(request)) lane.waiting.set(request, step.now);
+  return "wait";
+}
+
+/** Sheds the requests that have waited too long, and frees the places of those that need none any more. */
 export function reviewLane(regulator: LearningContext): void {
   const { lane, share } = regulator.learning;
-  const before = lane.running.size;
-  for (const request of lane.waiting) if (request.state === "ended") lane.waiting.delete(request);
+  const { now } = regulator.step;
+  for (const [request, since] of lane.waiting) {
+    if (request.state === "waiting" && request.attempt === 0 && now - since >= WAIT_MAX_MS)
+      regulator.attribution.callbacks.shed(request);
+    if (request.state !== "waiting") lane.waiting.delete(request);
+  }
+  let isFreed = false;
   for (const [request, start] of lane.running) {
     const { state, withheldFor, record, requestId } = request;
-    if (state !== "ended" && withheldFor === undefined) continue;
-    lane.running.delete(request);
-    share.end("lane", start, regulator.step.now);
-    const status = regulator.logs.verified(requestId)?.status;
+    const isLearned = lane.routes.get(request) === "inside";
+    if (state !== "ended" && withheldFor === undefined && (isLearned || state === "shadowing")) continue;
+    isFreed = lane.running.delete(request);
+    share.end("lane", start, now);
+    const status = isLearned ? regulator.logs.verified(requestId)?.status : undefined;
     if (status === undefined) continue;
     addToScore(regulator, record, 1);
     if (status < 400) demote(regulator, record.lane ?? "", "A matching request passed its acceptance test.");
   }
-  if (lane.running.size < before) regulator.attribution.callbacks.dispatchWaiting();
+  if (isFreed) regulator.attribution.callbacks.dispatchWaiting();
 }
 
 /** The signature in whose lane the request failed. Undefined if it failed in a real attempt, like any other attack. */
@@ -121,9 +170,11 @@ export const laneOfFailure = ({ learning }: LearningContext, request: PendingReq
 
 /** Called when a request that was executed is quarantined with blame. */
 export function noteAttack(regulator: LearningContext, { record }: PendingRequest, entry: QuarantinedRecord): void {
-  if (isLearnedSignatureId(record.lane ?? "")) {
-    addToScore(regulator, record, -SCORE_MAX);
-    regulator.learning.standings.distrust(record.clientId, regulator.step.wall);
-  }
+  const isLearned = isLearnedSignatureId(record.lane ?? "");
+  if (isLearned) addToScore(regulator, record, -SCORE_MAX);
+  // Asking for another client's object looks like a fault of the service, and its variants are worth a signature.
+  const isOfService = isServiceFault(entry.diagnosis?.cause);
+  if (isOfService && isEndUser(record.clientId)) return;
+  if (isLearned && !isOfService) regulator.attribution.standings.distrust(record.clientId, regulator.step.wall);
   considerLearning(regulator, entry);
 }

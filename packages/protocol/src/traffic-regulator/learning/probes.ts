@@ -31,8 +31,8 @@ export function runJobs(regulator: LearningContext): void {
   const allowed = learning.jobs.filter((each) => !(wanted?.switches?.isLearningPaused && isLearning(each)));
   const [job] = allowed.sort((one, other) => JOB_KINDS.indexOf(one.kind) - JOB_KINDS.indexOf(other.kind));
   if (!job || learning.probing) return;
-  learning.wakeAt = Math.max(step.now + 1, learning.share.pausedUntil);
-  if (step.now < learning.share.pausedUntil) return;
+  learning.wakeAt = Math.max(step.now + 1, learning.share.probesPausedUntil);
+  if (step.now < learning.share.probesPausedUntil) return;
   job.steps ??= job.stepsOf(job);
   const next = job.steps.next(job.answer);
   job.answer = "unknown";

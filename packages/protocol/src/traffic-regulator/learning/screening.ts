@@ -18,7 +18,8 @@ export type LearnedMatch =
   | { readonly action: "reject"; readonly signature: LearnedSignature; readonly isRecorded: boolean };
 
 export function screenLearned(regulator: LearningContext, record: AdmittedRecord): LearnedMatch | undefined {
-  const { signatures, standings } = regulator.learning;
+  const { signatures } = regulator.learning;
+  const { standings } = regulator.attribution;
   const { requestId, operation, clientId: principal } = record;
   if (!signatures.index.hasAnyFor(operation) || isSystemPrincipal(principal)) return undefined;
   const inputText = normalInputOf(regulator.application, record);

@@ -5,7 +5,7 @@ import type { AttributionState } from "../attribution/index.ts";
 import type { BaseContext } from "../context.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestLogs } from "../logs/index.ts";
-import { Standings, VerifiedSample } from "./callers.ts";
+import { VerifiedSample } from "./callers.ts";
 import type { Answer, Probe } from "./learner/index.ts";
 import { MachineShare, type RunStart } from "./share.ts";
 import { SignatureStore } from "./signature-store.ts";
@@ -14,7 +14,7 @@ import { SignatureStore } from "./signature-store.ts";
 export type Steps = Generator<Probe | undefined, void, Answer>;
 
 /** Background work that needs shadow runs. In the order of priority. */
-export const JOB_KINDS = ["recheck", "learn", "audit", "follow-up"] as const;
+export const JOB_KINDS = ["appeal", "recheck", "learn", "audit", "follow-up"] as const;
 
 export interface Job {
   readonly kind: (typeof JOB_KINDS)[number];
@@ -33,9 +33,10 @@ export interface Job {
 }
 
 export interface LaneState {
-  readonly waiting: Set<PendingRequest>;
+  /** Since when each has been waiting. */
+  readonly waiting: Map<PendingRequest, number>;
   readonly running: Map<PendingRequest, RunStart & { readonly isEstablished: boolean }>;
-  /** Requests that ran in the lane, and those that it let pass to the ordinary path. */
+  /** Matches of learned signatures that ran in the lane, and those that it let pass to the ordinary path. */
   readonly routes: WeakMap<PendingRequest, "inside" | "skipped">;
   /** By signature and standing: positive while recent matches have mostly passed. */
   readonly scores: Map<string, { readonly score: number; readonly at: number }>;
@@ -46,7 +47,6 @@ export interface LearningState {
   /** Oldest first. */
   readonly reports: Map<RequestId, LearningReport>;
   readonly sample: VerifiedSample;
-  readonly standings: Standings;
   readonly share: MachineShare;
   readonly lane: LaneState;
   /** What signatures did to the most recent requests. */
@@ -61,6 +61,8 @@ export interface LearningState {
   upkeepAt: number;
   /** The application version at the last upkeep. */
   version: string;
+  /** Sanctioned requests of other versions that have yet to be run on this one. */
+  appeals: RequestId[];
 }
 
 /** What this folder needs besides its own state. It cannot see the lifecycle or admission. */
@@ -75,9 +77,8 @@ export const createLearningState = (): LearningState => ({
   signatures: new SignatureStore(),
   reports: new Map(),
   sample: new VerifiedSample(),
-  standings: new Standings(),
   share: new MachineShare(),
-  lane: { waiting: new Set(), running: new Map(), routes: new WeakMap(), scores: new Map() },
+  lane: { waiting: new Map(), running: new Map(), routes: new WeakMap(), scores: new Map() },
   screened: new Map(),
   buckets: new Map(),
   jobs: [],
@@ -85,4 +86,5 @@ export const createLearningState = (): LearningState => ({
   wakeAt: Number.POSITIVE_INFINITY,
   upkeepAt: 0,
   version: "",
+  appeals: [],
 });

@@ -121,6 +121,11 @@ export class ExecutionServers {
     this.#strikes.set(server, [...recent, now]);
   }
 
+  /** True if a server that failed after this time has no new process yet. */
+  isMissingSince(since: number): boolean {
+    return [...this.#strikes].some(([server, times]) => !this.#servers.has(server) && (times.at(-1) ?? 0) > since);
+  }
+
   strikes(server: ServerName, now: number): number {
     return (this.#strikes.get(server) ?? []).filter((at) => now - at < STRIKE_MS).length;
   }

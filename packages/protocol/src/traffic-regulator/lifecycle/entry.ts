@@ -1,13 +1,14 @@
 /** The operations that admission may use. Admission gets this interface instead of the state that they work on. */
 
 import { answerWithheld, noteAdmitted } from "../attribution/index.ts";
-import { type LearnedMatch, screenLearned } from "../learning/index.ts";
+import { type LearnedMatch, laneFullResponse, lacksRoomInLane, screenLearned } from "../learning/index.ts";
 import type { Access } from "../leases/index.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
-import { isAdmitting, quarantineRequest, quarantineResponse } from "./completion.ts";
+import { isAdmitting } from "./completion.ts";
 import { holdTerms } from "./holding.ts";
 import { makePending, startRequest } from "./intake.ts";
+import { quarantineRequest, quarantineResponse } from "./quarantining.ts";
 import type { LifecycleContext } from "./state.ts";
 import { answerBelowQuorum } from "./timeouts/quorum.ts";
 import { schedule } from "./timeouts/timers.ts";
@@ -24,8 +25,11 @@ export interface LifecycleEntry {
   /** A retry has been attached to a pending request: answers it now if waiting is pointless, otherwise sets its timeout. */
   onRetry(request: PendingRequest): void;
   screenLearned(record: AdmittedRecord): LearnedMatch | undefined;
+  /** True if the request's operation is guarded against it, and the suspect lane is full. */
+  lacksRoomInLane(record: AdmittedRecord): boolean;
+  laneFullResponse(record: AdmittedRecord): Answer;
   quarantine(entry: QuarantinedRecord): void;
-  quarantineResponse(entry: Parameters<typeof quarantineResponse>[1]): Answer;
+  quarantineResponse(entry: QuarantinedRecord): Answer;
   holdTerms(record: AdmittedRecord, terms: Parameters<typeof holdTerms>[2]): Hold | undefined;
 }
 
@@ -36,6 +40,8 @@ export const createLifecycleEntry = (context: () => LifecycleContext): Lifecycle
   start: (request) => startRequest(context(), request),
   onRetry: (request) => onRetry(context(), request),
   screenLearned: (record) => screenLearned(context(), record),
+  lacksRoomInLane: (record) => lacksRoomInLane(context(), record),
+  laneFullResponse: (record) => laneFullResponse(context(), record),
   quarantine: (entry) => quarantineRequest(context(), entry),
   quarantineResponse: (entry) => quarantineResponse(context(), entry),
   holdTerms: (record, terms) => holdTerms(context(), record, terms),

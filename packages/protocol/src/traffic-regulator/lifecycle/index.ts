@@ -24,7 +24,7 @@ export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
 export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
 export { sendOutcomeQuestions } from "./master-queries.ts";
-export { onOutcomes } from "./outcomes.ts";
+export { onOutcomes, shed } from "./outcomes.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
 export { createLifecycleState, type LifecycleState } from "./state.ts";

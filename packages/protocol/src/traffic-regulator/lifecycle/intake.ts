@@ -77,6 +77,8 @@ export function makePending(
     onTrial,
     cameSuspect: false,
     hasPassedShadowRun: false,
+    hasFailed: false,
+    diagnosis: undefined,
     withheldFor: undefined,
     fault: undefined,
     malformedAs: undefined,

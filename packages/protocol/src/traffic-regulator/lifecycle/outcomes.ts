@@ -61,6 +61,11 @@ export function expire(regulator: LifecycleContext, request: PendingRequest): vo
   advance(regulator, request, "closed");
 }
 
+export function shed(regulator: LifecycleContext, request: PendingRequest): void {
+  request.ending = { kind: "shed" };
+  advance(regulator, request, "closed");
+}
+
 /** No change of this id can be verified any more. */
 export function closedByMasters(regulator: LifecycleContext, requestId: RequestId): void {
   const request = regulator.logs.pending(requestId);

@@ -16,6 +16,7 @@
  * masters' decisions (`verified`, `closed`) take precedence in every state.
  */
 
+import { stopDiagnosis } from "../attribution/index.ts";
 import { growCapacity } from "../leases/index.ts";
 import { note, type PendingRequest, type RequestEvent, type RequestState } from "../logs/index.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -211,6 +212,7 @@ export function transition(regulator: LifecycleContext, request: PendingRequest,
   const next = nextState(from, event);
   if (next === from) return false;
   if (from === "waiting") regulator.lifecycle.waiting.delete(request);
+  if (from === "shadowing") stopDiagnosis(regulator, request);
   if (from === "running" && request.current) {
     const { server, incarnation } = request.current;
     const process = regulator.leases.servers.get(server);

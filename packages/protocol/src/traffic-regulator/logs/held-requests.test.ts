@@ -2,7 +2,7 @@ import { LIMITS } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { digestText } from "../../digests.ts";
 import { nodeHasher as hasher } from "../../testing/hasher.test-support.ts";
-import { type HeldEntry, HeldRequests } from "./request-logs.ts";
+import { type HeldEntry, HeldRequests } from "./held-requests.ts";
 
 describe("held requests are bounded", () => {
   const entryOf = (number: number, changes: Partial<HeldEntry> = {}): HeldEntry => ({

@@ -20,7 +20,8 @@ export type {
   RequestState,
   Vote,
 } from "./request.ts";
-export { type HeldEntry, type MalformedEntry, RequestLogs } from "./request-logs.ts";
-export { note, noteById, reportEvent } from "./state.ts";
+export type { HeldEntry, MalformedEntry } from "./held-requests.ts";
+export { RequestLogs } from "./request-logs.ts";
+export { note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
 export type { VerifiedEntry } from "./verified-log.ts";

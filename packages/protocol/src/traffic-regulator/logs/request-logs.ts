@@ -5,8 +5,9 @@
  */
 import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import type { Hold, InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
+import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { EventOutbox } from "./event-outbox.ts";
+import { type HeldEntry, HeldRequests, type MalformedEntry } from "./held-requests.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
@@ -19,91 +20,6 @@ const MALFORMED_MAX = 10_000;
 const MALFORMED_BYTES_MAX = 64 * 1024 * 1024;
 const INVALID_MAX = 1_000;
 const VERIFIED_BYTES_MAX = 128 * 1024 * 1024;
-
-export interface MalformedEntry extends QuarantinedRecord {
-  readonly review: "new" | "released" | "confirmed";
-}
-
-/** Requests held for review. @limit Quarantine */
-const HELD_MAX = 256;
-/**
- * Requests held for review per client. The first one blocks the client, so only requests in flight can follow.
- * @limit Quarantine
- */
-const HELD_PER_CLIENT_MAX = 16;
-const INPUT_CHARACTERS_MAX = 16 * 1024 * 1024;
-
-export interface HeldEntry extends MalformedEntry {
-  readonly hold: Hold;
-  /** The request will be rejected and the masters are asked to close its ID. It can no longer be released. */
-  readonly isEnding: boolean;
-}
-
-/**
- * Quarantined requests held for review (ADR 0021): the part of L1 whose clients have no final answer yet. They are
- * never dispatched from here. A held request moves to L3 when an administrator releases it, or to the rest of L1 when
- * the masters close it.
- *
- * Held requests are never evicted, because the masters know nothing of them. A request that does not fit is not held.
- */
-export class HeldRequests {
-  readonly #held = new Map<RequestId, HeldEntry>();
-  #inputCharacters = 0;
-  /** When the masters were last asked to close the ending holds. */
-  askedAt = Number.NEGATIVE_INFINITY;
-
-  get size(): number {
-    return this.#held.size;
-  }
-
-  get(requestId: RequestId): HeldEntry | undefined {
-    return this.#held.get(requestId);
-  }
-
-  /** Oldest first. */
-  all(): HeldEntry[] {
-    return [...this.#held.values()];
-  }
-
-  isOwner(clientId: string): boolean {
-    return this.#countOf(clientId) > 0;
-  }
-
-  hasRoomFor({ clientId, inputText }: Pick<QuarantinedRecord, "clientId" | "inputText">): boolean {
-    if (this.#held.size >= HELD_MAX || this.#inputCharacters + inputText.length > INPUT_CHARACTERS_MAX) return false;
-    return this.#countOf(clientId) < HELD_PER_CLIENT_MAX;
-  }
-
-  add(entry: HeldEntry): void {
-    assert(!this.#held.has(entry.requestId), "a request is held once");
-    this.#held.set(entry.requestId, entry);
-    this.#inputCharacters += entry.inputText.length;
-  }
-
-  replace(entry: HeldEntry): void {
-    this.#held.set(entry.requestId, entry);
-  }
-
-  /** Marks the request for rejection. */
-  end(requestId: RequestId): void {
-    const entry = this.#held.get(requestId);
-    if (entry) this.#held.set(requestId, { ...entry, isEnding: true });
-  }
-
-  remove(requestId: RequestId): HeldEntry | undefined {
-    const entry = this.#held.get(requestId);
-    if (!entry) return undefined;
-    this.#held.delete(requestId);
-    this.#inputCharacters -= entry.inputText.length;
-    return entry;
-  }
-
-  #countOf(clientId: string): number {
-    let count = 0;
-    for (const entry of this.#held.values()) if (entry.clientId === clientId) count++;
-    return count;
-  }
-}
 
 export class RequestLogs {
   readonly seen = new SeenFilter();
@@ -253,10 +169,18 @@ export class RequestLogs {
   }
 
   review(requestId: RequestId, state: MalformedEntry["review"]): void {
+    this.#amend(requestId, { review: state });
+  }
+
+  clear(requestId: RequestId): void {
+    this.#amend(requestId, { isCleared: true });
+  }
+
+  #amend(requestId: RequestId, change: Partial<Pick<MalformedEntry, "review" | "isCleared">>): void {
     const entry = this.#malformed.get(requestId);
-    if (entry) this.#malformed.set(requestId, { ...entry, review: state });
+    if (entry) this.#malformed.set(requestId, { ...entry, ...change });
     const held = this.held.get(requestId);
-    if (held) this.held.replace({ ...held, review: state });
+    if (held) this.held.replace({ ...held, ...change });
   }
 
   #leave(requestId: RequestId): PendingRequest {
@@ -365,17 +289,18 @@ export class RequestLogs {
     return [...ofClient([...this.#malformed.values()], clientId).slice(-limit), ...held].slice(-limit).reverse();
   }
 
-  #allOfL1(): MalformedEntry[] {
+  /** With those that are held. */
+  allOfL1(): MalformedEntry[] {
     return [...this.#malformed.values(), ...this.held.all()];
   }
 
   malformedBySignature(signature: string): MalformedEntry[] {
-    return this.#allOfL1().filter((entry) => entry.signature === signature);
+    return this.allOfL1().filter((entry) => entry.signature === signature);
   }
 
   /** The requests that one check of one operation and version classified as malformed. */
   malformedByCheck(suspect: Pick<MalformedEntry, "applicationVersion" | "operation" | "check">): MalformedEntry[] {
-    return this.#allOfL1().filter(
+    return this.allOfL1().filter(
       ({ applicationVersion, operation, check }) =>
         applicationVersion === suspect.applicationVersion && operation === suspect.operation && check === suspect.check,
     );

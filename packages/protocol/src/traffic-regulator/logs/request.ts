@@ -5,6 +5,7 @@
 import type {
   AttributionRun,
   ChangeName,
+  Diagnosis,
   Digest,
   DispatchOrder,
   Epoch,
@@ -181,7 +182,9 @@ export type Ending =
   /** Malformed, but an administrator may still release it. */
   | { readonly kind: "held"; readonly hold: Hold }
   /** It was verified before the window: 410. */
-  | { readonly kind: "expired" };
+  | { readonly kind: "expired" }
+  /** It waited too long for the suspect lane, and never had an attempt: 503. */
+  | { readonly kind: "shed" };
 
 export interface PendingRequest {
   /** Replaced only when another version takes over a withheld request. */
@@ -239,6 +242,10 @@ export interface PendingRequest {
   cameSuspect: boolean;
   /** It has passed a shadow run, so it needs no other before its attempt. */
   hasPassedShadowRun: boolean;
+  /** It has failed since its last passing shadow run, so it gets no attempt. */
+  hasFailed: boolean;
+  /** Why it failed; `running` while dry runs find that out. */
+  diagnosis: Diagnosis | "running" | undefined;
   /** The suspect check for which it waits without an attempt. */
   withheldFor: string | undefined;
   /** A request with the same input that was malformed under an earlier application version. */

@@ -27,3 +27,15 @@ export function reportEvent(regulator: LogsContext, fact: RegulatorFact): void {
   append(regulator, { kind: "fact", ...numbered });
   publish(regulator, { kind: "fact", fact });
 }
+
+/** Traces the response that the request's waiting clients get when it leaves L3. */
+export function noteAnswered(
+  regulator: Parameters<typeof note>[0],
+  request: PendingRequest,
+  status: number,
+  because: Extract<RequestEventSeen, { kind: "answered" }>["because"],
+): void {
+  const exchanges = request.exchanges.length;
+  const repeated = request.exchanges.filter((each) => each.repeated).length;
+  note(regulator, request, { kind: "answered", status, exchanges, repeated, because });
+}

@@ -2,7 +2,8 @@
  * Determines who was at fault for a request's failures, and on what evidence: attributions, hops, the quarantine record
  * and incidents. Pure.
  */
-import { checkTitle, type RequestHop } from "@redoubt/shared";
+import { causeSentence } from "@redoubt/protocol";
+import { checkTitle, type Diagnosis, isServiceFault, type RequestHop } from "@redoubt/shared";
 import type { HopTone, RequestAttribution, RequestFault } from "../../administration/index.ts";
 
 /** The manager's records; each may be missing. */
@@ -10,7 +11,13 @@ export interface FaultSources {
   readonly hops: readonly RequestHop[];
   readonly log: "L1" | "L2" | "L3";
   readonly quarantined:
-    | { readonly blamed: boolean; readonly check: string; readonly detail: string; readonly executionServer: string }
+    | {
+        readonly blamed: boolean;
+        readonly diagnosis?: Diagnosis | undefined;
+        readonly check: string;
+        readonly detail: string;
+        readonly executionServer: string;
+      }
     | undefined;
   readonly attributions: readonly RequestAttribution[];
   readonly incidents: readonly IncidentOfRequest[];
@@ -44,6 +51,11 @@ const BLAMELESS: ReadonlyMap<string, string> = new Map([
 
 function verdictOf(sources: FaultSources): Verdict {
   const { hops, log, quarantined, attributions } = sources;
+  const diagnosis = quarantined?.diagnosis;
+  if (quarantined && diagnosis && isServiceFault(diagnosis.cause)) {
+    const sentence = `It failed “${checkTitle(quarantined.check)}”. ${causeSentence(diagnosis)} Its sender is not sanctioned.`;
+    return { guilty: "nobody", sentence };
+  }
   if (quarantined?.blamed) {
     const count = new Set(failuresOf(hops).map(({ server }) => server)).size;
     const where = count > 1 ? ` on ${count} distinct servers` : "";

@@ -154,6 +154,7 @@ const REASONS = {
   masters: "released: the masters decided",
   closed: "rejected: the masters closed its id",
   expired: "its idempotency key has expired",
+  overloaded: "the suspect lane had no room for it in time",
   patience: "the client's deadline passed; the request continues",
   logged: "replay of the logged response",
   held: "held for review: the same key gets this answer until it is released or rejected",

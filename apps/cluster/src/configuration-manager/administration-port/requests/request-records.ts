@@ -3,8 +3,8 @@
  * in-memory data.
  */
 import type { ManagerStore, QuarantineRow } from "@redoubt/database";
-import { quarantineReasonOf } from "@redoubt/protocol";
-import type { QuarantineState, RequestId, RequestTraceSeen } from "@redoubt/shared";
+import { diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
+import type { Diagnosis, QuarantineState, RequestId, RequestTraceSeen } from "@redoubt/shared";
 import type { RequestAttribution, RequestHistory } from "../../administration/index.ts";
 import type { PortParts } from "../parts.ts";
 import { whoOf } from "../quarantine-item.ts";
@@ -22,6 +22,7 @@ export interface Recorded {
         readonly host: string;
         readonly at: string;
         readonly blamed: boolean;
+        readonly diagnosis: Diagnosis | undefined;
         readonly check: string;
         readonly detail: string;
         readonly executionServer: string;
@@ -85,6 +86,7 @@ function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]>
     host: row.host,
     at: row.at.toISOString(),
     blamed: evidenceOf(row).blamed !== false,
+    diagnosis: diagnosisOf(evidenceOf(row)),
     check: row.check,
     detail: text(detail) ?? "",
     executionServer: text(executionServer) ?? "",

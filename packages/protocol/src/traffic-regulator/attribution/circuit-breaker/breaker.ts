@@ -10,6 +10,7 @@
  * This file only counts, in wall-clock milliseconds so that the state can be journalled. `open-circuit.ts` acts on the
  * result.
  */
+import { isEndUser } from "@redoubt/shared";
 import type { Circuit, CircuitName } from "../../types.ts";
 
 /**
@@ -22,6 +23,10 @@ export const BREAKER_PRINCIPALS = 3;
  * @limit Circuit breaker
  */
 const WINDOW_MS = 60_000;
+/** The same, if end users are among them. Those must be established, and their accounts not fresh. @limit Circuit breaker */
+const BREAKER_END_USERS = 5;
+/** Period within which an end user's failure counts. @limit Circuit breaker */
+const END_USER_WINDOW_MS = 600_000;
 /** Time after the last failure at which an open circuit closes. @limit Circuit breaker */
 export const BREAKER_OPEN_MS = 300_000;
 const FAILURES_KEPT_MAX = 64;
@@ -74,19 +79,23 @@ export class Breaker {
     if (failure.isUnproven) circuit.openUntil = wall + BREAKER_OPEN_MS;
     if (failure.inGoodStanding) {
       const { principal, onTrial } = failure;
-      const counting = circuit.failures.filter((each) => each.onTrial || wall - each.at < WINDOW_MS);
+      const counting = countingOf(circuit, wall).filter((each) => each.principal !== principal);
       circuit.failures = [...counting.slice(1 - FAILURES_KEPT_MAX), { principal, at: wall, onTrial }];
-      if (principalsOf(circuit, wall) >= BREAKER_PRINCIPALS) circuit.isOfTrial = false;
+      if (areEnough(circuit, wall)) circuit.isOfTrial = false;
       // A single client cannot keep the circuit open after the canary period.
-      if (!circuit.isOfTrial && (wasOpen || principalsOf(circuit, wall) >= BREAKER_PRINCIPALS))
-        circuit.openUntil = wall + BREAKER_OPEN_MS;
+      if (!circuit.isOfTrial && (wasOpen || areEnough(circuit, wall))) circuit.openUntil = wall + BREAKER_OPEN_MS;
     }
     const isOpen = wall < circuit.openUntil;
     if (isOpen && !wasOpen) {
       circuit.openedAt = wall;
       circuit.isClosedKnown = false;
     }
-    return { withhold: isOpen, tripped: isOpen && !wasOpen, since: failure.onTrial ? 0 : wall - WINDOW_MS };
+    const windowMs = isEndUser(failure.principal) ? END_USER_WINDOW_MS : WINDOW_MS;
+    return { withhold: isOpen, tripped: isOpen && !wasOpen, since: failure.onTrial ? 0 : wall - windowMs };
+  }
+
+  get isEmpty(): boolean {
+    return this.#circuits.size === 0;
   }
 
   noteWithheld(name: CircuitName): void {
@@ -162,7 +171,7 @@ export class Breaker {
     return [...this.#circuits.values()].map((circuit) => ({
       ...plain(circuit),
       isOpen: wall < circuit.openUntil,
-      principals: principalsOf(circuit, wall),
+      principals: countingOf(circuit, wall).length,
     }));
   }
 
@@ -205,9 +214,17 @@ export class Breaker {
   }
 }
 
-const principalsOf = ({ failures }: MutableCircuit, wall: number): number =>
-  new Set(failures.filter(({ at, onTrial }) => onTrial || wall - at < WINDOW_MS).map(({ principal }) => principal))
-    .size;
+/** One for each principal. */
+const countingOf = ({ failures }: MutableCircuit, wall: number): MutableCircuit["failures"] =>
+  failures.filter(
+    ({ principal, at, onTrial }) => onTrial || wall - at < (isEndUser(principal) ? END_USER_WINDOW_MS : WINDOW_MS),
+  );
+
+function areEnough(circuit: MutableCircuit, wall: number): boolean {
+  const counting = countingOf(circuit, wall);
+  const clients = counting.filter(({ principal }) => !isEndUser(principal));
+  return clients.length >= BREAKER_PRINCIPALS || counting.length >= BREAKER_END_USERS;
+}
 
 const plain = ({ applicationVersion, operation, check, openedAt, openUntil, withheld }: MutableCircuit): Circuit => ({
   applicationVersion,

@@ -77,6 +77,8 @@ describe("in development", () => {
     expect(stage.status(stage.admit("alice", { object: "account/1" }, from("k")))).toBe(500);
     replaceBy(stage, 1);
     stage.pass(200);
+    stage.shadowVerdicts(stage.shadowRuns.at(-1) as Dispatched, PASS);
+    stage.pass(100);
     const again = stage.dispatches.at(-1) as Dispatched;
     expect(again.ticket.body.applicationVersion).toBe("second");
     stage.answerAll(again);
@@ -129,7 +131,10 @@ describe("in production", () => {
     const asked = stage.admit("bob", { object: "account/1" }, { address: "127.9.0.66", key: "b" });
     stage.pass(50);
     expect(stage.dispatches).toHaveLength(dispatches);
-    stage.shadowVerdicts(stage.shadowRuns.at(-1) as Dispatched, PASS);
+    stage.shadowVerdicts(
+      stage.shadowRuns.findLast(({ ticket }) => ticket.body.principal === "bob") as Dispatched,
+      PASS,
+    );
     stage.pass(100);
     stage.answerAll(stage.dispatches.at(-1) as Dispatched);
     expect(stage.status(asked)).toBe(200);

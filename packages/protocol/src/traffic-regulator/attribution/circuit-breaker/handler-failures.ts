@@ -27,7 +27,7 @@ const keyOf = ({ clientId, operation, applicationVersion }: Caller): string =>
 
 /**
  * Principals whose call of an operation has just failed. Their next calls start with a shadow run, which costs no epoch and
- * no server: nobody is blocked for a limit, so hitting one must not slow other clients down.
+ * no server: a sender that is not blocked must not slow others down by trying again.
  */
 export class RecentFailures {
   readonly #until = new Map<string, number>();

@@ -4,6 +4,7 @@
  * revoked. New requests for the operation start with a shadow run, which costs no server and no epoch, so other
  * operations are unaffected.
  */
+import { isEndUser, isUserPrincipal } from "@redoubt/shared";
 import { append, respond } from "../../context.ts";
 import { findAccess, isSameRoute } from "../../leases/index.ts";
 import { type ApplicationFault, note, type PendingRequest, reportEvent } from "../../logs/index.ts";
@@ -28,17 +29,15 @@ const circuitOf = ({ record }: PendingRequest, check: string): CircuitName => ({
 
 /** Counts a confirmed failure. Returns true if nobody is blamed, because the acceptance test is suspected. */
 export function isWithheld(regulator: AttributionContext, request: PendingRequest, fault: ApplicationFault): boolean {
-  const { breaker, inGoodStanding, recognised } = regulator.attribution;
+  const { breaker } = regulator.attribution;
   const { clientId } = request.record;
   const circuit = circuitOf(request, fault.check);
-  const isSuspect = recognised.has(clientId) || request.cameSuspect || request.isCopyOfAttack;
-  const standing = inGoodStanding.has(clientId) && !isSuspect;
   const unproven = isUnproven(regulator, request);
   const { withhold, tripped, since } = breaker.count(
     {
       ...circuit,
       principal: clientId,
-      inGoodStanding: standing,
+      inGoodStanding: isInGoodStanding(regulator, request),
       onTrial: request.onTrial,
       isUnproven: unproven,
     },
@@ -52,6 +51,14 @@ export function isWithheld(regulator: AttributionContext, request: PendingReques
     remember(regulator, circuit);
   }
   return withhold;
+}
+
+function isInGoodStanding({ attribution, step }: AttributionContext, request: PendingRequest): boolean {
+  const { clientId } = request.record;
+  if (attribution.recognised.has(clientId)) return false;
+  // The first user who meets a bug teaches a signature, which sends the others to the suspect lane. They still count.
+  if (isUserPrincipal(clientId)) return attribution.standings.isLongStanding(clientId, step.wall);
+  return attribution.inGoodStanding.has(clientId) && !request.cameSuspect && !request.isCopyOfAttack;
 }
 
 function trip(
@@ -68,9 +75,11 @@ function trip(
     if (entry.hold) revokeSanctions(regulator, entry, `breaker/${entry.requestId}`);
     else exonerate(regulator, entry, `breaker/${entry.requestId}`);
   }
-  // Requests classified as malformed but not yet closed by the masters are closed without blame.
-  for (const request of regulator.logs.inProgress())
-    if (request.state === "closing" && isOf(request, circuit)) request.blamed = false;
+  // Requests that are classified as malformed, but not closed yet, are withheld if that is still possible.
+  for (const request of [...regulator.logs.inProgress()].filter((each) => isOf(each, circuit))) {
+    if (request.state === "closing" || request.diagnosis === "running") request.blamed = false;
+    if (request.diagnosis === "running") withhold(regulator, request, circuit.check);
+  }
   const previousVersion = regulator.attribution.versions.choice?.replaces;
   reportEvent(regulator, {
     kind: "breakerTripped",
@@ -95,6 +104,7 @@ export function withhold(regulator: AttributionContext, request: PendingRequest,
   if (request.internal || withheld.size >= WITHHELD_MAX || ofClient >= WITHHELD_PER_CLIENT_MAX) return false;
   withheld.add(request);
   request.withheldFor = check;
+  request.hasFailed = true;
   request.blame = undefined;
   request.strikes.clear();
   regulator.attribution.shadows.drop(request);
@@ -208,19 +218,20 @@ const isOfOperation = ({ record }: PendingRequest, { applicationVersion, operati
   record.applicationVersion === applicationVersion && record.operation === operation;
 
 /**
- * True if a shadow run must precede the attempt: a check of the operation is suspect, the input was malformed under
- * another version or for another client, or the principal's last call of the operation exceeded a limit or threw.
+ * True if a shadow run must precede the attempt: the request has failed, a check of the operation is suspect, the input
+ * was malformed under another version or for another client, or the principal's last call of the operation failed.
  */
 export const needsShadowRunFirst = (
   { attribution: { breaker, recentFailures }, step: { now, wall } }: AttributionContext,
-  { record, hasPassedShadowRun, internal, malformedAs, isCopyOfAttack }: PendingRequest,
+  { record, hasFailed, hasPassedShadowRun, internal, malformedAs, isCopyOfAttack }: PendingRequest,
 ): boolean =>
-  !hasPassedShadowRun &&
-  !internal &&
-  (malformedAs !== undefined ||
-    isCopyOfAttack ||
-    recentFailures.has(record, now) ||
-    breaker.isSuspect(record.applicationVersion, record.operation, wall));
+  hasFailed ||
+  (!hasPassedShadowRun &&
+    !internal &&
+    (malformedAs !== undefined ||
+      isCopyOfAttack ||
+      recentFailures.has(record, now) ||
+      (breaker.isSuspect(record.applicationVersion, record.operation, wall) && !isEndUser(record.clientId))));
 
 /** True if the shadow run failed a check whose circuit is open. The request is then withheld without another run. */
 export const failsSuspectCheck = (regulator: AttributionContext, request: PendingRequest, check: string): boolean =>

@@ -163,7 +163,10 @@ describe("a wrong acceptance test deployed as a new version", () => {
     const repeated = stage.admit("carol", { object: "account/carol/x" }, from("carol", { key: "k-carol" }));
     expect(stage.status(repeated)).toBe(503);
     choose(stage, choice("application", 2));
-    stage.pass(200);
+    stage.message("configuration-manager-1", withoutDiscarded(stage));
+    stage.pass(1_000);
+    stage.shadowVerdicts(stage.shadowRuns.at(-1) as Dispatched, PASS);
+    stage.pass(100);
     const again = stage.dispatches.at(-1) as Dispatched;
     expect(again.ticket.body.applicationVersion).toBe("application");
     stage.answerAll(again);

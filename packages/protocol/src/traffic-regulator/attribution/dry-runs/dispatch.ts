@@ -45,7 +45,7 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
     expiresAt: Math.trunc(step.wall + run.deadlineAt - step.now),
   };
   const ticket = issueTicket(hasher, body, (member) => keys.of(member));
-  const reads = attempt === 1 ? (order.reads ?? []) : [];
+  const reads = attempt === 1 || order.keepsReads ? (order.reads ?? []) : [];
   run.attempt = {
     message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads },
     ticketDigest: digestTicket(hasher, body),

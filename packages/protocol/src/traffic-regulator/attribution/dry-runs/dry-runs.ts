@@ -3,7 +3,15 @@
  * is stored, journalled or held against anybody (docs/PROTOCOL.md §6). Dry runs have their own queue and slots, so
  * fault attribution never waits for them.
  */
-import { type Digest, type DryRunOutcome, type DryRunVerdict, dryRunId, isNestedWithin, LIMITS } from "@redoubt/shared";
+import {
+  type Digest,
+  type DryRunOutcome,
+  type DryRunVerdict,
+  dryRunId,
+  isNestedWithin,
+  LIMITS,
+  readsOnlyRunId,
+} from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../../application-port.ts";
 import { isPrimary } from "../../context.ts";
 import { type Access, findAccess } from "../../leases/index.ts";
@@ -40,9 +48,10 @@ export function startDryRun(
     return;
   }
   const timeoutMs = order.timeoutMs ?? 1.5 * checked.application.deadlineMsOf(order.operation) + ALLOWANCE_MS;
+  const nonce = dependencies.makeKey();
   dryRuns.queue.add({
     ...checked,
-    requestId: dryRunId(dependencies.makeKey(), order.withResult === true),
+    requestId: order.isReadsOnly ? readsOnlyRunId(nonce) : dryRunId(nonce, order.withResult === true),
     order,
     now: Math.trunc(order.now ?? step.wall),
     seed: order.seed ?? (dependencies.makeKey() as Digest),

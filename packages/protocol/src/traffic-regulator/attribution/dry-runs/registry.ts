@@ -25,6 +25,10 @@ export interface DryRunOrder {
   readonly seed?: Digest;
   /** Versions to read instead of the newest. They may have been aborted, so a retry does without them. */
   readonly reads?: readonly VersionReference[];
+  /** A retry reads those versions too. */
+  readonly keepsReads?: boolean;
+  /** Skip the handler, and only return the versions that it may read. */
+  readonly isReadsOnly?: boolean;
   /** Run only on this execution server. */
   readonly server?: ServerName;
   /** Never run on these. */

@@ -54,6 +54,7 @@ const keyOf = (hasher: Hasher, { verdict, resultDigest, result }: ShadowVerdictM
       resultDigest,
       result && [result.reply, result.omittedWrites],
       result?.writes.map(({ object, before, after }) => [object, before, after]),
+      result?.reads?.map(({ object, number, epoch, c1 }) => [object, number, epoch, c1]),
     ]),
   );
 

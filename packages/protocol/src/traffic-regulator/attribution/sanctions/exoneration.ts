@@ -1,6 +1,6 @@
 /**
- * Revokes the sanctions for a quarantined request, on an administrator's command or because the circuit breaker found
- * the acceptance test at fault. The rejection itself stands, because the masters have closed the request ID.
+ * Revokes the sanctions for a quarantined request, on an administrator's command or because the application was at
+ * fault. The rejection itself stands, because the masters have closed the request ID.
  */
 import type { RequestId } from "@redoubt/shared";
 import { append } from "../../context.ts";
@@ -60,6 +60,8 @@ export function revokeSanctions(regulator: AttributionContext, entry: MalformedE
       blocks.push(quarantine.blocksOf(matched.requestId));
   }
   for (const what of blocks) if (what) unblock(regulator, what, by);
+  append(regulator, { kind: "cleared", requestId: entry.requestId });
+  regulator.logs.clear(entry.requestId);
   regulator.attribution.callbacks.exonerated(entry.requestId);
   reportEvent(regulator, { kind: "requestExonerated", requestId: entry.requestId, clientId: entry.clientId });
 }

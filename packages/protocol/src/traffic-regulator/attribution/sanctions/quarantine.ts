@@ -76,16 +76,29 @@ export class Quarantine {
   }
 
   isPrincipalBlocked(principal: string, wall: number): boolean {
-    return this.#principals.stands(principal, wall) && !this.#allowed.principals.includes(principal);
+    return this.blockOfPrincipal(principal, wall) !== undefined;
+  }
+
+  isAllowed(principal: string): boolean {
+    return this.#allowed.principals.includes(principal);
+  }
+
+  /** The cause that keeps it blocked longest. */
+  blockOfPrincipal(principal: string, wall: number): Cause | undefined {
+    const cause = this.#principals.longest(principal, wall);
+    return cause && !this.isAllowed(principal) ? cause : undefined;
   }
 
   isAddressBlocked(address: string, wall: number): boolean {
-    const stands = this.#addresses.stands(address, wall) || this.#isInBlockedNetwork(address, wall);
-    return stands && !this.#allowed.addresses.some((range) => covers(range, address));
+    return this.blockOfAddress(address, wall) !== undefined;
   }
 
-  #isInBlockedNetwork(address: string, wall: number): boolean {
-    return this.#prefixLengths.size > 0 && this.#networksOf(address).some((name) => this.#addresses.stands(name, wall));
+  /** The cause that keeps it blocked longest, by its own name or by that of a network. */
+  blockOfAddress(address: string, wall: number): Cause | undefined {
+    let cause = this.#addresses.longest(address, wall);
+    if (this.#prefixLengths.size > 0)
+      for (const name of this.#networksOf(address)) cause = longer(cause, this.#addresses.longest(name, wall));
+    return cause && !this.#allowed.addresses.some((range) => covers(range, address)) ? cause : undefined;
   }
 
   /** The enclosing networks of an address or network that could have a block. */
@@ -206,6 +219,10 @@ export class Quarantine {
   }
 }
 
+const endOf = ({ until }: Cause): number => until ?? Number.POSITIVE_INFINITY;
+const longer = (one: Cause | undefined, other: Cause | undefined): Cause | undefined =>
+  !one || (other && endOf(other) > endOf(one)) ? other : one;
+
 /**
  * Blocks for one kind of name. A name can have several causes and stays blocked while any of them holds, so lifting one
  * request's block does not lift another's.
@@ -213,8 +230,10 @@ export class Quarantine {
 class Blocks {
   readonly #byName = new Map<string, readonly Cause[]>();
 
-  stands(name: string, wall: number): boolean {
-    return this.#byName.get(name)?.some(({ until }) => until === undefined || until > wall) === true;
+  /** Among the causes that are in force. */
+  longest(name: string, wall: number): Cause | undefined {
+    const cause = this.#byName.get(name)?.reduce<Cause | undefined>(longer, undefined);
+    return cause && endOf(cause) > wall ? cause : undefined;
   }
 
   /** Replaces any earlier entry for the same cause. */

@@ -1,38 +1,103 @@
 /**
- * Creates the block and the signature that follow an attack, whether the regulator detected it or an administrator
- * confirmed it.
+ * Decides and applies what follows an attack for its sender, whether the regulator detected it or an administrator
+ * confirmed it (docs/SANCTIONS.md).
  */
-import { isEndUser, isOutboxOperation } from "@redoubt/shared";
+import { anonymousAddressOf, isEndUser, isOutboxOperation, isSystemPrincipal, pausedName } from "@redoubt/shared";
 import { digestText } from "../../../digests.ts";
 import { isExempt } from "../../addresses.ts";
 import { append } from "../../context.ts";
 import { reportEvent } from "../../logs/index.ts";
 import type { QuarantinedRecord } from "../../types.ts";
 import type { AttributionContext } from "../state.ts";
-import { endUserBlock } from "./end-user-blocks.ts";
+import { block } from "./exoneration.ts";
 import type { Block, MalformedSignature } from "./quarantine.ts";
+import { ANONYMOUS_MS_MAX, nextStep, noteSanction, slowed } from "./steps.ts";
 
 /** How long a sender is blocked unless the configuration specifies it. The signature never expires. */
 const BLOCK_MS = 7 * 24 * 60 * 60 * 1000;
 
-export const isClientExempt = ({ wanted }: AttributionContext, principal: string): boolean =>
-  wanted?.allowed?.principals.includes(principal) === true;
+type Sender = Pick<QuarantinedRecord, "clientId" | "address">;
 
 export const isAddressExempt = ({ wanted }: AttributionContext, address: string): boolean =>
   isExempt(address, [...(wanted?.exemptAddresses ?? []), ...(wanted?.allowed?.addresses ?? [])]);
 
-/** The block for this request. It leaves out a client or an address that is exempt. */
+export function isClientExempt(regulator: AttributionContext, principal: string): boolean {
+  if (regulator.wanted?.allowed?.principals.includes(principal)) return true;
+  const address = anonymousAddressOf(principal);
+  return address !== undefined && isAddressExempt(regulator, address);
+}
+
+/** True if a block of this sender's address would lock out other callers in good standing. */
+export function isAddressShared({ attribution, step: { wall } }: AttributionContext, sender: Sender): boolean {
+  const { standings, quarantine, recognised } = attribution;
+  const counts = (other: string): boolean =>
+    other !== sender.clientId && !quarantine.isPrincipalBlocked(other, wall) && !recognised.has(other);
+  return standings.isShared(sender.address, wall, counts);
+}
+
+/** Anonymous callers at one address are one principal. */
+const standsForOthers = (regulator: AttributionContext, sender: Sender): boolean =>
+  anonymousAddressOf(sender.clientId) !== undefined && isAddressShared(regulator, sender);
+
+/** The block for this request, without the names that are exempt or shared. An end user's address is never blocked. */
 export function blockFor(regulator: AttributionContext, entry: QuarantinedRecord): Block {
   const { clientId: principal, address, requestId, reason } = entry;
   const blockMs = regulator.wanted?.blockMs ?? BLOCK_MS;
-  if (isEndUser(principal)) return endUserBlock(regulator, entry, blockMs);
+  const lengthMs =
+    anonymousAddressOf(principal) === undefined ? blockMs : Math.min(blockMs || Infinity, ANONYMOUS_MS_MAX);
+  const keepsAddress = isEndUser(principal) || isAddressExempt(regulator, address) || isAddressShared(regulator, entry);
   return {
-    ...(isClientExempt(regulator, principal) ? {} : { principal }),
-    ...(isAddressExempt(regulator, address) ? {} : { address }),
+    ...(isClientExempt(regulator, principal) || standsForOthers(regulator, entry) ? {} : { principal }),
+    ...(keepsAddress ? {} : { address }),
     requestId,
     reason,
-    ...(blockMs === 0 ? {} : { until: Math.trunc(regulator.step.wall) + blockMs }),
+    ...(lengthMs === 0 ? {} : { until: Math.trunc(regulator.step.wall) + lengthMs }),
   };
+}
+
+/** What follows for the sender of a request that failed on distinct processes. A result without `spared` is a block. */
+export function decideSanction(
+  regulator: AttributionContext,
+  entry: QuarantinedRecord,
+): Pick<QuarantinedRecord, "spared" | "sanction"> {
+  const { wanted } = regulator;
+  const cause = entry.diagnosis?.cause ?? "untested";
+  if (!isEndUser(entry.clientId))
+    return entry.lane === undefined && (cause === "input" || cause === "untested") ? {} : { spared: true };
+  if (wanted?.strictPaper) return entry.lane === undefined ? {} : { spared: true };
+  if (cause !== "input") return { spared: true };
+  if (wanted?.switches?.isStrictForEndUsers) return {};
+  if (wanted?.switches?.isBlockingPaused || isClientExempt(regulator, entry.clientId)) return { spared: true };
+  const sanction = standsForOthers(regulator, entry) ? slowed(entry) : nextStep(regulator, entry);
+  if (sanction.step !== "blocked") return { spared: true, sanction };
+  const { until } = blockFor(regulator, entry);
+  return { sanction: until === undefined ? sanction : { ...sanction, until } };
+}
+
+/** Called for a request that has just entered L1 with blame. */
+export function applySanction(regulator: AttributionContext, entry: QuarantinedRecord): void {
+  const { clientId, address, operation, requestId, reason, sanction } = entry;
+  noteSanction(regulator.attribution.slowdowns, entry);
+  if (sanction?.step === "paused" && sanction.until !== undefined)
+    block(regulator, { principal: pausedName(clientId, operation), requestId, reason, until: sanction.until });
+  if (!entry.spared && !isSystemPrincipal(clientId)) blockSender(regulator, entry);
+  else if (sanction && standsForOthers(regulator, entry))
+    reportEvent(regulator, { kind: "blockWithheld", address, requestId, reason, isShared: true });
+}
+
+function blockSender(regulator: AttributionContext, entry: QuarantinedRecord): void {
+  const { clientId: principal, address, requestId, reason } = entry;
+  const withheld = { kind: "blockWithheld", address, requestId, reason } as const;
+  if (regulator.wanted?.switches?.isBlockingPaused) {
+    reportEvent(regulator, { ...withheld, principal, isPaused: true });
+    return;
+  }
+  const what = blockFor(regulator, entry);
+  if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
+  if (!isEndUser(principal) && isAddressExempt(regulator, address)) reportEvent(regulator, withheld);
+  else if (isEndUser(principal) ? standsForOthers(regulator, entry) : what.address === undefined)
+    reportEvent(regulator, { ...withheld, isShared: true });
+  if (isClientExempt(regulator, principal)) reportEvent(regulator, { ...withheld, principal });
 }
 
 /** Requests from end users or the outbox yield no signature, which would refuse the input for everyone. */

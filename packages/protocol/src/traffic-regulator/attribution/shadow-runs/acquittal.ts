@@ -7,6 +7,7 @@ import { discardServer } from "../rescheduling.ts";
 import { forgiveEarlier } from "../sanctions/exoneration.ts";
 import { clearSuspicion } from "../sanctions/suspects.ts";
 import type { AttributionContext } from "../state.ts";
+import { refutedAccusers } from "./newest-versions.ts";
 import { noteAttribution } from "./outcomes.ts";
 
 export function acquit(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
@@ -37,6 +38,8 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
   request.hasFailedAlone = false;
   request.computedAlone = 0;
   request.hasPassedShadowRun = true;
+  request.hasFailed = false;
+  regulator.attribution.guards.passed(record, regulator.step.wall);
   request.untestable = 0;
   clearSuspicion(regulator, request);
   regulator.attribution.recentFailures.remove(record);
@@ -49,7 +52,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
 /** Attributes the fault to the first attempt's server and to every server whose shadow run failed. */
 function noteConviction(regulator: AttributionContext, request: PendingRequest): void {
   const { blame } = request;
-  const accusers = regulator.attribution.shadows.accusers.get(request) ?? [];
+  const accusers = refutedAccusers(regulator, request);
   const direct = blame?.direct ? [{ server: blame.server, incarnation: blame.incarnation }] : [];
   const servers = [...direct, ...accusers];
   if (servers.length === 0) return;
@@ -59,7 +62,7 @@ function noteConviction(regulator: AttributionContext, request: PendingRequest):
 
 /** The request passed, so the servers whose shadow runs failed are faulty. */
 function convictAccusers(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
-  for (const accuser of regulator.attribution.shadows.accusers.get(request) ?? []) {
+  for (const accuser of refutedAccusers(regulator, request)) {
     const detail = `its shadow run failed, another passed with result ${resultDigest}`;
     discardServer(regulator, accuser, request.requestId, { detector: "acceptance-test", check: "shadow-run", detail });
     reportEvent(regulator, { kind: "serverConvicted", ...accuser, requestId: request.requestId, evidence: detail });

@@ -4,6 +4,7 @@
  */
 import { epochOf } from "@redoubt/shared";
 import { domainOf, isUsable } from "../../leases/index.ts";
+import type { PendingRequest } from "../../logs/index.ts";
 import type { AttributionContext } from "../state.ts";
 import type { ShadowRun } from "./registry.ts";
 
@@ -20,4 +21,20 @@ export function judgeReads(regulator: AttributionContext, run: ShadowRun): "soun
       return "undecided";
   }
   return "sound";
+}
+
+/**
+ * The processes whose shadow runs of this request failed on the versions on which it has now passed. After a write, the
+ * data may be what changed the result, and whoever can write could otherwise get honest servers discarded.
+ */
+export function refutedAccusers(
+  { attribution, leases, logs }: AttributionContext,
+  request: PendingRequest,
+): { readonly server: string; readonly incarnation: string }[] {
+  const accusers = attribution.shadows.accusers.get(request) ?? [];
+  if (accusers.length === 0) return [];
+  const isWriting = [...logs.inProgress()].some(({ state, readOnly }) => state === "running" && !readOnly);
+  return accusers
+    .filter(({ basis }) => basis === "given" || (basis === leases.lastReleased && !isWriting))
+    .map(({ server, incarnation }) => ({ server, incarnation }));
 }

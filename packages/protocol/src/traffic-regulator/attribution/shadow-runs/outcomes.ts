@@ -2,11 +2,12 @@
  * Handles a request whose shadow runs failed, and reports the result of attribution to the manager (docs/PROTOCOL.md
  * §6).
  */
-import type { Attribution } from "@redoubt/shared";
+import { type Attribution, isEndUser } from "@redoubt/shared";
 import { type Blame, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import type { ShadowJudgement } from "../attribution.ts";
 import { confirmedFailureOf, keepsThrowing } from "../circuit-breaker/handler-failures.ts";
 import { isWithheld, withhold } from "../circuit-breaker/open-circuit.ts";
+import { startDiagnosis } from "../diagnosis/diagnosis.ts";
 import type { AttributionContext } from "../state.ts";
 import { evidenceOf } from "../trail.ts";
 
@@ -26,17 +27,30 @@ export function classifyFailure(
   judgement: Extract<ShadowJudgement, { kind: "malformed" | "untestable" }>,
 ): void {
   regulator.attribution.shadows.drop(request);
-  if (judgement.kind === "untestable") request.blamed = false;
-  else if (blameMalformed(regulator, request, judgement) === "withheld") return;
-  regulator.attribution.callbacks.advance(request, "malformed");
+  const close = (): void => void regulator.attribution.callbacks.advance(request, "malformed");
+  if (judgement.kind === "untestable") {
+    request.blamed = false;
+    close();
+    return;
+  }
+  const outcome = blameMalformed(regulator, request, judgement);
+  if (outcome === "closed") close();
+  if (outcome !== "reproduced") return;
+  startDiagnosis(regulator, request, () => {
+    const cause = typeof request.diagnosis === "object" ? request.diagnosis.cause : "untested";
+    // A sender that is not blocked will probably try again.
+    if (isEndUser(request.record.clientId) || (cause !== "input" && cause !== "untested"))
+      regulator.attribution.recentFailures.add(request.record, regulator.step.now);
+    close();
+  });
 }
 
-/** Records what the request failed and whether its sender is blamed. `withheld`: it waits for another version. */
+/** Records what the request failed. `withheld`: it waits for another version. `closed`: its cause need not be found. */
 function blameMalformed(
   regulator: AttributionContext,
   request: PendingRequest,
   judgement: Extract<ShadowJudgement, { kind: "malformed" }>,
-): "withheld" | "closed" {
+): "withheld" | "closed" | "reproduced" {
   const { blame, record } = request;
   const failure = confirmedFailureOf(regulator, request);
   const check = failure ?? judgement.check;
@@ -53,13 +67,14 @@ function blameMalformed(
   // The shadow run's finding says more about the request than a crash or timeout of the first attempt.
   else if (!blame.direct || blame.detector !== "acceptance-test")
     request.blame = { ...blame, check, detail: `${blame.detail}; ${judgement.detail}`.slice(0, 2_000) };
-  if (!isWithheld(regulator, request, { operation: record.operation, check, detail })) return "closed";
+  regulator.attribution.guards.failed(record, regulator.step.wall, blame !== undefined);
+  if (!isWithheld(regulator, request, { operation: record.operation, check, detail })) return "reproduced";
   request.blamed = false;
   return withhold(regulator, request, check) ? "withheld" : "closed";
 }
 
 /** For a request that had no attempt, because it started with shadow runs. */
-const blameOfShadowRun = ({ attempt }: PendingRequest, check: string, detail: string): Blame => ({
+export const blameOfShadowRun = ({ attempt }: PendingRequest, check: string, detail: string): Blame => ({
   detector: "acceptance-test",
   check,
   detail,

@@ -16,6 +16,8 @@ export interface ShadowRun {
   readonly votes: Map<ServerName, ShadowVote>;
   failure: ExecutionFailedMessage["reason"] | undefined;
   failureDetail: string;
+  /** The last write that was released before it started; "given" if it reads given versions instead of the newest. */
+  readonly basis: object | undefined | "given";
   /** When its test failed, if it ran on the newest versions. */
   failedTestAt?: number;
   /** The message as sent, for retransmission until there is a response. */
@@ -32,7 +34,7 @@ export class ShadowRuns {
   /** Number of inconclusive runs, and the earliest time of the next one. */
   readonly inconclusive = new Map<PendingRequest, { readonly times: number; readonly notBefore: number }>();
   /** Processes whose shadow run of the request failed: evidence against it, or against them if another one passes. */
-  readonly accusers = new Map<PendingRequest, { server: ServerName; incarnation: string }[]>();
+  readonly accusers = new Map<PendingRequest, Pick<ShadowRun, "server" | "incarnation" | "basis">[]>();
 
   /** Since when no suitable process has been available. */
   readonly stuckSince = new Map<PendingRequest, number>();

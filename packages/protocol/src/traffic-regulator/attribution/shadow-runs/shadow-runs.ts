@@ -41,7 +41,7 @@ const NOT_OVERTAKEN = false;
 export function enterShadowing(regulator: AttributionContext, request: PendingRequest): void {
   const { shadows } = regulator.attribution;
   if (shadows.queuedOf(request.record.clientId) >= QUEUED_PER_PRINCIPAL_MAX) {
-    if (request.blame?.direct === false) {
+    if (request.blame?.direct === false && !request.hasFailed) {
       // It was only co-resident in a crash, so running it alone in a disposable worker is check enough.
       suspect(regulator, request);
       regulator.attribution.callbacks.advance(request, "innocent");
@@ -144,6 +144,7 @@ export function strikeLoneRun(regulator: AttributionContext, { server, incarnati
   if (!run || others.length > 0 || running.size > 0) return;
   run.request.strikes.set(`${server} ${incarnation}`, strikeKind("crash", PROCESS_GONE));
   run.request.hasFailedAlone = true;
+  run.request.hasFailed = true;
   suspect(regulator, run.request);
   const detail = "the process exited while running only this request";
   noteShadowRun(regulator, run, { kind: "malformed", check: PROCESS_GONE, detail });
@@ -199,11 +200,12 @@ function isConfirmed(regulator: AttributionContext, run: ShadowRun, check: strin
   const detector = failure === undefined ? "acceptance-test" : detectorOf(failure);
   strikes.set(`${server} ${incarnation}`, strikeKind(detector, check));
   request.hasFailedAlone = true;
+  request.hasFailed = true;
   if (detector === "deadline" && hasComputedAlone(regulator, run, run.startedAt, cpuMsOf(regulator, request)))
     request.computedAlone++;
   suspect(regulator, request);
   if (blame?.direct) strikes.set(`${blame.server} ${blame.incarnation}`, strikeKind(blame.detector, blame.check));
-  shadows.accusers.set(request, [...(shadows.accusers.get(request) ?? []), { server, incarnation }]);
+  shadows.accusers.set(request, [...(shadows.accusers.get(request) ?? []), { server, incarnation, basis: run.basis }]);
   if (strikes.size >= PROCESSES_OF_A_FAULT && (isSuspectCheck || isUnproven(regulator, request))) return true;
   return isStruckOut(strikes) || wanted?.strictPaper === true;
 }

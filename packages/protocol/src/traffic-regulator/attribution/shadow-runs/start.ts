@@ -78,6 +78,7 @@ export function startRun(
     votes: new Map(),
     failure: undefined,
     failureDetail: "",
+    basis: reads.length > 0 ? "given" : regulator.leases.lastReleased,
     order,
     againAt: now + ORDER_AGAIN_MS,
     limitMs: timeoutMs,

@@ -1,0 +1,168 @@
+/** Moves a request to L1, with the sanction, the signature and the events that follow, and composes its response. */
+import type { RequestTraceSeen } from "@redoubt/shared";
+import {
+  applySanction,
+  decideSanction,
+  earnsSignature,
+  failureResponse,
+  faultResponse,
+  isByTimeAlone,
+  learn,
+  noteAttribution,
+  rejectionNotice,
+  signatureFor,
+} from "../attribution/index.ts";
+import { append, respond } from "../context.ts";
+import { laneOfFailure, noteAttack } from "../learning/index.ts";
+import { noteAnswered, type PendingRequest, reportEvent } from "../logs/index.ts";
+import { problemResponse } from "../problems.ts";
+import type { Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
+import { heldResponse } from "./holding.ts";
+import type { LifecycleContext } from "./state.ts";
+
+/** For a request that the masters have closed, or that is held for review. */
+export function endQuarantined(regulator: LifecycleContext, request: PendingRequest, hold: Hold | undefined): void {
+  const entry = withSanction(regulator, request, entryOf(regulator, request, hold));
+  const { blamed, spared, check, detail } = entry;
+  if (request.blame)
+    noteAttribution(regulator, request, { guilty: blamed ? "request" : "acceptance-test", servers: [], check, detail });
+  noteAnswered(regulator, request, quarantineResponse(regulator, entry).status, hold ? "held" : "closed");
+  quarantineRequest(regulator, request.isCopyOfAttack ? asCopy(regulator, entry) : entry, request.trace.seen);
+  regulator.attribution.harmlessCopies.remove(request.record);
+  // The same input may throw for everybody, and a signature would block them all.
+  if (blamed && !spared && !entry.failure) learnExactSignature(regulator, entry);
+  if (blamed && !request.isCopyOfAttack) noteAttack(regulator, request, entry);
+  // Only now does it name the sanction.
+  const answer = quarantineResponse(regulator, entry);
+  for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
+}
+
+function entryOf(regulator: LifecycleContext, request: PendingRequest, hold: Hold | undefined): QuarantinedRecord {
+  const { record, blame, requestId, attempt, diagnosis } = request;
+  const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
+  const lane = laneOfFailure(regulator, request);
+  return {
+    kind: "quarantined",
+    requestId,
+    attempt: blame?.attempt ?? attempt,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
+    reason: blame?.reason ?? "acceptance-test",
+    check: blame?.check ?? "closed-before",
+    detail: blame?.detail ?? "the masters had closed this request id before",
+    executionServer: blame?.server ?? "",
+    blamed: request.blamed && blame !== undefined && request.internal === undefined,
+    ...(typeof diagnosis === "object" ? { diagnosis } : {}),
+    ...(lane === undefined ? {} : { lane }),
+    ...(blame?.failure ? { failure: blame.failure } : {}),
+    at: Math.trunc(regulator.step.wall),
+    ...(hold ? { hold } : {}),
+  };
+}
+
+function withSanction(
+  regulator: LifecycleContext,
+  request: PendingRequest,
+  entry: QuarantinedRecord,
+): QuarantinedRecord {
+  if (!entry.blamed) return entry;
+  if (entry.lane === undefined && isSpared(regulator, request)) return { ...entry, spared: true };
+  const decided = decideSanction(regulator, entry);
+  // Without a sanction, a repeated error of the handler is answered like the first.
+  return entry.failure && !entry.hold && decided.spared && !decided.sanction
+    ? { ...entry, blamed: false }
+    : { ...entry, ...decided };
+}
+
+/** Ties a failed copy of an attack to its signature, so that a release of the attack lifts this block too. */
+function asCopy({ attribution }: LifecycleContext, entry: QuarantinedRecord): QuarantinedRecord {
+  const match = attribution.quarantine.match(entry);
+  if (!match || !entry.blamed || entry.spared || entry.failure) return entry;
+  const { signature, requestId } = match;
+  const detail = `learned from ${requestId}; it failed ${entry.check} for this client too`;
+  return { ...entry, reason: "signature", check: signature, detail, signature };
+}
+
+/**
+ * 202 while held; otherwise final, as the masters have closed the ID. A request that was withheld without blame gets a
+ * 503 that reveals nothing about the check.
+ */
+export function quarantineResponse(
+  regulator: LifecycleContext,
+  entry: QuarantinedRecord,
+): Omit<RespondEffect, "kind" | "exchange"> {
+  const { requestId, operation, blamed, check, hold } = entry;
+  if (hold) return heldResponse({ requestId, operation, hold });
+  if (blamed || check === "closed-before")
+    return problemResponse("rejected", { requestId, ...rejectionNotice(regulator, entry) });
+  if (entry.failure) return failureResponse(regulator, entry);
+  return faultResponse(regulator, entry, NEVER_UNDER_THIS_KEY, { requestId, retryAfterSeconds: 60 });
+}
+
+const NEVER_UNDER_THIS_KEY =
+  "The request was not executed, and this Idempotency-Key cannot be used again. Retry with a new key.";
+
+/** Adds the request to L1, reports the event, and applies its sanction. */
+export function quarantineRequest(
+  regulator: LifecycleContext,
+  entry: QuarantinedRecord,
+  trace?: RequestTraceSeen,
+): void {
+  append(regulator, entry);
+  if (entry.signature !== undefined) regulator.attribution.recognised.add(entry.clientId);
+  regulator.logs.quarantine(entry);
+  regulator.traffic.count(`quarantined.${entry.reason}`);
+  const { requestId, attempt, operation, clientId, address, reason, check, detail, executionServer, blamed } = entry;
+  const { diagnosis, sanction, applicationVersion } = entry;
+  reportEvent(regulator, {
+    kind: "quarantined",
+    requestId,
+    attempt,
+    operation,
+    clientId,
+    host: address,
+    reason,
+    check,
+    detail,
+    executionServer,
+    payload: entry.inputText,
+    state: entry.hold ? "held" : "rejected",
+    ...(entry.hold ? { heldUntil: entry.hold.until } : {}),
+    evidence: {
+      blamed,
+      ...(entry.spared ? { spared: true } : {}),
+      ...(diagnosis ? { diagnosis, applicationVersion } : {}),
+      ...(sanction ? { sanction } : {}),
+      ...(entry.lane === undefined ? {} : { lane: entry.lane }),
+      ...(entry.failure ? { failure: entry.failure } : {}),
+      ...(entry.signature === undefined ? {} : { signature: entry.signature }),
+      // The event carries the trace, so that it outlives this process.
+      ...(trace ? { trace } : {}),
+    },
+  });
+  if (blamed) applySanction(regulator, entry);
+}
+
+/**
+ * Timeouts alone never cause a block or a signature (docs/PROTOCOL.md §6). A principal that keeps sending such requests
+ * is moved to dedicated workers.
+ */
+function isSpared(
+  regulator: LifecycleContext,
+  { blame, strikes, computedAlone, record, requestId }: PendingRequest,
+): boolean {
+  if (blame?.detector !== "deadline" || !isByTimeAlone({ strikes, computedAlone })) return false;
+  regulator.attribution.suspects.convicted(record.clientId, `nobody's ${requestId}`, regulator.step.now);
+  return true;
+}
+
+function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedRecord): void {
+  if (regulator.wanted?.switches?.isLearningPaused) return;
+  if (earnsSignature(entry) && !regulator.attribution.quarantine.match(entry))
+    learn(regulator, signatureFor(regulator, entry));
+}

@@ -1,0 +1,35 @@
+/** Why a reproduced failure happened, and what followed for its sender (docs/SANCTIONS.md). */
+
+export const failureCauses = [
+  /** The same caller passes on the same versions with an ordinary input. */
+  "input",
+  /** It depends on stored objects that the request reads. */
+  "data",
+  /** Ordinary inputs fail too, or no handler took part. */
+  "operation",
+  /** No ordinary input could be compared with it. */
+  "untested",
+  /** The dry runs gave no result. */
+  "inconclusive",
+] as const;
+export type FailureCause = (typeof failureCauses)[number];
+
+export interface Diagnosis {
+  readonly cause: FailureCause;
+  /** The stored versions on which the failure may depend. Empty unless the cause is the data or the operation. */
+  readonly objects: readonly { readonly object: string; readonly number: number }[];
+}
+
+/** The failure is the service's own, whoever sent the request. */
+export const isServiceFault = (cause: FailureCause | undefined): cause is "data" | "operation" =>
+  cause === "data" || cause === "operation";
+
+export interface Sanction {
+  /** `slowed` and `paused` concern only the operation that failed. */
+  readonly step: "slowed" | "paused" | "blocked";
+  /** Milliseconds since 1970; absent: until it is lifted. */
+  readonly until?: number;
+}
+
+/** A pause is a block of this name, so it is listed and lifted like any other. */
+export const pausedName = (principal: string, operation: string): string => `${principal}@${operation}`;

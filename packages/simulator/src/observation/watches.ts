@@ -1,0 +1,41 @@
+/** Passes what the regulator does to the watches that judge its treatment of clients. */
+import type { PublishedFact } from "@redoubt/protocol";
+import type { RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
+import type { SimulatedClient } from "../cluster/clients.ts";
+import { BystanderWatch } from "./bystander-watch.ts";
+import { FailureWatch } from "./failure-watch.ts";
+import { LearningWatch } from "./learning-watch.ts";
+import type { Observation } from "./observation.ts";
+
+export class ClientWatches {
+  readonly learning = new LearningWatch();
+  readonly #bystanders: BystanderWatch;
+  readonly #failures: FailureWatch;
+
+  /** `isInnocent`: no process of this server was ever compromised. */
+  constructor(isInnocent: (server: ServerName) => boolean) {
+    this.#bystanders = new BystanderWatch(isInnocent);
+    this.#failures = new FailureWatch(isInnocent);
+  }
+
+  submitted(client: SimulatedClient, requestId: RequestId): void {
+    this.#bystanders.submitted(client, requestId);
+    this.#failures.submitted(client, requestId);
+  }
+
+  reported(fact: RegulatorFact, now: number): void {
+    this.#bystanders.reported(fact);
+    this.#failures.reported(fact);
+    this.learning.hear(fact, now);
+  }
+
+  published(fact: PublishedFact): void {
+    this.#bystanders.published(fact);
+    this.#failures.published(fact);
+  }
+
+  observed(isPublic: boolean): Pick<Observation, "learning" | "sanctions" | "failures"> {
+    const { learning } = this;
+    return { learning, sanctions: this.#bystanders.sanctions, ...(isPublic && { failures: this.#failures }) };
+  }
+}
