@@ -1,10 +1,9 @@
 /** A cluster that serves the vulnerable shop, with its clients and its administration API. */
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { Agent, request } from "node:http";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { administer } from "../administration.mjs";
 import { redoubtOn } from "../processes.mjs";
 
 /** @typedef {import("../../examples/vulnerable-shop/traffic/variants.mjs").ShopRequest} ShopRequest */
@@ -47,7 +46,6 @@ export class ShopCluster {
   #data;
   #portBase;
   #url = "";
-  #token = "";
   #groups = 0;
   // Below the regulator's idle timeout, so that no request is sent on a connection that is being closed.
   #agent = new Agent({ keepAlive: true, timeout: 45_000 });
@@ -61,7 +59,6 @@ export class ShopCluster {
   async start() {
     const flags = ["--port-base", String(this.#portBase), "--app", SHOP, "--production"];
     this.#url = (await redoubtOn(this.#data)("up", "--detach", ...flags)).client.url;
-    this.#token = readFileSync(join(this.#data, "secrets", "admin-token"), "utf8").trim();
   }
 
   async stop() {
@@ -75,18 +72,8 @@ export class ShopCluster {
    * @param {unknown} [input]
    * @returns {Promise<any>}
    */
-  async administer(kind, procedure, input) {
-    const body = JSON.stringify({ json: input });
-    const query = kind === "query" && input !== undefined ? `?input=${encodeURIComponent(body)}` : "";
-    const response = await fetch(`http://127.0.0.1:${this.#portBase + 2}/trpc/${procedure}${query}`, {
-      // Screening blocks this process for many seconds, and the manager closes an idle connection meanwhile.
-      headers: { authorization: `Bearer ${this.#token}`, "content-type": "application/json", connection: "close" },
-      signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
-      ...(kind === "mutate" ? { method: "POST", body } : {}),
-    });
-    const answer = /** @type {any} */ (await response.json());
-    if (answer.error === undefined) return answer.result.data.json;
-    throw new Error(`${procedure}: ${answer.error.json?.message ?? response.status}`);
+  administer(kind, procedure, input) {
+    return administer({ data: this.#data, portBase: this.#portBase }, kind, procedure, input);
   }
 
   /**

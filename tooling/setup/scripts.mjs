@@ -115,6 +115,7 @@ export const scripts = {
     ],
     about: { does: "The tests that run real clusters and a browser." },
   },
+  "bench:attack": { prepares: "all", program: ["bench/attack/run.mjs"], takesScratch: true },
   "bench:state": { prepares: "no-console", program: ["bench/state.mjs"] },
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
   "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },

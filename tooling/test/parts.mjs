@@ -189,6 +189,7 @@ export const usualParts = [
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
   { name: "health", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
+  { name: "failures", limitMs: 6 * minuteMs, run: clusterTests("e2e/conduit/failures.e2e.ts", "failures") },
   { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
   {
     name: "signatures",
@@ -253,6 +254,11 @@ export const furtherParts = [
     limitMs: 20 * minuteMs,
     run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "742ba4d" }),
   },
+  {
+    name: "upgrade-ff5652bd",
+    limitMs: 20 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "ff5652bd" }),
+  },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/author.e2e.mjs", "author") },
   { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },
@@ -263,6 +269,7 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/convictions.e2e.mjs", "convictions"),
   },
   { name: "learning", limitMs: 15 * minuteMs, run: clusterProgram("bench/learning/run.mjs", "learning", ["--flood"]) },
+  { name: "under-attack", limitMs: 20 * minuteMs, run: clusterProgram("bench/attack/run.mjs", "under-attack") },
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
   { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "22" }) },
   { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "24" }) },

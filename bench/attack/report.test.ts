@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { figuresOf, missedTargets } from "./report.mjs";
+
+const answers = (count: number, status: number, ms = 10, isWrong = false) =>
+  Array.from({ length: count }, () => ({ status, ms, isWrong, json: null, headers: {} }));
+const good = {
+  capacity: 90,
+  quiet: answers(100, 200),
+  attacked: [...answers(995, 200, 30), ...answers(5, 503)],
+  failing: answers(5, 403),
+  sanctioned: 0,
+  discarded: 10,
+};
+
+test.each<[Partial<typeof good>, RegExp]>([
+  [{}, /^$/],
+  [{ sanctioned: 1 }, /^no honest user/],
+  [{ attacked: [...answers(994, 200), ...answers(6, 0)] }, /^99.5 %/],
+  [{ attacked: [...answers(94, 200), ...answers(6, 200, 31)] }, /^honest p95/],
+  [{ discarded: 11 }, /^at most 10/],
+  [{ attacked: answers(1, 200, 10, true) }, /^no wrong reply/],
+  [{ failing: [...answers(1, 403), ...answers(1, 201)] }, /^no wrong reply/],
+  [{ failing: answers(5, 401) }, /^the attack reaches/],
+])("each target is missed by the figure that it is about, case %#", (change, missed) => {
+  expect(missedTargets(figuresOf({ ...good, ...change })).join()).toMatch(missed);
+});

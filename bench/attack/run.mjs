@@ -1,0 +1,140 @@
+/** `npm run bench:attack`: how Conduit with three planted defects serves its users under attack. bench/README.md has the method. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { freePortBlock } from "../../tooling/setup/ports.mjs";
+import { administer } from "../administration.mjs";
+import { readFlags } from "../flags.mjs";
+import { redoubtOn } from "../processes.mjs";
+import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
+import { figuresOf, linesOf, missedTargets } from "./report.mjs";
+import { atRate, DESCRIPTION, failingRequest, honestRequest, isSuccess } from "./traffic.mjs";
+import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
+
+/** @typedef {import("../../tooling/test/conduit/visitors.mjs").Visitor} Visitor */
+
+const USERS = 50;
+/** A user is established after 20. */
+const WARM_UP_REQUESTS = 40;
+const CAPACITY_SECONDS = 20;
+const POISONED_ARTICLES = 7;
+const LIST_MAX = 500;
+
+const USAGE = `npm run bench:attack -- [flags]
+
+Conduit with three planted defects serves ${USERS} established users at a third of its capacity, first alone and then while
+fresh accounts send failing requests. Exits with 1 if a target is missed.
+
+  --seconds <n>    duration of the attack (default: 300); the period without it lasts a fifth of that
+  --rate <n>       failing requests a second, each from an account and an address of its own (default: 5)
+  --data <folder>  --port-base <n>  --json  --help
+`;
+const { flags, refuse } = readFlags("bench:attack", USAGE, {
+  seconds: { type: "string", default: "300" },
+  rate: { type: "string", default: "5" },
+  data: { type: "string", default: "" },
+  "port-base": { type: "string", default: "" },
+  json: { type: "boolean", default: false },
+});
+
+/** @param {"seconds" | "rate"} name @param {number} min @param {number} max */
+function whole(name, min, max) {
+  const value = /^\d+$/.test(flags[name]) ? Number(flags[name]) : Number.NaN;
+  return value >= min && value <= max ? value : refuse(`--${name}: expected a whole number from ${min} to ${max}`);
+}
+
+const [seconds, rate] = [whole("seconds", 10, 1_200), whole("rate", 1, 50)];
+if (flags.data === "") refuse("--data: expected a folder");
+const place = { data: join(flags.data, "cluster"), portBase: Number(flags["port-base"]) || (await freePortBlock()) };
+const redoubt = redoubtOn(place.data);
+
+/** @param {string} line */
+const log = (line) => process.stderr.write(`${line}\n`);
+
+/** Every user sends one request after another. @param {Visitor[]} users @param {string[]} slugs */
+async function measureCapacity(users, slugs) {
+  let number = 0;
+  const warmUp = async (/** @type {Visitor} */ user) => {
+    for (let count = 0; count < WARM_UP_REQUESTS; count++) await honestRequest(user, slugs, number++);
+  };
+  await Promise.all(users.map(warmUp));
+  const endsAt = performance.now() + 1_000 * CAPACITY_SECONDS;
+  let served = 0;
+  const call = async (/** @type {Visitor} */ user) => {
+    while (performance.now() < endsAt) if (isSuccess(await honestRequest(user, slugs, number++))) served++;
+  };
+  await Promise.all(users.map(call));
+  return served / CAPACITY_SECONDS;
+}
+
+/** Any sanction follows a quarantined request, and is named in responses. @param {Visitor[]} users */
+async function countSanctioned(users) {
+  let count = 0;
+  for (const user of users) {
+    const { items } = await administer(place, "query", "quarantine.list", { host: user.address, limit: 1 });
+    const answer = await user.settle("PUT", "/api/user", { user: { bio: "Still here" } });
+    if (items.length > 0 || !isSuccess(answer)) count++;
+  }
+  return count;
+}
+
+/** @param {string} url */
+async function measure(url) {
+  log(`registering ${USERS} users and ${rate * seconds} accounts for the attack`);
+  const [poisoner, ...attackers] = await registerVisitors(url, "fresh", 1 + rate * seconds, 31);
+  const users = await registerVisitors(url, "user", USERS, 30);
+  /** @type {{ honest: string[], poisoned: string[] }} */
+  const slugs = { honest: [], poisoned: [] };
+  for (let index = 0; poisoner && index < POISONED_ARTICLES; index++)
+    slugs.poisoned.push(await poisoner.publish(`Offer ${index}`, "Just for {{email}}"));
+  for (const user of users) slugs.honest.push(await user.publish(`Notes of ${user.name}`, DESCRIPTION));
+  log("measuring the capacity");
+  const capacity = await measureCapacity(users, slugs.honest);
+  /** @param {number} duration */
+  const serve = (duration) =>
+    atRate(capacity / 3, duration, (number) =>
+      honestRequest(/** @type {Visitor} */ (users[number % USERS]), slugs.honest, number),
+    );
+  log(`${(capacity / 3).toFixed(0)} honest requests a second for ${seconds / 5} s`);
+  const quiet = await serve(seconds / 5);
+  log(`the same, with ${rate} failing requests a second, for ${seconds} s`);
+  const attack = atRate(rate, seconds, (number) =>
+    failingRequest(/** @type {Visitor} */ (attackers[number]), slugs, number),
+  );
+  const [attacked, failing] = await Promise.all([serve(seconds), attack]);
+  const sanctioned = await countSanctioned(users);
+  /** @type {{ title: string }[]} */
+  const incidents = await administer(place, "query", "incidents.list", { limit: LIST_MAX });
+  const discarded = incidents.filter(({ title }) => title.includes(" was discarded")).length;
+  return figuresOf({ capacity, quiet, attacked, failing, sanctioned, discarded });
+}
+
+for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]))
+  process.once(signal, () => void redoubt("down").finally(() => process.exit(1)));
+
+try {
+  const application = join(flags.data, "application");
+  mkdirSync(place.data, { recursive: true, mode: 0o755 });
+  writeConduitWith(application, ["template in a comment", "template in a bio", "template in a stored article"]);
+  const started = await redoubt(
+    "up",
+    "--detach",
+    "--production",
+    "--app",
+    application,
+    "--port-base",
+    String(place.portBase),
+  );
+  const figures = await measure(started.client.url);
+  const missed = missedTargets(figures);
+  for (const line of linesOf(figures)) process.stdout.write(`${line}\n`);
+  const counts = { passed: missed.length === 0 ? 1 : 0, failed: missed.length };
+  if (flags.json) process.stdout.write(`${JSON.stringify({ ...figures, missed, ...counts })}\n`);
+  process.exitCode = missed.length === 0 ? 0 : 1;
+} catch (error) {
+  const { message } = /** @type {Error} */ (error);
+  log(`bench:attack: ${message}`);
+  if (flags.json) process.stdout.write(`${JSON.stringify({ error: message })}\n`);
+  process.exitCode = 1;
+} finally {
+  await redoubt("down").catch(() => undefined);
+}
