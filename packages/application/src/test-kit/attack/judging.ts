@@ -39,7 +39,8 @@ export class Judge {
     // A derived reply is compared as a whole.
     if (harm === "reply" && operationOf(this.#application.contract, record.operation)?.derived) return outcome;
     const otherwise = this.#judge(this.#withoutSchemas, record, overlay);
-    return otherwise.pass || isSchemaFailure(otherwise) ? "schema-only" : outcome;
+    // This check comes after the application's test, and needs the reply's schema to remove fields.
+    return otherwise.pass || otherwise.check === "reply-derived" ? "schema-only" : outcome;
   }
 
   #judge(application: AcceptanceApplication, record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
@@ -57,13 +58,13 @@ export class Judge {
 const isSchemaFailure = (outcome: AcceptanceOutcome): boolean =>
   !outcome.pass && (outcome.check === "object-schema" || outcome.check === "reply-schema");
 
-/** Accepts any object and any reply. A derived reply keeps its schema, which also removes fields from it. */
+/** Accepts any object and any reply. */
 function withoutSchemas(contract: ContractJson): ContractJson {
   const { rules: anything } = writeRules(z.unknown());
   const objects = Object.entries(contract.objects).map(([type, object]) => [type, { ...object, rules: anything }]);
   const operations = Object.entries(contract.operations).map(([name, operation]) => [
     name,
-    operation.derived ? operation : { ...operation, rules: { ...operation.rules, output: anything } },
+    { ...operation, rules: { ...operation.rules, output: anything } },
   ]);
   return { ...contract, objects: Object.fromEntries(objects), operations: Object.fromEntries(operations) };
 }

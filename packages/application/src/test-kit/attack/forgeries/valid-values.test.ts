@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { must } from "../../../acceptance/combinators.ts";
+import { must, resultsIn } from "../../../acceptance/combinators.ts";
 import { defineAcceptance } from "../../../acceptance/define-acceptance.ts";
 import { defineContract } from "../../../contract/define-contract.ts";
 import { defineExecution } from "../../../execution/define-execution.ts";
@@ -32,6 +32,36 @@ function attackUnchecked(field: z.ZodType, value: unknown): Promise<AttackReport
   });
   return attack({ contract, execution, acceptance }, { cases: 4 });
 }
+
+it("what an exact test rejects too counts as caught, even if it also spoils the derived reply", async () => {
+  const member = z.strictObject({ role: z.enum(["customer", "staff"]) });
+  const contract = defineContract({
+    name: "members",
+    title: "Members",
+    version: 1,
+    derived: true,
+    objects: { member: { key: "{id}", schema: member, linked: true } },
+    operations: {
+      join: {
+        title: "Join",
+        input: z.object({}),
+        output: member,
+        access: [{ object: "member/{$new}", mode: "create" }],
+      },
+    },
+  });
+  const execution = defineExecution<typeof contract>({
+    join: (transaction, _input, { newId }) => transaction.create(`member/${newId()}`, { role: "customer" }),
+  });
+  const acceptance = defineAcceptance<typeof contract>({
+    join: {
+      accept: resultsIn(({ newId }) => ({ [`member/${newId()}`]: { role: "customer" } })),
+      reply: ({ after, newId }) => after.get(`member/${newId()}`) as z.infer<typeof member>,
+    },
+  });
+  const report = await attack({ contract, execution, acceptance }, { cases: 4 });
+  expect([report.survivors, report.stoppedBySchema]).toEqual([[], []]);
+});
 
 describe("a field that no test looks at", () => {
   const OTHER = "member.field = another valid value";
