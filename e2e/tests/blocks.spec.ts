@@ -108,3 +108,22 @@ test("a network is blocked, found by the filters and unblocked; a refused block 
   await expect(entries).toHaveCount(1);
   await expectAccessible(page, "a refused order");
 });
+
+test("the policy for end users is switched and audited", async ({ page }) => {
+  const dialog = page.getByRole("dialog");
+  await page.goto("/blocks");
+  await waitUntilLive(page);
+  await expect(page.getByText("The policy is gradual.")).toBeVisible();
+  for (const policy of ["strict", "gradual"]) {
+    await page.getByRole("button", { name: `Switch to ${policy}…` }).click();
+    await dialog.getByLabel("Reason").fill("trying the policies");
+    await dialog.getByRole("button", { name: "Switch" }).click();
+    await expect(dialog).toHaveCount(0);
+    await expect(page.getByText(`The policy is ${policy}.`)).toBeVisible();
+  }
+  await page.goto("/audit?text=trying+the+policies");
+  await expect(page.getByRole("row").filter({ hasText: "hosts.setPolicy" })).toHaveText([
+    /to gradual.*Succeeded/,
+    /to strict.*Succeeded/,
+  ]);
+});

@@ -1,11 +1,12 @@
-/** `redoubt hosts`: blocks and the allow list. Each command affects exactly one client, address or network. */
-import { type Command, Option } from "commander";
+/** `redoubt hosts`: blocks, the allow list, and the sanction policy for end users. */
+import { Argument, type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 type Kind = "client" | "address";
 type Blocks = Awaited<ReturnType<Administration["hosts"]["blocks"]["query"]>>;
+type Policy = Awaited<ReturnType<Administration["hosts"]["policy"]["query"]>>["policy"];
 
 interface SenderOptions extends CommonOptions {
   readonly client?: boolean;
@@ -47,6 +48,7 @@ export function registerHosts(program: Command): void {
   });
   registerOrders(hosts);
   registerLifting(hosts);
+  registerPolicy(hosts);
 }
 
 /** Each line shows the name to pass to `hosts unblock`. */
@@ -130,5 +132,28 @@ function registerLifting(hosts: Command): void {
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
     print(`${lifted.map(named).join(", ")} is off the allow list`);
     if (stays.length > 0) print(`blocked again: ${stays.map(named).join(", ")}`);
+  });
+}
+
+const POLICIES: Readonly<Record<Policy, string>> = {
+  gradual: "an end user's proved attack slows, then pauses that operation; several different ones lead to a ban",
+  strict: "the first proved attack blocks an end user",
+};
+
+function registerPolicy(hosts: Command): void {
+  withCommonOptions(
+    hosts
+      .command("policy")
+      .addArgument(new Argument("[policy]", "the new policy").choices(Object.keys(POLICIES)))
+      .description("show or set how end users are sanctioned: in steps (gradual, the default) or at once (strict)")
+      .option("--reason <text>", "reason to record in the audit log", "set from the command line"),
+  ).action(async (policy: Policy | undefined, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
+    const result = await administer(data, ({ hosts: procedures }) =>
+      policy === undefined ? procedures.policy.query() : procedures.setPolicy.mutate({ policy, reason }),
+    );
+    if (json) return printJson(result);
+    print(`${result.policy}${result.isFixed ? " (set by --strict-paper)" : ""}: ${POLICIES[result.policy]}`);
+    if ("isApplied" in result && !result.isApplied)
+      print("The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.");
   });
 }

@@ -1,12 +1,13 @@
 /**
  * Signatures and the switches for learning and blocking. The regulator owns the learned signatures, so they are read from
- * it and changed there. Exact signatures also have rows in the database. The switches are a cluster setting, which is
+ * it and changed there. Exact signatures also have rows in the database. The switches are cluster settings, which are
  * sent with the regulator's configuration.
  */
 import type { ContractJson } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import { matchesPattern } from "@redoubt/protocol";
 import {
+  type DefenceSwitches,
   isLearnedSignatureId,
   type LearnedMode,
   type LearningReport,
@@ -19,6 +20,7 @@ import {
 } from "@redoubt/shared";
 import { z } from "zod";
 import { type InputForms, inputFormsOf } from "../../applications/input-forms.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import {
   type Actor,
@@ -27,6 +29,7 @@ import {
   type LearningProgress,
   type Pause,
   pausables,
+  type SanctionPolicy,
   type SignatureOverview,
   UnconfirmedOrder,
 } from "../administration/index.ts";
@@ -38,6 +41,7 @@ import type { ManagerDatabase } from "../storage/database.ts";
 import { exactRow, learnedRow, progressOf, type Reader } from "./signature-rows.ts";
 
 const SETTING = "screening.paused";
+const POLICY_SETTING = "sanctions.policy";
 const ANSWER_TIMEOUT_MS = 3_000;
 const BACKTESTED_MAX = 1_000;
 const pausesSchema = z.array(
@@ -45,6 +49,7 @@ const pausesSchema = z.array(
 );
 
 export interface SignaturesParts {
+  readonly cluster: Pick<ClusterFile, "strictPaper">;
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly regulator: Pick<RegulatorLink, "name" | "setSwitches">;
   readonly server: Pick<ServerProcess, "send">;
@@ -67,7 +72,8 @@ export class Signatures {
   readonly #questions = new Questions<SignatureAnswer>();
   readonly #backtested = new Set<string>();
   #pauses: readonly Pause[] = [];
-  /** Changes of the switches run in turn, because both are stored in one setting. */
+  #isStrict = false;
+  /** Changes of the switches run in turn, so that the last one stored is the one in force. */
   #saving: Promise<unknown> = Promise.resolve();
 
   constructor(parts: SignaturesParts) {
@@ -76,6 +82,7 @@ export class Signatures {
 
   /** Must precede the first configuration, which would otherwise resume what is paused. */
   open({ settings }: Pick<ManagerOpening, "settings">): void {
+    this.#isStrict = settings.get(POLICY_SETTING) === "strict";
     this.#apply(pausesSchema.safeParse(settings.get(SETTING) ?? []).data ?? []);
   }
 
@@ -92,23 +99,50 @@ export class Signatures {
     { what, paused, reason }: { readonly what: Pause["what"]; readonly paused: boolean; readonly reason: string },
     { name: by }: Actor,
   ): Promise<{ paused: Pause[]; isApplied: boolean }> {
-    const saved = this.#saving.then(async () => {
+    const switches = await this.#change(async () => {
       const others = this.#pauses.filter((pause) => pause.what !== what);
       const pauses = paused ? [...others, { what, by, since: new Date().toISOString(), reason }] : others;
       await this.#parts.database.answering((store) => store.settings.set(SETTING, pauses, by, new Date()));
       this.#apply(pauses);
     });
-    this.#saving = saved.catch(() => undefined);
-    await saved;
-    const switches = (await this.#tryToAsk({ kind: "screened", requestIds: [] }))?.switches;
     const isApplied = (what === "learning" ? switches?.isLearningPaused : switches?.isBlockingPaused) === paused;
     return { paused: this.pauses, isApplied };
+  }
+
+  get policy(): SanctionPolicy {
+    const isFixed = this.#parts.cluster.strictPaper;
+    return { policy: isFixed || this.#isStrict ? "strict" : "gradual", isFixed };
+  }
+
+  /** `isApplied` has the same meaning as for {@link pause}. */
+  async setPolicy(policy: SanctionPolicy["policy"], { name }: Actor): Promise<SanctionPolicy & { isApplied: boolean }> {
+    const isStrict = policy === "strict";
+    if (this.policy.isFixed && !isStrict)
+      throw new AdministrationError("refused", "The cluster runs with --strict-paper, so its policy is always strict.");
+    const switches = await this.#change(async () => {
+      await this.#parts.database.answering((store) => store.settings.set(POLICY_SETTING, policy, name, new Date()));
+      this.#isStrict = isStrict;
+      this.#apply(this.#pauses);
+    });
+    return { ...this.policy, policy, isApplied: switches?.isStrictForEndUsers === isStrict };
+  }
+
+  /** Resolves with the switches that the regulator acts on afterwards, if it answers. */
+  async #change(save: () => Promise<void>): Promise<DefenceSwitches | undefined> {
+    const saved = this.#saving.then(save);
+    this.#saving = saved.catch(() => undefined);
+    await saved;
+    return (await this.#tryToAsk({ kind: "screened", requestIds: [] }))?.switches;
   }
 
   #apply(pauses: readonly Pause[]): void {
     this.#pauses = pauses;
     const has = (wanted: Pause["what"]): boolean => pauses.some(({ what }) => what === wanted);
-    this.#parts.regulator.setSwitches({ isLearningPaused: has("learning"), isBlockingPaused: has("blocking") });
+    this.#parts.regulator.setSwitches({
+      isLearningPaused: has("learning"),
+      isBlockingPaused: has("blocking"),
+      isStrictForEndUsers: this.#isStrict,
+    });
   }
 
   async overview(actor: Actor): Promise<SignatureOverview> {

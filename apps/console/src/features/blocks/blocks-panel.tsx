@@ -15,6 +15,7 @@ import { BlocksTable } from "./blocks-table";
 import { FilterBar } from "./filter-bar";
 import { type BlockFilters, matches, readFilters, writeFilters } from "./filters";
 import { OrderDialog, type OrderVerb } from "./order-dialog";
+import { SanctionPolicy } from "./policy";
 
 export function BlocksPanel() {
   const trpc = useTRPC();
@@ -41,6 +42,9 @@ export function BlocksPanel() {
       />
       <FilterBar filters={filters} onChange={change} />
       {data === undefined ? <Unavailable error={error} what="the blocks" /> : <Lists data={data} filters={filters} />}
+      <div className="mt-8">
+        <SanctionPolicy />
+      </div>
       {ordering !== null && <OrderDialog verb={ordering} onClose={() => setOrdering(null)} />}
     </>
   );

@@ -27,6 +27,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   "hosts.allow": "Add % to the allow list",
   "hosts.block": "Block %",
   "hosts.disallow": "Remove % from the allow list",
+  "hosts.setPolicy": "Set the sanction policy for end users to %",
   "hosts.unblock": "Unblock %",
   "incidents.acknowledge": "Acknowledge incident %",
   "isolation.export": "Download isolation archive %",

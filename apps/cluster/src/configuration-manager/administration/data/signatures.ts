@@ -37,6 +37,15 @@ export interface Pause {
   reason: string;
 }
 
+/** How end users are sanctioned for a proved attack: in steps, or with a block at once. */
+export const sanctionPolicies = ["gradual", "strict"] as const;
+
+export interface SanctionPolicy {
+  policy: (typeof sanctionPolicies)[number];
+  /** The cluster runs with `--strict-paper`, so the policy is strict and cannot be changed. */
+  isFixed: boolean;
+}
+
 export interface SignatureOverview {
   asOf: string;
   /** Newest first. */

@@ -1,6 +1,7 @@
 /** Procedures for blocked hosts and incidents. */
 import { feedSeveritySchema } from "@redoubt/shared";
 import { z } from "zod";
+import { sanctionPolicies } from "../data/signatures.ts";
 import { limitInput, nameInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
@@ -23,6 +24,7 @@ const orderInput = z.object({
     .nullable()
     .default(DAY_MS),
 });
+const policyInput = z.object({ policy: z.enum(sanctionPolicies), reason: reasonInput });
 const about = ({ host, reason }: { host: string; reason: string }) => ({ subject: host, reason });
 
 export const hostProcedures = router({
@@ -40,6 +42,10 @@ export const hostProcedures = router({
   allow: change("host.allow", orderInput, about).mutation(({ ctx, input }) => ctx.port.blocks.allow(input, ctx.actor)),
   disallow: change("host.allow", senderInput, about).mutation(({ ctx, input }) =>
     ctx.port.blocks.disallow(input, ctx.actor),
+  ),
+  policy: read("metadata.read").query(({ ctx }) => ctx.port.signatures.policy),
+  setPolicy: change("host.block", policyInput, ({ policy, reason }) => ({ subject: policy, reason })).mutation(
+    ({ ctx, input }) => ctx.port.signatures.setPolicy(input.policy, ctx.actor),
   ),
 });
 

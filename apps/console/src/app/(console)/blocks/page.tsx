@@ -7,7 +7,10 @@ export const metadata: Metadata = { title: "Blocks" };
 
 export default async function BlocksPage() {
   const { queryClient, trpc } = await manager();
-  await queryClient.prefetchQuery(trpc.hosts.blocks.queryOptions());
+  await Promise.all([
+    queryClient.prefetchQuery(trpc.hosts.blocks.queryOptions()),
+    queryClient.prefetchQuery(trpc.hosts.policy.queryOptions()),
+  ]);
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
       <BlocksPanel />
