@@ -1,5 +1,6 @@
 import type { Page } from "@playwright/test";
-import { callUntilAnswered } from "../cluster/http.mjs";
+import { serversOf, status } from "../cluster/cluster.mjs";
+import { call, callUntilAnswered } from "../cluster/http.mjs";
 import { waitUntilLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
@@ -122,4 +123,34 @@ test("@long a new version is found by object, request and server, with its trace
   await line.getByRole("option", { selected: true }).press("ArrowLeft");
   await expect(detail.getByRole("heading")).toHaveText(`Version ${number - 1}`);
   await expect(line.getByRole("option", { selected: true })).toBeFocused();
+});
+
+test("@long a pending request is cancelled from its page, and the result agrees with the client's response", async ({
+  page,
+  run,
+}) => {
+  const input = { customer: 613, account: "checking", amount: 1 };
+  const idempotencyKey = "to-be-cancelled";
+  const dialog = page.getByRole("dialog");
+  const pids = serversOf(await status(run))
+    .filter(({ component }) => component === "state-replica")
+    .map(({ pid }) => Number(pid));
+  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  try {
+    const waiting = await call(run.client, "deposit", input, idempotencyKey);
+    await page.goto(`/requests/${waiting.headers["redoubt-request-id"]}`);
+    await waitUntilLive(page);
+    await page.getByRole("button", { name: "Cancel request…" }).click();
+    await dialog.getByLabel("Reason").fill("it is stuck");
+    const sent = page.waitForRequest(/requests\.cancel/);
+    await dialog.getByRole("button", { name: "Cancel request" }).click();
+    await sent;
+  } finally {
+    for (const pid of pids) process.kill(pid, "SIGCONT");
+  }
+  // The command races with the replicas, so either outcome is right.
+  const reply = await callUntilAnswered(run.client, "deposit", input, { idempotencyKey });
+  expect([200, 409]).toContain(reply.status);
+  if (reply.status === 200) await expect(dialog).toContainText("it had already taken effect");
+  else await expect(page.getByText("An administrator cancelled the request.")).toBeVisible();
 });

@@ -27,6 +27,7 @@ export * from "./ip-address.ts";
 export * from "./limits.ts";
 export * from "./mail-address.ts";
 export * from "./messages/acceptance-test-server.ts";
+export * from "./messages/cancellation.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/control.ts";
 export * from "./messages/dry-run.ts";

@@ -100,6 +100,10 @@ export const PROBLEMS = {
     "The headers or the body arrived too slowly. Nothing was executed.",
     "Retry on a new connection.",
   ],
+  cancelled: [
+    "An administrator cancelled the request while it was pending. Nothing was changed.",
+    "Do not retry with the same key. A request with a new key is a new request.",
+  ],
   "key-expired": [
     "This request was first sent before the idempotency window, so its reply is no longer available. It was not executed again.",
     "Read the application's state to learn the outcome. Use a new key only for a new request.",
@@ -139,6 +143,10 @@ export const PROBLEMS = {
   "application-fault": [
     "The application's handler threw an error, or, in a development cluster, an acceptance test failed. Nothing was changed.",
     "Report the `requestId` to the developers. `detail` says whether the same key will work once the application is fixed.",
+  ],
+  "too-many-attempts": [
+    "Too many attempts were interrupted through nobody's fault, for example on an overloaded cluster. Nothing was changed, and the client is not blamed.",
+    "Send the request later with a new key, or in smaller parts.",
   ],
   "unreadable-reply": [
     "The request took effect, but its stored reply cannot be decoded.",

@@ -52,6 +52,7 @@ const changed = check("enforcing a signature again needs a backtest", [taught], 
 
 const failedOver = check("the signature and a pause survive a failover of the regulator", [changed], async () => {
   expect(await json("pause", "blocking", "--reason", "under test")).toMatchObject({ isApplied: true });
+  expect(await json("hosts", "policy", "strict")).toEqual({ policy: "strict", isFixed: false, isApplied: true });
   const primary = await until("a backup without lag", LIMIT_MS, async () => {
     const regulators = serversOf(await status(place)).filter(({ component }) => component === "traffic-regulator");
     const isCurrent = regulators.some((server) => "lag" in server && server.lag === 0);
@@ -62,6 +63,7 @@ const failedOver = check("the signature and a pause survive a failover of the re
   expect((await until("the signature", LIMIT_MS, enforced)).hits).toBeGreaterThanOrEqual(1);
   expect((await status(place)).paused).toMatchObject([{ what: "blocking", reason: "under test" }]);
   await json("resume", "blocking");
+  expect(await json("hosts", "policy")).toEqual({ policy: "strict", isFixed: false });
   expect((await status(place)).paused).toBeUndefined();
   expect(JSON.stringify(await json("audit", "list"))).toContain("Pause automatic blocking");
 });

@@ -7,6 +7,7 @@
 import {
   type FeedFact,
   type FeedSeverity,
+  isCancellationCause,
   isServiceFault,
   type QuarantineReason,
   quarantineReasons,
@@ -182,6 +183,9 @@ function quarantined(
     ...(cause && { cause }),
   };
   if (reason === "rule") return { events: [event] };
+  // An administrator's own act needs no alert.
+  if (fact.evidence.blamed === false && isCancellationCause(fact.check))
+    return { events: fact.check === "request-cancelled" ? [] : [event] };
   const text =
     fact.evidence.failure === undefined && !isServiceFault(cause)
       ? `the request failed again by itself (${reason}): the request was at fault, the server is exonerated`

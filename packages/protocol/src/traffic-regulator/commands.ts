@@ -235,13 +235,14 @@ function entriesOf(
     requestId === undefined ? [...logs.allPending()].filter(isWanted).slice(0, limit) : [logs.pending(requestId)];
   return pending
     .filter((request) => request !== undefined)
-    .map(({ record, state, attempt, current, suspect }) => ({
+    .map(({ record, state, attempt, current, suspect, lostAttempts }) => ({
       ...record,
       inputText: record.inputText.slice(0, PAYLOAD_SHOWN_MAX),
       state,
       attempt,
       executionServer: current?.server ?? "",
       suspect,
+      lostAttempts,
       ...trace,
     }));
 }

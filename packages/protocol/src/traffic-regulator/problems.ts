@@ -2,7 +2,7 @@
  * Every error a client can see, as problem documents (RFC 9457) with a stable `type`. A 403 never names a rule, a
  * signature or a check: that would teach an attacker.
  */
-import type { RequestId } from "@redoubt/shared";
+import type { CancellationCause, RequestId } from "@redoubt/shared";
 import type { FieldProblem, RespondEffect } from "./types.ts";
 
 const PROBLEMS = {
@@ -15,6 +15,7 @@ const PROBLEMS = {
   "not-found": { status: 404, title: "Path not found" },
   "method-not-allowed": { status: 405, title: "Method not allowed" },
   "unknown-request": { status: 404, title: "Unknown request" },
+  cancelled: { status: 409, title: "An administrator cancelled the request" },
   "key-expired": { status: 410, title: "The idempotency key has expired" },
   "too-large": { status: 413, title: "The request is too large" },
   "unsupported-media-type": { status: 415, title: "The body must be JSON" },
@@ -25,6 +26,7 @@ const PROBLEMS = {
   "rate-limited": { status: 429, title: "Too many attempts" },
   "application-fault": { status: 500, title: "The application failed on this request" },
   "unreadable-reply": { status: 500, title: "The application's reply cannot be decoded" },
+  "too-many-attempts": { status: 500, title: "The request could not be completed" },
   "not-ready": { status: 503, title: "The cluster is not ready" },
   "below-quorum": { status: 503, title: "Quorum is unavailable" },
   overloaded: { status: 503, title: "The service is overloaded" },
@@ -76,6 +78,17 @@ export function problemResponse(
     },
     bodyText: JSON.stringify(body),
   };
+}
+
+/** Neither status is one that clients retry with the same key, because the response is final. */
+export function cancellationResponse(
+  cause: CancellationCause,
+  requestId: RequestId,
+): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
+  const final = "Nothing was changed, and this Idempotency-Key cannot be used again.";
+  if (cause === "request-cancelled") return problemResponse("cancelled", { requestId, detail: final });
+  const detail = `Too many attempts were interrupted. ${final} Send it later with a new key, or in smaller parts.`;
+  return problemResponse("too-many-attempts", { requestId, detail });
 }
 
 /** `/amount: expected integer, got text; /to: expected present`. */

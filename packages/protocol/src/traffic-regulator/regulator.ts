@@ -36,6 +36,7 @@ import {
   markActivity,
   onAcceptance,
   onAnswer,
+  onCancelRequest,
   onForgottenRequest,
   onOutcomes,
   onPrimaryIs,
@@ -267,6 +268,7 @@ function routeMessage(
       else if (message.kind === "signatureQuestion") onSignatureQuestion(regulator, from.server, message);
       else if (message.kind === "readLog") onReadLog(regulator, from.server, message);
       else if (message.kind === "replayRequest") onReplayRequest(regulator, from.server, message);
+      else if (message.kind === "cancelRequest") onCancelRequest(regulator, message);
       else if (message.kind === "factsAcknowledged" && regulator.logs.facts.acknowledge(message.through))
         append(regulator, { kind: "factsAcknowledged", through: message.through });
       return;

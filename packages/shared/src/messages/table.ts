@@ -44,6 +44,7 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
       "readLog",
       "signatureQuestion",
       "replayRequest",
+      "cancelRequest",
       "factsAcknowledged",
     ],
   },

@@ -3,6 +3,7 @@ import type { NotPassed, Profile, Verdict, VersionReference } from "../change.ts
 import type { RequestOutcome } from "../decisions.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
+import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { ReviewDecision } from "./review.ts";
@@ -306,4 +307,5 @@ export type ToTrafficRegulator =
   | ReadLogMessage
   | SignatureQuestionMessage
   | ReplayRequestMessage
+  | CancelRequestMessage
   | FactsAcknowledgedMessage;

@@ -37,6 +37,8 @@ const titles: Readonly<Record<string, string>> = {
   oversize: "the request stays within the limits",
   thrown: "the handler does not throw",
   "process-gone": "the process does not crash",
+  "attempt-limit": "the request completes within the limit on attempts",
+  "request-cancelled": "no administrator cancels the request",
 };
 
 /** "conserves" → "the total stays the same"; "reply-matches", which an application named, → "reply matches". */

@@ -1,14 +1,14 @@
-/** `redoubt request show`: prints the trace of one request, and says which parts of it are unavailable. */
+/** `redoubt request`: prints the trace of one request and which parts of it are unavailable, or cancels it. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable } from "../../output.ts";
-import { wholeRequestId } from "../../request-id.ts";
+import { requestIdText, wholeRequestId } from "../../request-id.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 type RequestHistory = Awaited<ReturnType<Administration["requests"]["show"]["query"]>>;
 
 export function registerRequest(program: Command): void {
-  const request = program.command("request").description("trace a request");
+  const request = program.command("request").description("trace or cancel a request");
   withCommonOptions(
     request
       .command("show <requestId>")
@@ -19,6 +19,18 @@ export function registerRequest(program: Command): void {
     );
     if (options.json) return printJson(history);
     printHistory(history);
+  });
+  withCommonOptions(
+    request
+      .command("cancel")
+      .argument("<requestId>", "the request's ID, or its first digits", requestIdText)
+      .description("cancel a pending request; fails if it has already taken effect")
+      .option("--reason <text>", "reason to record in the audit log", "cancelled from the command line"),
+  ).action(async (given: string, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
+    const result = await administer(data, async (administration) =>
+      administration.requests.cancel.mutate({ requestId: await wholeRequestId(administration, given), reason }),
+    );
+    return json ? printJson(result) : print(`${result.requestId}: cancelled; it had no effect`);
   });
 }
 

@@ -34,6 +34,8 @@ export const permissions = {
   "signature.manage": ["approver", "admin"],
   /** Pause and resume learning and automatic blocking. On-call staff need it when either misfires. */
   "defence.pause": ["operator", "approver", "admin"],
+  /** On-call staff need it for a request that holds up the others. */
+  "request.cancel": ["operator", "admin"],
   "degree.plan": ["operator", "admin"],
   "degree.apply": admin,
   "application.deploy": admin,

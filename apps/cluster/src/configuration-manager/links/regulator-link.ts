@@ -263,6 +263,10 @@ export class RegulatorLink {
     throw new AdministrationError("unavailable", "The traffic regulator does not answer; try again in a moment.");
   }
 
+  cancel(requestId: RequestId, by: string): void {
+    this.#server.send(this.name, { kind: "cancelRequest", requestId, by });
+  }
+
   async #read(question: Omit<ReadLogMessage, "kind" | "query">): Promise<LogPage> {
     const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
     this.#server.send(this.name, { kind: "readLog", query, ...question });

@@ -15,6 +15,7 @@ import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { AttemptsTable } from "./attempts-table";
+import { CancelRequest } from "./cancel-request";
 import { ClientView } from "./client-view";
 import { Fault } from "./fault";
 import { HopsTable } from "./hops-table";
@@ -55,6 +56,7 @@ export function RequestPanel({ requestId }: { requestId: string }) {
                 <AsOf iso={new Date(dataUpdatedAt).toISOString()} />
               </span>
               <Badge tone={logTones[data.log]}>{logWords[data.log]}</Badge>
+              <CancelRequest requestId={requestId} isPending={data.log === "L3"} />
             </>
           )
         }

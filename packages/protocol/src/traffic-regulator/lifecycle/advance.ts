@@ -23,6 +23,10 @@ export function advance(regulator: LifecycleContext, request: PendingRequest, ev
 
 /** Runs the entry action of the request's current state. */
 export function enter(regulator: LifecycleContext, request: PendingRequest): void {
+  if (request.cancellation && (request.state === "waiting" || request.state === "shadowing")) {
+    advance(regulator, request, "malformed");
+    return;
+  }
   switch (request.state) {
     case "checking":
       // Asked only once its clusters are settled under this regulator. Until then, "unknown" would mean nothing.
@@ -85,6 +89,7 @@ function enterSurviving(regulator: LifecycleContext, request: PendingRequest): v
 
 function enterClosing(regulator: LifecycleContext, request: PendingRequest): void {
   regulator.attribution.shadows.drop(request);
+  if (request.cancellation) blameNobody(request, request.cancellation);
   const hold = holdOf(regulator, request);
   if (hold) {
     request.ending = { kind: "held", hold };
@@ -92,7 +97,17 @@ function enterClosing(regulator: LifecycleContext, request: PendingRequest): voi
   } else askToClose(regulator, request);
 }
 
+function blameNobody(request: PendingRequest, { cause, detail }: NonNullable<PendingRequest["cancellation"]>): void {
+  const { attempt } = request;
+  const nowhere = { server: "", incarnation: "", reads: [], direct: false };
+  request.blamed = false;
+  request.diagnosis = undefined;
+  request.blame = { detector: "deadline", reason: "repeated-timeout", check: cause, detail, attempt, ...nowhere };
+}
+
 function enterFetching(regulator: LifecycleContext, request: PendingRequest): void {
+  // A verified request cannot be closed. If it is a read whose reply is lost, it has to run again.
+  request.cancellation = undefined;
   if (finishFetching(regulator, request)) return;
   askForReply(regulator, request);
   retryAfter(regulator, request, 100);

@@ -28,6 +28,7 @@ import { closedByMasters, expire, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
 import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
+import { hasFailure, noteLostAttempt } from "./timeouts/attempt-limit.ts";
 
 /** The position in the stream is journalled at least this often. */
 const SLOTS_PER_CHECKPOINT = 2_000;
@@ -182,8 +183,9 @@ function onSettled(regulator: LifecycleContext, decision: Extract<Decision, { ki
   regulator.leases.placement.settle(epoch, clusters);
   noteSurvivors(regulator, decision);
   const kept = new Map(survivors.map((change) => [change.requestId, change]));
-  for (const request of [...regulator.logs.allPending()])
-    if (inRanges(clusters, request.home)) settleRequest(regulator, request, epoch, kept);
+  const requests = [...regulator.logs.allPending()].filter(({ home }) => inRanges(clusters, home));
+  const isBlameless = !hasFailure(requests);
+  for (const request of requests) settleRequest(regulator, request, epoch, kept, isBlameless);
   if (moveLeases(regulator)) dispatchWaiting(regulator);
   dispatchWaiting(regulator);
   startRuns(regulator);
@@ -196,6 +198,7 @@ function settleRequest(
   request: PendingRequest,
   epoch: number,
   kept: ReadonlyMap<RequestId, ChangeName>,
+  isBlameless: boolean,
 ): void {
   const survivor = kept.get(request.requestId);
   if (survivor) {
@@ -208,7 +211,9 @@ function settleRequest(
     (request.state === "running" && (request.current?.epoch ?? epoch) < epoch) ||
     (request.state === "doomed" && request.abortedAfter < epoch) ||
     request.state === "surviving";
-  if (isOver) resolveAborted(regulator, request);
+  if (!isOver) return;
+  if (isBlameless) noteLostAttempt(regulator, request);
+  resolveAborted(regulator, request);
 }
 
 /** All members now hold the survivor. Votes for other changes are stale, so those servers must be asked again. */

@@ -15,6 +15,7 @@
  */
 
 export { advance, enter } from "./advance.ts";
+export { onCancelRequest } from "./cancellation.ts";
 export { isAdmitting, replyResponse } from "./completion.ts";
 export { onPrimaryIs, onStream } from "./decisions.ts";
 export { dispatchWaiting, enterWaiting } from "./dispatch.ts";

@@ -70,6 +70,8 @@ export function makePending(
     computedAlone: 0,
     failures: 0,
     softFailures: 0,
+    lostAttempts: 0,
+    cancellation: undefined,
     isFenced: false,
     firstAdmittedAt: undefined,
     untestable: 0,

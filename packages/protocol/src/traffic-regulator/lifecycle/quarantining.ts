@@ -1,5 +1,5 @@
 /** Moves a request to L1, with the sanction, the signature and the events that follow, and composes its response. */
-import type { RequestTraceSeen } from "@redoubt/shared";
+import { isCancellationCause, type RequestTraceSeen } from "@redoubt/shared";
 import {
   applySanction,
   decideSanction,
@@ -15,7 +15,7 @@ import {
 import { append, respond } from "../context.ts";
 import { laneOfFailure, noteAttack } from "../learning/index.ts";
 import { noteAnswered, type PendingRequest, reportEvent } from "../logs/index.ts";
-import { problemResponse } from "../problems.ts";
+import { cancellationResponse, problemResponse } from "../problems.ts";
 import type { Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
 import { heldResponse } from "./holding.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -24,7 +24,7 @@ import type { LifecycleContext } from "./state.ts";
 export function endQuarantined(regulator: LifecycleContext, request: PendingRequest, hold: Hold | undefined): void {
   const entry = withSanction(regulator, request, entryOf(regulator, request, hold));
   const { blamed, spared, check, detail } = entry;
-  if (request.blame)
+  if (request.blame && !request.cancellation)
     noteAttribution(regulator, request, { guilty: blamed ? "request" : "acceptance-test", servers: [], check, detail });
   noteAnswered(regulator, request, quarantineResponse(regulator, entry).status, hold ? "held" : "closed");
   quarantineRequest(regulator, request.isCopyOfAttack ? asCopy(regulator, entry) : entry, request.trace.seen);
@@ -98,6 +98,7 @@ export function quarantineResponse(
 ): Omit<RespondEffect, "kind" | "exchange"> {
   const { requestId, operation, blamed, check, hold } = entry;
   if (hold) return heldResponse({ requestId, operation, hold });
+  if (!blamed && isCancellationCause(check)) return cancellationResponse(check, requestId);
   if (blamed || check === "closed-before")
     return problemResponse("rejected", { requestId, ...rejectionNotice(regulator, entry) });
   if (entry.failure) return failureResponse(regulator, entry);

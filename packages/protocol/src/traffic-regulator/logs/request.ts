@@ -4,6 +4,7 @@
  */
 import type {
   AttributionRun,
+  CancellationCause,
   ChangeName,
   Diagnosis,
   Digest,
@@ -232,6 +233,10 @@ export interface PendingRequest {
   computedAlone: number;
   failures: number;
   softFailures: number;
+  /** Attempts that were aborted although no server and no request was found to have failed. */
+  lostAttempts: number;
+  /** It gets no further attempt, and is closed without blame unless its last one takes effect. */
+  cancellation: { readonly cause: CancellationCause; readonly detail: string } | undefined;
   /** t+1 members have fenced its id, so no attempt can succeed. */
   isFenced: boolean;
   /** When it was first admitted, if this is a retry of a request whose reply had left memory. */

@@ -58,6 +58,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   "quarantine.confirm": "Confirm attack in request %",
   "quarantine.payload": "Read the payload of request %",
   "quarantine.release": "Release request %",
+  "requests.cancel": "Cancel request %",
   "senders.nameConsole": "Set the console address to %",
   "senders.setMail": "Set the mail server: %",
   "senders.setSms": "Set the SMS gateway: %",

@@ -4,7 +4,7 @@
  * source can supply is reported as unknown.
  */
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import type { RequestId, RequestTraceSeen } from "@redoubt/shared";
+import { isCancellationCause, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
 import {
   AdministrationError,
   type LogEntry,
@@ -18,6 +18,7 @@ import {
 import type { StoredRequestStep } from "../../links/state-link.ts";
 import type { PortParts } from "../parts.ts";
 import { droppedNote } from "../state/horizon.ts";
+import { cancelRequest } from "./cancel-request.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
 import { answersOf, attemptOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
@@ -90,6 +91,10 @@ export class Requests {
     };
   }
 
+  cancel(requestId: RequestId, by: string): ReturnType<typeof cancelRequest> {
+    return cancelRequest(this.#parts.regulator, requestId, by);
+  }
+
   /** `internal` includes the cluster's genesis requests. */
   async log(request: {
     log: LogName;
@@ -133,6 +138,7 @@ export function outcomeOf(log: string, entry: Readonly<Record<string, unknown>>)
   if (log === "L2") return "verified and answered";
   if (log === "L3") return `pending: ${text(entry.state) ?? "unknown"}`;
   if (entry.kind === "unqualified") return `unqualified: ${text(entry.problem) ?? "refused"}`;
+  if (entry.blamed === false && isCancellationCause(entry.check)) return `closed: ${text(entry.detail)}`;
   return `${text(entry.review) ?? "quarantined"}: ${text(entry.reason) ?? "unknown"} (${text(entry.check) ?? "unknown"})`;
 }
 

@@ -1,7 +1,7 @@
-/** Request records: the trace of one request, and the logs L1, L2 and L3. Metadata only. */
+/** Request records: the trace of one request, the logs L1, L2 and L3 (metadata only), and cancellation. */
 import { z } from "zod";
-import { limitInput, nameInput, requestIdInput } from "../inputs.ts";
-import { read, router } from "../trpc.ts";
+import { limitInput, nameInput, reasonInput, requestIdInput } from "../inputs.ts";
+import { change, read, router } from "../trpc.ts";
 
 const logInput = z.object({
   log: z.enum(["L1", "L2", "L3"]),
@@ -12,6 +12,7 @@ const logInput = z.object({
   /** Only this client's requests; `total` then counts its newest 500 at most. */
   client: nameInput.optional(),
 });
+const cancelInput = z.object({ requestId: requestIdInput, reason: reasonInput });
 
 export const requestProcedures = router({
   show: read("metadata.read")
@@ -20,4 +21,7 @@ export const requestProcedures = router({
   log: read("metadata.read")
     .input(logInput)
     .query(({ ctx, input }) => ctx.port.requests.log(input)),
+  cancel: change("request.cancel", cancelInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
+    ({ ctx, input }) => ctx.port.requests.cancel(input.requestId, ctx.actor.name),
+  ),
 });
