@@ -73,6 +73,7 @@ const MISSING = Symbol("missing");
 class Overlay implements PageStore {
   readonly #reader: ObjectReader;
   readonly #written = new Map<string, unknown>();
+  readonly #counters = new Map<string, string>();
 
   constructor(reader: ObjectReader) {
     this.#reader = reader;
@@ -88,6 +89,14 @@ class Overlay implements PageStore {
     // A new version names its parent, so every object that is written is needed too.
     if (!this.#written.has(object)) this.#reader.get(object);
     this.#written.set(object, value);
+  }
+
+  /** The name is a hash, and the rows of a large change share a few groups. */
+  counterOf(type: string, index: string, group: Entry): string {
+    const key = JSON.stringify([type, index, group]);
+    const name = this.#counters.get(key) ?? countName(type, index, group);
+    this.#counters.set(key, name);
+    return name;
   }
 
   /**
@@ -116,7 +125,7 @@ function updateIndex(store: Overlay, type: string, name: string, index: IndexCon
   const update = (entry: Entry, isPresent: boolean): void => {
     store.attempt(() => void tree.update(entry, isPresent));
     store.attempt(() => {
-      const counter = countName(type, name, entry.slice(0, index.by.length));
+      const counter = store.counterOf(type, name, entry.slice(0, index.by.length));
       const count = Number(store.get(counter) ?? 0) + (isPresent ? 1 : -1);
       store.set(counter, count > 0 ? count : null);
     });

@@ -67,6 +67,8 @@ export interface Fetch {
   askedAt: number;
   /** How long that round is not repeated; 0 before the first. */
   backoffMs: number;
+  /** The known versions of the execution's objects at the latest round, in their order. */
+  basis: readonly (StoredVersion | null | undefined)[];
 }
 
 /** What a run did. */

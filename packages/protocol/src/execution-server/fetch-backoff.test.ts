@@ -1,5 +1,5 @@
 import { ok, ZERO_DIGEST } from "@redoubt/shared";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { ApplicationPort } from "../application-port.ts";
 import { MEMBERS, order, toyApplication } from "../testing/toy.test-support.ts";
 import { Server } from "./server.test-support.ts";
@@ -56,4 +56,21 @@ it("repeats an unanswered fetch at growing intervals", () => {
     return server.sent("state-replica", "fetch").length / MEMBERS.length;
   };
   expect([0, 499, 1, 999, 1, 1_999, 1, 2_000].map(sentAfter)).toEqual([1, 1, 2, 2, 3, 3, 4, 5]);
+});
+
+it("repeats a fetch without working out the scope again", () => {
+  const resolve = vi.fn(indexed.data?.resolve);
+  const server = new Server({ ...indexed, data: { ...indexed.data, resolve } } as ApplicationPort);
+  server.dispatch(lookup(0));
+  server.wait(4_000);
+  expect([server.sent("state-replica", "fetch").length / MEMBERS.length, resolve.mock.calls.length]).toEqual([4, 1]);
+});
+
+it("keeps a fetch whose answer was waiting while another request held the CPU", () => {
+  const server = new Server(indexed);
+  server.dispatch(lookup(0));
+  server.now += 20_000;
+  server.wait(1);
+  for (let level = 0; level < DEPTH; level++) server.answerFetches();
+  expect([server.failures(), server.executions().length]).toEqual([[], 1]);
 });

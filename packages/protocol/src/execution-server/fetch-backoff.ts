@@ -25,3 +25,14 @@ export function isStillWaiting(engine: Engine, execution: Execution): boolean {
   if (execution.data === undefined || asked.length === 0) return false;
   return asked.every((object) => knownVersion(engine, execution, object) === undefined);
 }
+
+/**
+ * True if the scope and the index writes would come out as for the latest round. For a large request, working them out
+ * can take longer than the backoff, and no other request is served meanwhile.
+ */
+export function isUnchanged(engine: Engine, execution: Execution): boolean {
+  const { fetch, objects, running } = execution;
+  if (running !== undefined || fetch?.basis.length !== objects.length || !isStillWaiting(engine, execution))
+    return false;
+  return objects.every((object, index) => knownVersion(engine, execution, object) === fetch.basis[index]);
+}

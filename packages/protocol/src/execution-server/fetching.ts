@@ -8,6 +8,7 @@ import { put, send } from "../core.ts";
 import { referenceOf } from "./commit.ts";
 import type { Engine, Execution, Fetch, Step } from "./engine.ts";
 import { noteRound } from "./fetch-backoff.ts";
+import { knownVersion } from "./resolving.ts";
 import { FetchTally } from "./tally.ts";
 
 const FETCH_RETRY_MS = 100;
@@ -46,10 +47,21 @@ export function fetch(engine: Engine, step: Step, execution: Execution, needs: N
   if (!execution.fetch) {
     const name = `fetch-${engine.names++}`;
     const tally = new FetchTally(engine.dependencies.hasher, body.faultsTolerated + 1);
-    execution.fetch = { name, tally, againAt: 0, refusals: new Set(), asked: new Set(), askedAt: 0, backoffMs: 0 };
+    execution.fetch = {
+      name,
+      tally,
+      againAt: 0,
+      refusals: new Set(),
+      asked: new Set(),
+      askedAt: 0,
+      backoffMs: 0,
+      basis: [],
+    };
   }
   const { name } = execution.fetch;
   noteRound(execution.fetch, new Set([...needs.objects, ...needs.at.keys()]), step.now);
+  if (execution.data)
+    execution.fetch.basis = execution.objects.map((object) => knownVersion(engine, execution, object));
   execution.fetches++;
   checkAgainLater(engine, step, execution, execution.fetch);
   const { ticket, input } = execution;

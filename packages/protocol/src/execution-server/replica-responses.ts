@@ -7,12 +7,14 @@ import { type FetchedMessage, LIMITS, membersOf, type RefusedMessage, type Serve
 import { put, send } from "../core.ts";
 import { closeBatches } from "./batching.ts";
 import { type Engine, type Execution, handledKey, type Step } from "./engine.ts";
-import { isBackingOff, isStillWaiting } from "./fetch-backoff.ts";
+import { isBackingOff, isStillWaiting, isUnchanged } from "./fetch-backoff.ts";
 import { adoptForShadow, adoptIntoCache, checkAgainLater, NOTHING } from "./fetching.ts";
-import { failExecution, proceed, PROMPT_FETCHES_MAX } from "./scheduler.ts";
+import { failExecution, fetchMissing, proceed, PROMPT_FETCHES_MAX } from "./scheduler.ts";
 
 /** Longer than a dedicated worker takes to start. */
 const FETCH_TIMEOUT_MS = 5_000;
+/** Giving up an attempt costs its domain an epoch, and on a slow machine the regulator waits far beyond the deadline. */
+const ATTEMPT_FETCH_TIMEOUT_MS = 60_000;
 
 export function receiveFetched(engine: Engine, step: Step, from: ServerName, message: FetchedMessage): void {
   const execution = engine.fetching.get(message.fetch);
@@ -44,8 +46,9 @@ export function fetchRefused(engine: Engine, step: Step, from: ServerName, messa
 }
 
 /** Longer than the regulator's timeout. Measured on the local clock only, because clocks may be skewed. */
-const timeoutMs = ({ dependencies }: Engine, { ticket }: Execution): number =>
-  2 * dependencies.application.deadlineMsOf(ticket.body.operation) + FETCH_TIMEOUT_MS;
+const timeoutMs = ({ dependencies }: Engine, { ticket, shadow }: Execution): number =>
+  2 * dependencies.application.deadlineMsOf(ticket.body.operation) +
+  (shadow ? FETCH_TIMEOUT_MS : ATTEMPT_FETCH_TIMEOUT_MS);
 
 /** Beyond its prompt rounds, an execution asks for new objects only at these checks. */
 const mayWait = (engine: Engine, execution: Execution, now: number): boolean =>
@@ -60,7 +63,8 @@ export function retryFetches(engine: Engine, step: Step): void {
       checkAgainLater(engine, step, execution, execution.fetch);
       // Another request's fetch may have brought the objects.
       if (!isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
-    } else proceed(engine, step, execution);
+    } else if (!isUnchanged(engine, execution) || !fetchMissing(engine, step, execution, false))
+      proceed(engine, step, execution);
   }
 }
 

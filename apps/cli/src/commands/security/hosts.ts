@@ -154,6 +154,8 @@ function registerPolicy(hosts: Command): void {
     if (json) return printJson(result);
     print(`${result.policy}${result.isFixed ? " (set by --strict-paper)" : ""}: ${POLICIES[result.policy]}`);
     if ("isApplied" in result && !result.isApplied)
-      print("The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.");
+      print(
+        "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
+      );
   });
 }

@@ -122,6 +122,14 @@ test("the server of a lost node is removed within seven seconds while others rep
   expect(down).toEqual(["node-3", "e-3"]);
 });
 
+test("a server that is too busy to report keeps its requests for two minutes", () => {
+  pass(2, { agents: ALL, servers: ALL });
+  pass(120, { agents: ALL, servers: [2, 3] });
+  expect(listed()).toEqual(BOOTED);
+  pass(10, { agents: ALL, servers: [2, 3] });
+  expect(listed()).toEqual(["e-2 a", "e-3 a"]);
+});
+
 test("evidence removes even the last servers: an exit, a discard, a drain, a successor and a revocation", () => {
   agentReports(1, { state: "exited" });
   memory.value.discarded.push("e-2 a");

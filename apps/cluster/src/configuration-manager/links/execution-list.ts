@@ -10,6 +10,8 @@ type Entry = RegulatorConfigurationMessage["executionServers"][number];
 
 /** Without a saved list, a new manager waits this long for the last reports before it sends a list that lacks a server. */
 const SETTLE_MS = 4_000;
+/** How long a silent server stays listed while its node is up and its process runs. */
+const SILENCE_MAX_MS = 120_000;
 
 export class ExecutionList {
   readonly #registry: Pick<Registry, "of" | "node">;
@@ -32,7 +34,9 @@ export class ExecutionList {
     });
     // A manager that hears none of them may be the one that is cut off. The regulator has timeouts of its own.
     const hearsOne = usable.some(({ view }) => view.state === "up" && view.health !== undefined);
-    const list = usable.filter(({ view }) => view.state !== "down" || !hearsOne).map(({ entry }) => entry);
+    const list = usable
+      .filter(({ view }) => view.state !== "down" || !hearsOne || this.#mayBeBusy(view))
+      .map(({ entry }) => entry);
     const isEarly = list.length === 0 || performance.now() - this.#startedAtMs < SETTLE_MS;
     if (saved === undefined && isEarly && views.some(isUnknown)) return undefined;
     if (JSON.stringify(list) !== JSON.stringify(saved)) {
@@ -40,6 +44,15 @@ export class ExecutionList {
       this.#memory.write();
     }
     return list;
+  }
+
+  /**
+   * A large request on a slow machine keeps a server from reporting, and would do the same to the next one. If a request
+   * waits for it, the regulator tells a busy process from a hung one by its CPU use.
+   */
+  #mayBeBusy({ node, report, since }: ServerView): boolean {
+    const isWatched = report?.state === "running" && this.#registry.node(node)?.state !== "down";
+    return isWatched && Date.now() - since < SILENCE_MAX_MS;
   }
 
   /** Undefined if the server has no process that is ready, or was so when it was last heard. */

@@ -48,7 +48,16 @@ export {
   RefusalTally,
 } from "./failures.ts";
 export { type LaneNeed, laneNeedOf, restoreGuards } from "./guards.ts";
-export { judgeLate, type Lateness, maintainLateness, noteInTime, noteStarved, probeCpu } from "./lateness/index.ts";
+export {
+  isStarved,
+  judgeLate,
+  type Lateness,
+  type LateWork,
+  maintainLateness,
+  noteInTime,
+  noteStarved,
+  probeCpu,
+} from "./lateness/index.ts";
 export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./misbehaviour/audits.ts";
 export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
 export { isFlooding, isInvented } from "./misbehaviour/fabrications.ts";

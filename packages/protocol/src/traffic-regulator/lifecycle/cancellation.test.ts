@@ -9,7 +9,9 @@ const close = (stage: Stage, { requestId }: Dispatched): void =>
 const attemptsOf = (stage: Stage, { requestId }: Dispatched): Dispatched[] =>
   stage.dispatches.filter((each) => each.requestId === requestId);
 const problemOf = (stage: Stage, exchange: string): string =>
-  `${stage.status(exchange)} ${JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}").type?.split("/").at(-1)}`;
+  `${stage.status(exchange)} ${JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}")
+    .type?.split("/")
+    .at(-1)}`;
 
 function expectNobodyBlamed(stage: Stage): void {
   expect(stage.factsOf("quarantined")).toMatchObject([{ evidence: { blamed: false } }]);

@@ -151,6 +151,12 @@ export interface Attempt {
   replyAsked: boolean;
   /** Too few replicas, or no masters, were reachable while it was overdue. */
   sawOutage: boolean;
+  /** When they were reachable again. */
+  outageEndedAt?: number | undefined;
+  /** Its change had not reached t+1 members by its deadline. */
+  wasUndelivered?: true;
+  /** Since when its change counts as waiting for release. */
+  deliveredAt?: number;
 }
 
 /** What failed, until attribution says who was at fault. */

@@ -66,6 +66,17 @@ export function judgeLate(regulator: AttributionContext, process: ProcessName, w
   return judgement === "stood-still" && !admissionControl.mayReplace(now) ? "starved" : judgement;
 }
 
+/** Judges by the readings at hand, and asks for another. For decisions that blame nobody. */
+export function isStarved(regulator: AttributionContext, process: ProcessName, work: LateWork): boolean {
+  const { readings, ownLagMs } = regulator.attribution.lateness;
+  const { startedAt, limitMs, isOvertaken } = work;
+  const elapsedMs = regulator.step.now - startedAt;
+  probeCpu(regulator, process);
+  return (
+    judgeLateness({ use: readings.use(process, startedAt), ownLagMs, elapsedMs, limitMs, isOvertaken }) === "starved"
+  );
+}
+
 /** Records a request that is late through nobody's fault. */
 export function noteStarved(regulator: AttributionContext, { record, internal }: PendingRequest): void {
   const { admissionControl } = regulator.attribution.lateness;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { MEMBERS, PASS, Stage } from "../../stage.test-support.ts";
+import { MEMBERS, PASS, Stage, starving } from "../../stage.test-support.ts";
 
 const [FIRST = "", SECOND = ""] = MEMBERS;
 
@@ -46,6 +46,43 @@ describe("a change that only one replica holds", () => {
     pass(stage, 1_000, MEMBERS);
     expect(stage.sentOf("requestEpoch").length).toBeGreaterThan(epochs);
     expect(stage.factsOf("discardServer")).toEqual([]);
+  });
+});
+
+describe("a request that waits behind a large one opens no epoch, which would abort the large one,", () => {
+  const epochsOf = (stage: Stage): number => stage.sentOf("requestEpoch").length;
+
+  test("when the replicas were silent for a while", () => {
+    const { stage, request } = start();
+    const before = epochsOf(stage);
+    pass(stage, 3_000, []);
+    pass(stage, 800, MEMBERS);
+    stage.answerAll(request);
+    expect([stage.status(request.exchange), epochsOf(stage)]).toEqual([200, before]);
+  });
+
+  test("while its server lacks CPU after that, but does once the server has stopped", () => {
+    const { stage } = start();
+    const before = epochsOf(stage);
+    stage.processor = starving;
+    pass(stage, 3_000, []);
+    pass(stage, 30_000, MEMBERS);
+    expect(epochsOf(stage)).toBe(before);
+    const last = starving(stage.now);
+    stage.processor = () => last;
+    pass(stage, 5_000, MEMBERS);
+    expect(epochsOf(stage)).toBeGreaterThan(before);
+  });
+
+  test("when its change arrives late and is still being tested", () => {
+    const { stage, request } = start();
+    const before = epochsOf(stage);
+    stage.processor = starving;
+    pass(stage, 8_000, MEMBERS);
+    for (const member of MEMBERS) stage.answer(member, request);
+    pass(stage, 4_900, MEMBERS);
+    stage.answerAll(request);
+    expect([stage.status(request.exchange), epochsOf(stage)]).toEqual([200, before]);
   });
 });
 

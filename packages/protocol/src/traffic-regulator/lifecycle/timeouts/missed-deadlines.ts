@@ -4,9 +4,11 @@
 import { weakQuorum } from "../../../quorum.ts";
 import {
   failAttempt,
+  isStarved,
   judgeDeadline,
   judgeLate,
   type Lateness,
+  type LateWork,
   loseAttempt,
   noteMisbehaviour,
   noteStarved,
@@ -31,6 +33,8 @@ const POSTPONED_MAX_MS = 5_000;
 /** A change neither released nor aborted after this long is settled by a new epoch (docs/PROTOCOL.md §4). */
 const STUCK_CHANGE_MS = 5_000;
 const PROBE_AGAIN_MS = 100;
+/** An execution server resends a change for 30 s, and fetches for longer. An older attempt may have been dropped. */
+const RESENT_MS = 30_000;
 
 export function onDeadline(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
@@ -43,14 +47,16 @@ export function onDeadline(regulator: LifecycleContext, request: PendingRequest,
     mastersHeard: regulator.leases.link.isHeard(regulator.step.now, HEARD_WITHIN_MS),
   });
   if (judgement !== "delivered") {
+    attempt.wasUndelivered = true;
+    probe(regulator, attempt.homeMembers);
     if (attempt.sawOutage && isReachable) {
-      retryAfterOutage(regulator, request, attempt);
+      afterOutage(regulator, request, attempt);
       return;
     }
-    probe(regulator, attempt.homeMembers);
+    attempt.outageEndedAt = undefined;
   }
   const isServers = judgement === "held" || judgement === "incomplete";
-  const lateness = isServers ? judgeAttempt(regulator, attempt) : undefined;
+  const lateness = isServers ? judgeLate(regulator, attempt, workOf(regulator, attempt)) : undefined;
   if (isServers && (lateness === undefined || lateness === "starved")) {
     attempt.deadlineAt = regulator.step.now + (lateness ? postpone(regulator, request, attempt) : CPU_PROBE_MS);
     return;
@@ -74,8 +80,10 @@ export function onDeadline(regulator: LifecycleContext, request: PendingRequest,
       });
       return;
     case "delivered":
+      // A change that was late may only just have arrived.
+      attempt.deliveredAt ??= attempt.wasUndelivered ? regulator.step.now : attempt.startedAt;
       attempt.deadlineAt = regulator.step.now + request.deadlineMs;
-      if (regulator.step.now - attempt.startedAt >= STUCK_CHANGE_MS)
+      if (regulator.step.now - attempt.deliveredAt >= STUCK_CHANGE_MS)
         requestEpochChange(
           regulator,
           regulator.leases.placement.domainOf(request.home),
@@ -94,12 +102,11 @@ const DID: Readonly<Record<Lateness, string>> = {
   starved: "waited for a CPU",
 };
 
-const judgeAttempt = (regulator: LifecycleContext, attempt: Attempt): Lateness | undefined =>
-  judgeLate(regulator, attempt, {
-    startedAt: attempt.startedAt,
-    limitMs: attempt.limitMs,
-    isOvertaken: (regulator.leases.servers.get(attempt.server)?.served ?? 0) >= attempt.overtakenAt,
-  });
+const workOf = (regulator: LifecycleContext, attempt: Attempt): LateWork => ({
+  startedAt: attempt.startedAt,
+  limitMs: attempt.limitMs,
+  isOvertaken: (regulator.leases.servers.get(attempt.server)?.served ?? 0) >= attempt.overtakenAt,
+});
 
 /** Lets an attempt that is late through nobody's fault continue. Returns the delay until it is judged again. */
 function postpone(regulator: LifecycleContext, request: PendingRequest, { startedAt }: Attempt): number {
@@ -133,8 +140,21 @@ function awaitWitnesses(regulator: LifecycleContext, attempt: Attempt, isReachab
     regulator.lifecycle.dispatches.add(regulator, server, dispatch);
 }
 
-/** The server may have given up on its change during the outage, so the request runs again in a new epoch. Nobody is blamed. */
-function retryAfterOutage(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
+/**
+ * Members that are busy with a large request fall silent too, and a new epoch would abort that request. So the attempt
+ * gets its timeout once more. If its server has given up on it, it runs again in a new epoch. Nobody is blamed.
+ */
+function afterOutage(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
+  const { now } = regulator.step;
+  attempt.outageEndedAt ??= now;
+  const mayBeDropped = attempt.votes.size > 0 && now - attempt.startedAt >= RESENT_MS;
+  if (
+    !mayBeDropped &&
+    (now - attempt.outageEndedAt < attempt.limitMs || isStarved(regulator, attempt, workOf(regulator, attempt)))
+  ) {
+    attempt.deadlineAt = now + DEADLINE_EXTENSION_MS;
+    return;
+  }
   loseAttempt(regulator, request);
   const domain = regulator.leases.placement.domainOf(request.home);
   if (domain.epoch <= attempt.epoch) requestEpochChange(regulator, domain, "replicas or masters were unavailable");
