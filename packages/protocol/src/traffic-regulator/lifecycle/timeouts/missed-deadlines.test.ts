@@ -58,7 +58,7 @@ describe("a request that waits behind a large one opens no epoch, which would ab
     pass(stage, 3_000, []);
     pass(stage, 800, MEMBERS);
     stage.answerAll(request);
-    expect([stage.status(request.exchange), epochsOf(stage)]).toEqual([200, before]);
+    expect([stage.core.describe(request.requestId)?.log, epochsOf(stage)]).toEqual(["L2", before]);
   });
 
   test("while its server lacks CPU after that, but does once the server has stopped", () => {
@@ -82,7 +82,7 @@ describe("a request that waits behind a large one opens no epoch, which would ab
     for (const member of MEMBERS) stage.answer(member, request);
     pass(stage, 4_900, MEMBERS);
     stage.answerAll(request);
-    expect([stage.status(request.exchange), epochsOf(stage)]).toEqual([200, before]);
+    expect([stage.core.describe(request.requestId)?.log, epochsOf(stage)]).toEqual(["L2", before]);
   });
 });
 
