@@ -18,7 +18,7 @@ export function checkForensics(place, when, needs, filter = {}) {
   let server = "";
   const recorded = check(`the server that ran the attack is recorded ${when}`, needs, async () => {
     const { value: items } = await redoubtJson(place, ["quarantine", "list"]);
-    const attack = items.find(({ operation }) => operation === "import-statement");
+    const attack = items.find(({ operation, client }) => operation === "import-statement" && client === "mallory");
     assert.ok(attack, "the request is quarantined");
     requestId = attack.requestId;
     failedCheck = attack.check;

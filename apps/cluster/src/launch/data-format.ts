@@ -19,7 +19,7 @@ const CHANGES = [
   "the regulator's checkpoints keep idempotency keys, and the folder records its PostgreSQL major version",
   "replicas and masters store requests in batches, and the regulator and the manager keep screening rules and learned signatures (20261227000011_screening_rules)",
   "journals may continue from a snapshot (20261228000038_horizon), and managers on several hosts share a lease (20261228000040_manager_lease)",
-  "the regulator keeps the cause and the sanction of each quarantined request, and since when and from where callers are known",
+  "the regulator keeps the cause and the sanction of each quarantined request, and end users' password hashes are strengthened as they log in",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;
