@@ -61,6 +61,7 @@ export function failAttempt(regulator: AttributionContext, request: PendingReque
     const reason = reasonOf(detector, check);
     request.blame = { detector, check, detail, reason, server, incarnation, attempt: number, reads, direct: true };
     request.failures++;
+    regulator.attribution.guards.attemptFailed(request.record, regulator.step.wall);
     noteAttempt(regulator, request, attempt, { outcome: "failed", check, detail });
     suspect(regulator, request);
     request.disposition = dispositionAfter(regulator, request, failed);

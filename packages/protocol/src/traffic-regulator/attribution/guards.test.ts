@@ -119,3 +119,18 @@ test.each(["journal", "checkpoint"])(
     expect((stage.shadowRuns.at(-1) as Dispatched).ticket.body.regulatorEpoch).toBe(stage.core.epoch);
   },
 );
+
+test("fresh accounts that go on to other operations cost no further server, and honest ones are served there", () => {
+  const site = new Site();
+  site.isStalled = true;
+  const exchanges = [site.send({ as: "first", text: "bad" })];
+  site.work(200);
+  exchanges.push(site.send({ as: "second", operation: "move", text: "bad" }));
+  exchanges.push(...fresh(5).map((as) => site.send({ as, operation: "add" })));
+  site.work(200);
+  site.isStalled = false;
+  site.work(3_000);
+  expect([statusesOf(site, exchanges), site.discards]).toEqual([[403, 403, 200, 200, 200, 200, 200], 1]);
+  site.isStalled = true;
+  expect(site.call({ as: "later", operation: "add" }).status).toBe(200);
+});

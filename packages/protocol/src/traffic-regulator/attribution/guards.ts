@@ -18,6 +18,8 @@ const CALM_PASSES = 8;
 const FAILURES_OF_USER_MAX = 2;
 /** How long an account that is younger than the guard takes the lane, although it is established. @limit Sanctions */
 const NEWCOMER_MS = 3_600_000;
+/** Writes of end users without a record that start with a shadow run, per operation, after an end user's attempt has failed. @limit Sanctions */
+const SAMPLES = 3;
 const GUARDS_MAX = 1_024;
 const REMEMBERED_MAX = 10_000;
 
@@ -43,9 +45,21 @@ export class Guards {
   readonly #guards = new Map<string, Guard>();
   /** Number of requests whose failure is being attributed, by operation. */
   readonly #attributing = new Map<string, number>();
+  /** Whoever has found one defect tries the other operations too. `passes` is by operation. */
+  #sampling: { readonly until: number; readonly passes: Map<string, number> } | undefined;
 
   get isEmpty(): boolean {
-    return this.#guards.size === 0;
+    return this.#guards.size === 0 && !this.#sampling;
+  }
+
+  /** The cause is not known yet. */
+  attemptFailed({ clientId }: Call, wall: number): void {
+    if (isEndUser(clientId)) this.#sampling = { until: wall + GUARD_MS, passes: new Map() };
+  }
+
+  lacksSamples({ operation }: Call, wall: number): boolean {
+    if (this.#sampling && wall >= this.#sampling.until) this.#sampling = undefined;
+    return this.#sampling !== undefined && (this.#sampling.passes.get(operation) ?? 0) < SAMPLES;
   }
 
   of(call: Call, wall: number): Guard | undefined {
@@ -73,6 +87,7 @@ export class Guards {
 
   /** A shadow run has passed. */
   passed(call: Call, wall: number): void {
+    this.#sampling?.passes.set(call.operation, (this.#sampling.passes.get(call.operation) ?? 0) + 1);
     const guard = this.of(call, wall);
     if (!guard) return;
     guard.passes++;
@@ -92,9 +107,9 @@ export class Guards {
 
 /**
  * `if-free`: it takes the lane only if it need not wait. `undecided`: a failure of this operation is not reproduced yet,
- * and the request waits for the result.
+ * and the request waits for the result. `sample`: another operation has failed, and this one gets a place of its own.
  */
-export type LaneNeed = "none" | "if-free" | "required" | "undecided";
+export type LaneNeed = "none" | "if-free" | "required" | "undecided" | "sample";
 
 export function laneNeedOf(regulator: AttributionContext, call: Call): LaneNeed {
   const { guards, breaker, slowdowns } = regulator.attribution;
@@ -112,7 +127,9 @@ export function laneNeedOf(regulator: AttributionContext, call: Call): LaneNeed 
   if (!isEndUser(clientId)) return "none";
   // End users are too many for the unlimited shadow runs that clients get while a circuit is open.
   if (breaker.isSuspect(applicationVersion, operation, wall)) return hasRecord ? "if-free" : "required";
-  return isAttributing && !hasRecord ? "undecided" : "none";
+  if (hasRecord) return "none";
+  if (isAttributing) return "undecided";
+  return guards.lacksSamples(call, wall) && !regulator.application.isReadOnly(operation) ? "sample" : "none";
 }
 
 /** An account that was made during the attack cannot earn a record just by sending requests. */

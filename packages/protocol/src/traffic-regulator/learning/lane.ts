@@ -109,7 +109,8 @@ export function routeOf(regulator: LearningContext, request: PendingRequest): Ro
   }
   const need = needOf(regulator, request);
   if ((need === "required" || need === "if-free") && takePlace(regulator, request)) return "shadow";
-  if (need === "required" || need === "undecided") return wait(regulator, request);
+  if (need === "sample" && takeSamplePlace(regulator, request)) return "shadow";
+  if (need !== "none" && need !== "if-free") return wait(regulator, request);
   if (lane.waiting.size > 0) lane.waiting.delete(request);
   // Screening rules bound their own use of dedicated workers.
   return record.lane === undefined || isLearned ? "ordinary" : "alone";
@@ -125,13 +126,20 @@ function takePlace(regulator: LearningContext, request: PendingRequest): boolean
   const { lane, share } = regulator.learning;
   const { now } = regulator.step;
   if (lane.running.has(request)) return true;
-  const isEstablished = standingOf(regulator, request.record) === "established";
-  if ([...lane.running.values()].some((other) => other.isEstablished === isEstablished)) return false;
+  if (standingOf(regulator, request.record) === "established") return occupy(regulator, request, "established");
   // A request that has had an attempt cannot be shed, so it does not wait out a pause either.
-  if (!isEstablished && now < share.pausedUntil && request.attempt === 0) return false;
+  return (now >= share.pausedUntil || request.attempt > 0) && occupy(regulator, request, "others");
+}
+
+/** Samples are few, so they need no pause, and an attack on another operation cannot crowd them out. */
+const takeSamplePlace = (regulator: LearningContext, request: PendingRequest): boolean =>
+  regulator.learning.lane.running.has(request) || occupy(regulator, request, `sample ${request.record.operation}`);
+
+function occupy({ learning: { lane, share }, step, traffic }: LearningContext, request: PendingRequest, place: string): boolean {
+  if ([...lane.running.values()].some((other) => other.place === place)) return false;
   lane.waiting.delete(request);
-  lane.running.set(request, { ...share.begin(now), isEstablished });
-  regulator.traffic.count("screen.lane");
+  lane.running.set(request, { ...share.begin(step.now), place });
+  traffic.count("screen.lane");
   return true;
 }
 

@@ -35,7 +35,7 @@ export interface Job {
 export interface LaneState {
   /** Since when each has been waiting. */
   readonly waiting: Map<PendingRequest, number>;
-  readonly running: Map<PendingRequest, RunStart & { readonly isEstablished: boolean }>;
+  readonly running: Map<PendingRequest, RunStart & { readonly place: string }>;
   /** Matches of learned signatures that ran in the lane, and those that it let pass to the ordinary path. */
   readonly routes: WeakMap<PendingRequest, "inside" | "skipped">;
   /** By signature and standing: positive while recent matches have mostly passed. */
