@@ -8,6 +8,7 @@ import { normaliseAddress } from "../addresses.ts";
 import { type MalformedSignature, pauseOf, sanctionNotice } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
+import { BACKLOG_MS } from "./load-shedding.ts";
 import { heldResponse, isPastWindow, refuseBelowQuorum, replyResponse } from "../lifecycle/index.ts";
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
@@ -131,12 +132,13 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
 }
 
 function screenCapacity(
-  { logs, settings, attribution, admission, traffic, step }: AdmissionContext,
+  { logs, settings, attribution, admission, leases, traffic, step }: AdmissionContext,
   principal: string,
   address: string,
 ): Refusal | undefined {
   const ownPending = isEndUser(principal) ? undefined : logs.pendingOf(principal);
-  if (admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending))
+  const isExcess = admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending);
+  if (isExcess && !leases.servers.hasFailedSince(step.now - BACKLOG_MS))
     return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
   const pendingMax = Math.min(settings.pendingRequestsMax, attribution.lateness.admissionControl.capacity);
   const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;

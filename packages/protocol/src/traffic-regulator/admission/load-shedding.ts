@@ -10,6 +10,8 @@ const QUEUE_MS = 500;
 const QUEUE_MIN = 256;
 /** A client with a key and fewer pending requests is not the cause, and is admitted anyway. @limit Rate limits */
 const MODEST_CLIENT_PENDING = 16;
+/** Time after an execution server's failure in which only the fixed limits apply. @limit Rate limits */
+export const BACKLOG_MS = 30_000;
 /** Answers are counted in periods of this length. */
 const PERIOD_MS = 500;
 

@@ -22,11 +22,12 @@ export interface AdmissionState {
   readonly spellings: AttackSpellings;
 }
 
-/** What this folder needs besides its own state. It cannot see leases, and starts requests only through `entry`. */
+/** What this folder needs besides its own state. It cannot change leases, and starts requests only through `entry`. */
 export interface AdmissionContext
   extends Pick<BaseContext, "step" | "records" | "traffic" | "dependencies" | "settings" | "application"> {
   readonly admission: AdmissionState;
   readonly logs: RequestLogs;
+  readonly leases: { readonly servers: { hasFailedSince(since: number): boolean } };
   readonly attribution: Pick<AttributionState, "quarantine" | "harmlessCopies" | "inGoodStanding" | "lateness">;
   readonly lifecycle: Pick<LifecycleState, "quorum" | "quota">;
 }

@@ -134,3 +134,18 @@ test("fresh accounts that go on to other operations cost no further server, and 
   site.isStalled = true;
   expect(site.call({ as: "later", operation: "add" }).status).toBe(200);
 });
+
+test("the backlog after a discarded server is not shed, but a later one is", () => {
+  const site = guarded();
+  const refusedOfBurst = (): number => {
+    site.call({ as: "old" });
+    site.work(500);
+    const exchanges = fresh(300).map((as, index) =>
+      site.send({ as, operation: "get", address: `203.0.113.${index % 100}` }),
+    );
+    const refused = statusesOf(site, exchanges).filter((status) => status === 503).length;
+    site.work(30_000);
+    return refused;
+  };
+  expect([refusedOfBurst(), refusedOfBurst()]).toEqual([0, 44]);
+});

@@ -132,10 +132,17 @@ function takePlace(regulator: LearningContext, request: PendingRequest): boolean
 }
 
 /** Samples are few, so they need no pause, and an attack on another operation cannot crowd them out. */
-const takeSamplePlace = (regulator: LearningContext, request: PendingRequest): boolean =>
-  regulator.learning.lane.running.has(request) || occupy(regulator, request, `sample ${request.record.operation}`);
+function takeSamplePlace(regulator: LearningContext, request: PendingRequest): boolean {
+  const { learning, leases, step } = regulator;
+  if (learning.lane.running.has(request)) return true;
+  return !leases.servers.hasBacklog(step.now) && occupy(regulator, request, `sample ${request.record.operation}`);
+}
 
-function occupy({ learning: { lane, share }, step, traffic }: LearningContext, request: PendingRequest, place: string): boolean {
+function occupy(
+  { learning: { lane, share }, step, traffic }: LearningContext,
+  request: PendingRequest,
+  place: string,
+): boolean {
   if ([...lane.running.values()].some((other) => other.place === place)) return false;
   lane.waiting.delete(request);
   lane.running.set(request, { ...share.begin(step.now), place });

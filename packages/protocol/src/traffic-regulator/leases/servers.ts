@@ -43,6 +43,10 @@ export const growCapacity = (server: ExecutionServer): void => {
 
 /** Each strike expires after this long. */
 const STRIKE_MS = 10 * 60_000;
+/** Time after an execution server's failure in which samples and dry runs wait for the backlog. @limit Sanctions */
+const RECOVERY_MS = 8_000;
+/** Requests in progress from which the start of a worker, which takes a core for a moment, would delay clients. */
+const BUSY_FROM = 4;
 const DISCARDED_KEPT_MAX = 1_024;
 
 export interface ChoiceRules {
@@ -124,6 +128,19 @@ export class ExecutionServers {
   /** True if a server that failed after this time has no new process yet. */
   isMissingSince(since: number): boolean {
     return [...this.#strikes].some(([server, times]) => !this.#servers.has(server) && (times.at(-1) ?? 0) > since);
+  }
+
+  get isBusy(): boolean {
+    return this.live.reduce((sum, { running }) => sum + running.size, 0) >= BUSY_FROM;
+  }
+
+  hasFailedSince(since: number): boolean {
+    return [...this.#strikes.values()].some((times) => (times.at(-1) ?? 0) > since);
+  }
+
+  /** True while the requests that arrived during a failover are being served. */
+  hasBacklog(now: number): boolean {
+    return this.isBusy && this.hasFailedSince(now - RECOVERY_MS);
   }
 
   strikes(server: ServerName, now: number): number {

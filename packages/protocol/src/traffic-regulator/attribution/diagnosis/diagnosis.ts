@@ -120,5 +120,7 @@ function run(
   const { operation, clientId: principal, admittedAt: now, seed } = record;
   const applicationVersion = applicationOf(regulator, record).version;
   const order = { operation, inputText, principal, applicationVersion, now, seed, reads, server, group: requestId };
-  startDryRun(regulator, { ...order, withResult: true, keepsReads: true, ...(isReadsOnly && { isReadsOnly }) }, done);
+  // A client with a key is blocked, so its failures are few.
+  const options = { withResult: true, keepsReads: true, yieldsToClients: isEndUser(principal) } as const;
+  startDryRun(regulator, { ...order, ...options, ...(isReadsOnly && { isReadsOnly }) }, done);
 }

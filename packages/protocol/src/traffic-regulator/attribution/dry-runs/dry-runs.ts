@@ -24,6 +24,8 @@ import { retryDryRun } from "./results.ts";
 
 /** Dry runs at a time, besides one replay for a reviewer. @limit Quarantine */
 export const DRY_RUNS_MAX = 2;
+/** How long a dry run that looks for a failure's cause waits for a moment in which the cluster is not busy. @limit Sanctions */
+const YIELD_MS = 1_500;
 const QUEUED_MAX = 256;
 const URGENT_QUEUED_MAX = 8;
 /** Time for the queue, the start of a worker on a busy machine, the test and retries. */
@@ -119,10 +121,19 @@ export function advanceDryRuns(regulator: AttributionContext): void {
   for (const isUrgent of [true, false]) {
     let free = (isUrgent ? 1 : DRY_RUNS_MAX) - countLike(dryRuns.active.values(), isUrgent);
     for (const run of [...dryRuns.queue])
-      if (free > 0 && !run.order.isUrgent === !isUrgent && dispatchDryRun(regulator, run)) free--;
+      if (free > 0 && !run.order.isUrgent === !isUrgent && !mustYield(regulator, run) && dispatchDryRun(regulator, run))
+        free--;
   }
   if (dryRuns.finished.length > 0) dryRuns.wakeAt = now + 1;
   else dryRuns.wakeAt = dryRuns.queue.size + dryRuns.active.size > 0 ? now + POLL_MS : Number.POSITIVE_INFINITY;
+}
+
+/** Clients come first, above all those who have waited through a failover. */
+function mustYield({ leases: { servers }, attribution, step: { now } }: AttributionContext, run: DryRun): boolean {
+  const { yieldsToClients, isReadsOnly } = run.order;
+  if (!yieldsToClients || isReadsOnly) return false;
+  if ([...attribution.dryRuns.active.values()].some(({ order }) => order.yieldsToClients)) return true;
+  return servers.hasBacklog(now) || (servers.isBusy && now - run.orderedAt < YIELD_MS);
 }
 
 function review(regulator: AttributionContext, run: DryRun): void {

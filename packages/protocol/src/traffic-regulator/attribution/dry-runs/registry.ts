@@ -29,6 +29,8 @@ export interface DryRunOrder {
   readonly keepsReads?: boolean;
   /** Skip the handler, and only return the versions that it may read. */
   readonly isReadsOnly?: boolean;
+  /** Such runs go one at a time, and wait a little while the cluster is busy. */
+  readonly yieldsToClients?: boolean;
   /** Run only on this execution server. */
   readonly server?: ServerName;
   /** Never run on these. */
