@@ -11,7 +11,7 @@ const blocksOf = (site: Site) => site.factsOf("hostBlocked").map(({ principal, a
 const attack = (site: Site, call: Call, number = 0) => site.call({ ...call, text: `bad ${number}` });
 
 describe("an end user whose input fails", () => {
-  test("is told what happened and until when, and is still served", () => {
+  test("gets a response that says what happened and until when, and is still served", () => {
     const site = new Site();
     const { status, body } = attack(site, { as: "ann" });
     expect(status).toBe(403);
