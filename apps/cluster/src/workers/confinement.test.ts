@@ -147,7 +147,7 @@ const tries: readonly (readonly [what: string, code: string, act: string, target
     failsWith('await (await load("node:util")).promisify((await load("node:child_process")).exec)("id")'),
     "process",
     // Later versions of Node.js name the shell.
-    /^(id|\/bin\/sh)$/,
+    /(\bid|\/bin\/sh)$/,
   ],
   ["signals another process", failsWith("process.kill(process.ppid, 0)"), "signal", "process"],
   ["reads its environment", 'return process.env.DATABASE_URL ?? "ERR_ACCESS_DENIED";', "environment", "DATABASE_URL"],

@@ -244,6 +244,7 @@ describe("a regulator started from a checkpoint", () => {
         unblocked: 4,
         factsAcknowledged: 4,
         reviewed: 7,
+        cleared: 7,
         admitted: 3,
         holdEnding: 8,
         holdEnded: 8,
