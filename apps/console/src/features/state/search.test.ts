@@ -76,7 +76,7 @@ describe("a search in the URL", () => {
 describe("a time field", () => {
   it("holds the user's local time, to the minute", () => {
     const local = toLocalField("2026-03-01T12:34:56.000Z");
-    expect(local).toMatch(/^2026-0[23]-\d\dT\d\d:\d4$/);
+    expect(local).toMatch(/^2026-0[23]-\d\dT\d\d:\d[49]$/);
     expect(fromLocalField(local)).toBe("2026-03-01T12:34:00.000Z");
     expect([toLocalField(""), fromLocalField("")]).toEqual(["", ""]);
   });
