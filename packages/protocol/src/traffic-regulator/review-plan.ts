@@ -154,7 +154,7 @@ function planSanctions(regulator: RegulatorState, plan: ReviewPlan, entries: rea
 /** A block that is in force keeps its expiry. */
 function planBlock(regulator: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
   if (isSystemPrincipal(entry.clientId)) return;
-  const { principal, address, ...cause } = blockFor(regulator, entry);
+  const { principal, address, ...cause } = blockFor(regulator, entry, "reviewer");
   const isMissing = (kind: "principal" | "address", name: string): boolean =>
     !regulator.attribution.quarantine.hasCause(kind, name, entry.requestId, regulator.step.wall);
   const names = {
@@ -227,7 +227,7 @@ function senderEffects(
   ]);
   const shared = new Set(
     plan.entries
-      .filter((entry) => isAddressShared(regulator, entry))
+      .filter((entry) => isAddressShared(regulator, entry, "reviewer"))
       .map(({ address }) => (isClient ? anonymousPrincipal(address) : address)),
   );
   const now = Math.trunc(regulator.step.wall);

@@ -96,8 +96,9 @@ export class Standings {
   }
 
   /** True if enough of the callers at this address pass `counts`. It is then a proxy, or a network with many users. */
-  isShared(address: string, wall: number, counts: (principal: string) => boolean): boolean {
+  isShared(address: string, wall: number, counts: (principal: string) => boolean, othersMin: number): boolean {
     const others = (this.#addresses.get(address) ?? []).filter(([name, at]) => wall - at < SHARING_MS && counts(name));
+    if (others.length < othersMin) return false;
     return (
       others.length >= SHARING_USERS ||
       others.some(([name]) => !isEndUser(name) || this.of(name, wall) === "established")

@@ -177,6 +177,18 @@ describe("an address", () => {
     expect(site.factsOf("blockWithheld")).toMatchObject([{ address: "198.51.100.7", isShared: true }]);
   });
 
+  test.each<[Call["as"][], boolean]>([
+    [[BOB], true],
+    [[BOB, "ann"], false],
+  ])("that %j called from is blocked by a reviewer's confirmation: %s", (others, isBlocked) => {
+    const site = new Site();
+    for (const as of others) site.call({ as });
+    const preview = { kind: "confirm", requestIds: [attack(site, { as: ALICE }).body.requestId] } as const;
+    site.message("configuration-manager-1", { kind: "readLog", query: "q", log: "L3", limit: 0, preview });
+    const senders = expect.arrayContaining([expect.objectContaining({ name: "198.51.100.7", isBlocked })]);
+    expect(site.sentOf("logPage").at(-1)?.message).toMatchObject({ effects: { senders } });
+  });
+
   test("is not protected by the attacker's own requests, a fresh account, or a client that left yesterday", () => {
     const site = new Site();
     site.call({ as: BOB });

@@ -27,27 +27,36 @@ export function isClientExempt(regulator: AttributionContext, principal: string)
   return address !== undefined && isAddressExempt(regulator, address);
 }
 
+/** A reviewer sees a preview of the block, so one other caller at the address does not prevent it. */
+const OTHERS_MIN = { regulator: 1, reviewer: 2 } as const;
+type Decider = keyof typeof OTHERS_MIN;
+
 /** True if a block of this sender's address would lock out other callers in good standing. */
-export function isAddressShared({ attribution, step: { wall } }: AttributionContext, sender: Sender): boolean {
+export function isAddressShared(
+  { attribution, step: { wall } }: AttributionContext,
+  sender: Sender,
+  by: Decider,
+): boolean {
   const { standings, quarantine, recognised } = attribution;
   const counts = (other: string): boolean =>
     other !== sender.clientId && !quarantine.isPrincipalBlocked(other, wall) && !recognised.has(other);
-  return standings.isShared(sender.address, wall, counts);
+  return standings.isShared(sender.address, wall, counts, OTHERS_MIN[by]);
 }
 
 /** Anonymous callers at one address are one principal. */
-const standsForOthers = (regulator: AttributionContext, sender: Sender): boolean =>
-  anonymousAddressOf(sender.clientId) !== undefined && isAddressShared(regulator, sender);
+const standsForOthers = (regulator: AttributionContext, sender: Sender, by: Decider = "regulator"): boolean =>
+  anonymousAddressOf(sender.clientId) !== undefined && isAddressShared(regulator, sender, by);
 
 /** The block for this request, without the names that are exempt or shared. An end user's address is never blocked. */
-export function blockFor(regulator: AttributionContext, entry: QuarantinedRecord): Block {
+export function blockFor(regulator: AttributionContext, entry: QuarantinedRecord, by: Decider = "regulator"): Block {
   const { clientId: principal, address, requestId, reason } = entry;
   const blockMs = regulator.wanted?.blockMs ?? BLOCK_MS;
   const lengthMs =
     anonymousAddressOf(principal) === undefined ? blockMs : Math.min(blockMs || Infinity, ANONYMOUS_MS_MAX);
-  const keepsAddress = isEndUser(principal) || isAddressExempt(regulator, address) || isAddressShared(regulator, entry);
+  const keepsAddress =
+    isEndUser(principal) || isAddressExempt(regulator, address) || isAddressShared(regulator, entry, by);
   return {
-    ...(isClientExempt(regulator, principal) || standsForOthers(regulator, entry) ? {} : { principal }),
+    ...(isClientExempt(regulator, principal) || standsForOthers(regulator, entry, by) ? {} : { principal }),
     ...(keepsAddress ? {} : { address }),
     requestId,
     reason,
