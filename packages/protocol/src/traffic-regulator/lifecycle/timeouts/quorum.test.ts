@@ -37,6 +37,15 @@ describe("when quorum is lost", () => {
     expect(stage.core.logs.L3).toBe(1);
   });
 
+  test("members that fall silent over a large request get 30 s", () => {
+    const stage = stageAtWork();
+    stage.dispatch("alice", { object: "a", rows: "x".repeat(60_000) });
+    passWith(stage, 29_000, [], true);
+    expect(stage.core.isBelowQuorum).toBe(false);
+    passWith(stage, 2_000, [], true);
+    expect(stage.core.isBelowQuorum).toBe(true);
+  });
+
   test("new requests get 503 at once and are not admitted; a retry of an admitted one gets 503 too", () => {
     const stage = stageAtWork();
     stage.dispatch("alice", { object: "a" }, { key: "k" });

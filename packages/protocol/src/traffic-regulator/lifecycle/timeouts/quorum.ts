@@ -15,6 +15,9 @@ import type { LifecycleContext } from "../state.ts";
 export const STALLED_MS = 2_500;
 /** A settlement may take this long on a saturated cluster in which all members answer and the masters decide. */
 const SLOW_SETTLEMENT_MS = 10_000;
+/** A member answers nothing while it parses and checks a large change, which on a saturated machine can take this long. */
+const LARGE_CHANGE_MS = 30_000;
+const LARGE_INPUT_LENGTH = 16_384;
 const PING_MS = 500;
 /** A longer gap between two checks means that the regulator itself was paused, and could hear nobody. */
 const PAUSE_MS = 1_000;
@@ -53,7 +56,9 @@ export function watchQuorum(regulator: LifecycleContext): void {
   if (now - quorum.checkedAt > PAUSE_MS) quorum.resumedAt = now;
   quorum.checkedAt = now;
   const hasListened = wasMissing || now - quorum.resumedAt >= STALLED_MS / 2;
-  quorum.isMissing = stalledMs >= STALLED_MS && hasListened && isQuorumMissing(regulator);
+  const isStalled =
+    stalledMs >= LARGE_CHANGE_MS || (stalledMs >= STALLED_MS && (wasMissing || !hasLargeAttempt(regulator)));
+  quorum.isMissing = isStalled && hasListened && isQuorumMissing(regulator);
   if (quorum.isMissing && !wasMissing) for (const request of logs.inProgress()) answerBelowQuorum(regulator, request);
 }
 
@@ -74,6 +79,12 @@ export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: Lifecy
 export function noteRelease({ lifecycle: { quorum }, step: { now } }: LifecycleContext): void {
   quorum.progressAt = now;
   quorum.isMissing = false;
+}
+
+function hasLargeAttempt({ logs }: LifecycleContext): boolean {
+  for (const { attempt, record } of logs.inProgress())
+    if (attempt > 0 && record.inputText.length >= LARGE_INPUT_LENGTH) return true;
+  return false;
 }
 
 function isQuorumMissing(regulator: LifecycleContext): boolean {
