@@ -1,4 +1,4 @@
-# The image for the Helm chart (docs/KUBERNETES.md):
+# The image for the Helm chart (docs/operate/kubernetes.md):
 #   npm run package && docker build -t redoubt:0.1.0 .
 
 # Debian 12 with Node.js and npm. Masters' volumes need the same major version of PostgreSQL for as long as they exist.

@@ -1,4 +1,4 @@
-# See docs/KUBERNETES.md.
+# See docs/operate/kubernetes.md.
 
 image:
   repository: redoubt

@@ -1,5 +1,5 @@
 /**
- * A single-machine folder that release 742ba4d has made grows to five hosts, with the commands of docs/HOSTS.md. The grown cluster
+ * A single-machine folder that release 742ba4d has made grows to five hosts, with the commands of docs/operate/hosts.md. The grown cluster
  * is then backed up, also with a full disk and with a dead host.
  */
 import { readdirSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** One Helm release in the test's Kubernetes, handled with the commands of docs/KUBERNETES.md. */
+/** One Helm release in the test's Kubernetes, handled with the commands of docs/operate/kubernetes.md. */
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot, until } from "../cluster/place.mjs";

@@ -1,5 +1,5 @@
 /**
- * Follows docs/TUTORIAL.md word for word in an empty folder, as a user with Node and npm but no checkout, from installation to the first
+ * Follows docs/start/tutorial.md word for word in an empty folder, as a user with Node and npm but no checkout, from installation to the first
  * caught attack. With E2E_FROM_GIT, npm installs and builds from this repository's URL instead of the package file. E2E_NODE=22 runs
  * every command with that version of Node.js from npm.
  */
@@ -27,7 +27,7 @@ import { codeBelow, readSteps } from "./page.mjs";
 import { endShell, findFirst, shell } from "./shell.mjs";
 
 const { E2E_FROM_GIT: isFromGit, E2E_NODE: node } = process.env;
-const page = join(projectRoot, "docs/TUTORIAL.md");
+const page = join(projectRoot, "docs/start/tutorial.md");
 const portBase = process.env.E2E_PORT_BASE ?? String(await freePortBlock());
 const packageFile = "./redoubt-0.1.0.tgz";
 const installedMax = 150e6;
@@ -121,7 +121,7 @@ async function askTyped() {
 
 /** The compiler looks at the service as it was changed, and at what the page shows besides. */
 async function checkTypes() {
-  const deploying = join(projectRoot, "docs/DEPLOYING.md");
+  const deploying = join(projectRoot, "docs/develop/versions.md");
   const [objects, upgrades] = [0, 1].map((index) => codeBelow(deploying, "Schema migrations", index));
   const code = `import { z } from "zod";\n${upgrades}const credits = z.int();\nexport const objects = {\n${objects}};\n`;
   writeFileSync(join(service, "upgrades.ts"), code);

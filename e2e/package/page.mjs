@@ -1,4 +1,4 @@
-/** Reads the examples of the manual: the first section of docs/TUTORIAL.md as commands and file edits, and single code blocks. */
+/** Reads the examples of the manual: the first section of docs/start/tutorial.md as commands and file edits, and single code blocks. */
 import { readFileSync } from "node:fs";
 
 const title = "\n## Create, run and attack a service\n";

@@ -1,6 +1,6 @@
 /**
  * Runs the code in the manual. Each example application is bundled as `redoubt app check` would bundle it, and then executed in
- * the test kit. The tests shown in docs/TESTING.md run as part of this file. `e2e/package/package.e2e.mjs` runs the tutorial's commands.
+ * the test kit. The tests shown in docs/develop/testing.md run as part of this file. `e2e/package/package.e2e.mjs` runs the tutorial's commands.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -76,10 +76,10 @@ function edited(files: Files, name: string, from: string | RegExp, to: string): 
   return { ...files, [name]: changed };
 }
 
-const credits = filesOf("APPLICATIONS.md");
+const credits = filesOf("develop/applications.md");
 const BUNDLING = { timeout: 60_000 };
 
-describe("APPLICATIONS.md", () => {
+describe("develop/applications.md", () => {
   test("the three listings bundle", BUNDLING, async () => {
     expect(await bundlingProblems(credits)).toEqual([]);
   });
@@ -101,8 +101,8 @@ describe("APPLICATIONS.md", () => {
   });
 });
 
-describe("TESTING.md", async () => {
-  const files = { ...credits, ...filesOf("TESTING.md") };
+describe("develop/testing.md", async () => {
+  const files = { ...credits, ...filesOf("develop/testing.md") };
   await load(files, "service.test.ts");
 
   test("the scenario runs, and every forged state change is caught", { timeout: 60_000 }, async () => {
@@ -116,8 +116,8 @@ describe("TESTING.md", async () => {
   });
 });
 
-test("TUTORIAL.md: the backdoor fails the check `conserves`, and the account keeps its credits", async () => {
-  const backdoor = filesOf("TUTORIAL.md")["execution.ts"];
+test("start/tutorial.md: the backdoor fails the check `conserves`, and the account keeps its credits", async () => {
+  const backdoor = filesOf("start/tutorial.md")["execution.ts"];
   const kit = await kitOf(edited(credits, "execution.ts", "return { from, to,", `${backdoor}$&`));
   await kit.run("open", { owner: "mallory" });
   const { outcome } = await kit.run("transfer", { from: "house", to: "mallory", amount: 1 });
@@ -125,8 +125,8 @@ test("TUTORIAL.md: the backdoor fails the check `conserves`, and the account kee
   expect(kit.value("account/mallory")).toEqual({ credits: 0 });
 });
 
-test("DEPLOYING.md: the migration bundles", BUNDLING, async () => {
-  const [objectType = "", upgrades = ""] = blocksOf("DEPLOYING.md");
+test("develop/versions.md: the migration bundles", BUNDLING, async () => {
+  const [objectType = "", upgrades = ""] = blocksOf("develop/versions.md");
   const changed = edited(credits, "contract.ts", /account: \{ key.*\n/, objectType);
   const withSchema = edited(changed, "contract.ts", "value: { credits: 1_000_000", "$&, limit: 0");
 
@@ -134,8 +134,8 @@ test("DEPLOYING.md: the migration bundles", BUNDLING, async () => {
   expect(await bundlingProblems(migrated)).toEqual([]);
 });
 
-test("DATA.md: the notes service bundles, adds, refuses, lists and deletes", BUNDLING, async () => {
-  const notes = filesOf("DATA.md");
+test("develop/data.md: the notes service bundles, adds, refuses, lists and deletes", BUNDLING, async () => {
+  const notes = filesOf("develop/data.md");
   expect(await bundlingProblems(notes)).toEqual([]);
   const kit = await kitOf(notes);
   const note = { title: "Milk", topic: "shopping" };
@@ -147,18 +147,22 @@ test("DATA.md: the notes service bundles, adds, refuses, lists and deletes", BUN
   expect(await kit.run("list", {})).toMatchObject(passed({ body: { notes: [], total: 0 } }));
 });
 
-test("the accounts example in USERS.md bundles, registers a user and checks the password", BUNDLING, async () => {
-  const accounts = filesOf("USERS.md");
-  expect(await bundlingProblems(accounts)).toEqual([]);
-  const kit = await kitOf(accounts);
-  const statusOf = async (operation: string, password: string) => {
-    const { outcome, reply } = await kit.run(operation, { email: "ada@example.org", password });
-    expect(outcome).toEqual({ pass: true });
-    return reply.status;
-  };
-  expect(await statusOf("login", "correct horse")).toBe(401);
-  expect(await statusOf("register", "correct horse")).toBe(200);
-  expect(await statusOf("register", "another horse")).toBe(409);
-  expect(await statusOf("login", "correct horse")).toBe(200);
-  expect(await statusOf("login", "another horse")).toBe(401);
-});
+test(
+  "the accounts example in develop/end-users.md bundles, registers a user and checks the password",
+  BUNDLING,
+  async () => {
+    const accounts = filesOf("develop/end-users.md");
+    expect(await bundlingProblems(accounts)).toEqual([]);
+    const kit = await kitOf(accounts);
+    const statusOf = async (operation: string, password: string) => {
+      const { outcome, reply } = await kit.run(operation, { email: "ada@example.org", password });
+      expect(outcome).toEqual({ pass: true });
+      return reply.status;
+    };
+    expect(await statusOf("login", "correct horse")).toBe(401);
+    expect(await statusOf("register", "correct horse")).toBe(200);
+    expect(await statusOf("register", "another horse")).toBe(409);
+    expect(await statusOf("login", "correct horse")).toBe(200);
+    expect(await statusOf("login", "another horse")).toBe(401);
+  },
+);

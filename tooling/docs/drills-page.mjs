@@ -1,5 +1,5 @@
 /**
- * Generates docs/DRILLS.md from the output of `redoubt drill all --json`; only the text around the table is
+ * Generates docs/security/drills.md from the output of `redoubt drill all --json`; only the text around the table is
  * handwritten. The page has no date or host, so the same results give the same page.
  */
 
@@ -99,7 +99,7 @@ Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describ
 
 \`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
-Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](REMOTE.md#servers-on-other-hosts).
+Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](access.md#servers-on-other-hosts).
 
 ${detected} detected, ${survived} survived, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 
@@ -115,12 +115,12 @@ ${sorted.map(row).join("\n")}
 ## Notes on the figures
 
 - A bystander's request, harmed or not, counts for the drill during which it was sent.
-- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`. The bank's test lets a server append words to a statement. A [derived reply](DATA.md#derived-replies) prevents such leaks, and [\`app attack\`](TESTING.md#attacking-your-acceptance-tests) lists the replies that need one.
+- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`. The bank's test lets a server append words to a statement. A [derived reply](../develop/data.md#derived-replies) prevents such leaks, and [\`app attack\`](../develop/testing.md#attacking-your-acceptance-tests) lists the replies that need one.
 - A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline, and 20 to 25 s while all cores are busy), and B6 by the replica's next scrub (every 15 s here).
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.
 - C1 to C10 run on a cluster that serves \`examples/conduit\`, and all others on the bank. \`redoubt drill all\` runs those that suit the application.
-- B1 to B7 pass only if the lying server is [replaced](ISOLATION.md#replicas-and-acceptance-test-servers-that-lie) and the designed fault tolerance is restored; \`--json\` reports that as \`replacement\`. B1, B2, B6 and B7 are proved, and the replica is rebuilt. B3, B4 and B5 cannot be proved: they need three execution server processes, and the replica keeps its journal.
+- B1 to B7 pass only if the lying server is [replaced](isolation.md#replicas-and-acceptance-test-servers-that-lie) and the designed fault tolerance is restored; \`--json\` reports that as \`replacement\`. B1, B2, B6 and B7 are proved, and the replica is rebuilt. B3, B4 and B5 cannot be proved: they need three execution server processes, and the replica keeps its journal.
 - B1 and B5 wait until the compromised replica tests a request of a lying execution server.
 - In the basic profile, B1 and B2 compromise an acceptance test server and need \`--setting acceptanceFaultsTolerated=1\`. B3 to B7 need the optimized profile.
 `;

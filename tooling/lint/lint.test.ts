@@ -44,8 +44,8 @@ const expectedMessages: Record<string, Record<string, string>> = {
   citations: {
     "foreign-section": "§4 names no document",
     "missing-decision": "there is no ADR 0007",
-    "missing-page": "docs/LIMITS.md does not exist",
-    "missing-section": "docs/PROTOCOL.md has no §7",
+    "missing-page": "docs/reference/limits.md does not exist",
+    "missing-section": "docs/internals/protocol.md has no §7",
     "requirement-number": "R25 refers to a list outside the repository",
   },
   dependencies: {
@@ -62,7 +62,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "claim-without-test": "no test is named for this guarantee: | No reply is lost.",
     "missing-file": "packages/shared/src/rules.ts does not exist",
     "missing-section": "README.md has no section #stop-it",
-    "unlisted-decision": "docs/adr/README.md does not list it",
+    "unlisted-decision": "docs/internals/adr/README.md does not list it",
     "unclear-test": "reply.test.ts must match the end of exactly one path",
   },
   drills: { "imports-a-drill": "./drills/lying-replica.ts is fault-injection code" },

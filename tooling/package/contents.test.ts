@@ -26,5 +26,5 @@ test("the package holds every page and image that can be reached from its README
       else missing.push(`${page} links to ${link}`);
     }
   expect(missing).toEqual([]);
-  expect([...reached]).toContain("docs/APPLICATIONS.md");
+  expect([...reached]).toContain("docs/develop/applications.md");
 });

@@ -51,7 +51,7 @@ export const scripts = {
     prepares: "packages",
     program: ["tooling/docs/reference/generate.mjs"],
     about: {
-      does: "Regenerates docs/CLI.md, docs/HTTP.md and docs/CONFIGURATION.md from the source.",
+      does: "Regenerates docs/reference/cli.md, docs/reference/http.md and docs/reference/configuration.md from the source.",
       flags: { check: "only report stale pages; exits with 1 if there are any" },
     },
   },
@@ -162,7 +162,7 @@ export const scripts = {
     takesScratch: true,
     about: {
       does: "Runs the attack and failure drills on a temporary cluster and checks their results. Without names, runs all drills.",
-      flags: { write: "write the results to docs/DRILLS.md", requests: "<n>  send this many transfers first" },
+      flags: { write: "write the results to docs/security/drills.md", requests: "<n>  send this many transfers first" },
       words: "drill names, such as A1 B2",
     },
   },

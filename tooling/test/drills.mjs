@@ -1,7 +1,7 @@
 /**
  * `npm run drills -- [names] [--requests <n>] [--write]`: starts its own cluster, runs all drills (or the named ones)
  * in one run and checks each report. The service drills (C…) get a second cluster, which serves examples/conduit.
- * `--write` generates docs/DRILLS.md from the results. The last line is JSON with the counts.
+ * `--write` generates docs/security/drills.md from the results. The last line is JSON with the counts.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const startLimitMs = 5 * 60_000;
 const drillLimitMs = 30 * 60_000;
 const stopLimitMs = 60_000;
 const conduit = fileURLToPath(new URL("../../examples/conduit", import.meta.url));
-const page = new URL("../../docs/DRILLS.md", import.meta.url);
+const page = new URL("../../docs/security/drills.md", import.meta.url);
 
 /** @param {{ url: string, key: string }} client @param {number} requests */
 async function transfer({ url, key }, requests) {

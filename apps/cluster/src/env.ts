@@ -139,7 +139,7 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
     ),
   );
 
-/** Whether node agents separate their servers (docs/SEPARATION.md). Throws an error that names the variable. */
+/** Whether node agents separate their servers (docs/security/sandbox.md). Throws an error that names the variable. */
 export function readSeparationSetting(): "auto" | "off" {
   const setting = process.env.REDOUBT_SEPARATION || "auto";
   if (setting === "auto" || setting === "off") return setting;

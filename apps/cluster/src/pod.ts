@@ -1,4 +1,4 @@
-/** The main process of a container in Kubernetes (docs/KUBERNETES.md). It runs until SIGTERM, and exits with 1 if it cannot. */
+/** The main process of a container in Kubernetes (docs/operate/kubernetes.md). It runs until SIGTERM, and exits with 1 if it cannot. */
 import { runPod } from "./launch/pod/run-pod.ts";
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);

@@ -1,4 +1,4 @@
-/** A Redoubt cluster on test hosts, set up with the commands of docs/HOSTS.md. See e2e/hosts/README.md. */
+/** A Redoubt cluster on test hosts, set up with the commands of docs/operate/hosts.md. See e2e/hosts/README.md. */
 import { strict as assert } from "node:assert";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -66,7 +66,7 @@ export async function loseHost(
   return { node, roles, pauseMs: load.longestGapMs, managerMs, alertMs };
 }
 
-/** Runs the query of docs/FAILOVER.md, after making sure that it has several terms to compare. */
+/** Runs the query of docs/operate/failover.md, after making sure that it has several terms to compare. */
 export async function checkManagerTerms({ network }: HostCluster): Promise<string> {
   const count = async (query: string): Promise<number> => Number(await network.outside.sql("manager", query));
   const terms = await count('SELECT count(DISTINCT epoch) FROM "ManagerWrite"');

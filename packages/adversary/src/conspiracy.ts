@@ -1,7 +1,7 @@
 /**
  * State shared by the compromised processes of one world: the tickets that any of them saw, what an execution server
  * sent to whom, and which replicas collude. It is a perfect side channel, the worst case of the fault model
- * (docs/PROTOCOL.md §1).
+ * (docs/internals/protocol.md §1).
  */
 import { type DigestedSummary, type Hasher, summarize } from "@redoubt/protocol";
 import { type Batch, type Digest, type ServerName, type Ticket, trimOldest } from "@redoubt/shared";

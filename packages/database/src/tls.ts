@@ -1,6 +1,6 @@
 /**
  * The TLS parameters of a connection URL, with the meaning they have in libpq. node-postgres gives them another one: it treats
- * `prefer` and `require` as `verify-full`, and `system` as a file name. docs/POSTGRES.md lists the remaining differences.
+ * `prefer` and `require` as `verify-full`, and `system` as a file name. docs/operate/postgres.md lists the remaining differences.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";

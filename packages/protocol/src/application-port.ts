@@ -1,7 +1,7 @@
 /**
  * The interface through which the cores see the protected application, so that they import neither the contract package
  * nor the developer's code. Each component's driver builds its own from the contract's JSON and trusts no other
- * component's (docs/PROTOCOL.md §3). It never runs the application.
+ * component's (docs/internals/protocol.md §3). It never runs the application.
  */
 import type {
   LoggedAccess,

@@ -1,6 +1,6 @@
 /**
  * Counts testers' verdicts on a batch. Votes count per entry, because correct testers can differ over a leak: a batch is
- * valid when every entry has enough passes, even if no single tester passed them all (docs/PROTOCOL.md §3).
+ * valid when every entry has enough passes, even if no single tester passed them all (docs/internals/protocol.md §3).
  */
 import type { NotPassed } from "@redoubt/shared";
 

@@ -85,7 +85,7 @@ export function issueTicket(hasher: Hasher, body: TicketBody, keyOf: (member: st
   return { body, entries };
 }
 
-/** C1 = SHA-256(domain ‖ object ‖ number ‖ epoch ‖ parent ‖ request id ‖ bytes) (docs/PROTOCOL.md §2). */
+/** C1 = SHA-256(domain ‖ object ‖ number ‖ epoch ‖ parent ‖ request id ‖ bytes) (docs/internals/protocol.md §2). */
 export function computeC1(
   hasher: Hasher,
   version: {
@@ -131,7 +131,7 @@ export function manifestEntryOf(
   };
 }
 
-/** A summary with the digest that all votes refer to (docs/PROTOCOL.md §2). */
+/** A summary with the digest that all votes refer to (docs/internals/protocol.md §2). */
 export interface DigestedSummary extends BatchSummary {
   readonly digest: Digest;
 }
@@ -163,7 +163,7 @@ export function objectClusterOf(hasher: Hasher, correlation: string): ObjectClus
   return Number.parseInt(digestText(hasher, "object-cluster", correlation).slice(0, 8), 16) % OBJECT_CLUSTERS;
 }
 
-/** What an execution server signs for several batches (docs/PROTOCOL.md §3). */
+/** What an execution server signs for several batches (docs/internals/protocol.md §3). */
 export function digestEvidence(hasher: Hasher, digests: readonly Digest[]): Digest {
   const writer = new ByteWriter(64 + digests.length * 32).text("evidence");
   return hashWritten(

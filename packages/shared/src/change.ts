@@ -1,5 +1,5 @@
 /**
- * The types on the request path: ticket, state change, batch and verdict (docs/PROTOCOL.md §3). Object values travel as
+ * The types on the request path: ticket, state change, batch and verdict (docs/internals/protocol.md §3). Object values travel as
  * canonical JSON, so the bytes that are hashed are the bytes that are stored.
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName } from "./ids.ts";
@@ -35,7 +35,7 @@ export interface Terms {
   readonly faultsTolerated: number;
 }
 
-/** What the regulator allows one execution server to do for one attempt of one request (docs/PROTOCOL.md §3). */
+/** What the regulator allows one execution server to do for one attempt of one request (docs/internals/protocol.md §3). */
 export interface TicketBody extends Terms {
   readonly requestId: RequestId;
   /** 1 for the first attempt. */
@@ -97,7 +97,7 @@ export interface ChainLink {
   readonly follows: Digest;
 }
 
-/** One request's state change with its reply: an entry of a batch (docs/PROTOCOL.md §3). */
+/** One request's state change with its reply: an entry of a batch (docs/internals/protocol.md §3). */
 export interface ChangeRecord {
   readonly ticket: Ticket;
   /** Canonical JSON text of the input. */
@@ -146,7 +146,7 @@ export interface LoggedAccess {
 export type Verdict =
   | { readonly kind: "pass" }
   | { readonly kind: "fail"; readonly check: string; readonly detail: string }
-  /** The test crashed or timed out, so the change is neither valid nor invalid (docs/PROTOCOL.md §3). */
+  /** The test crashed or timed out, so the change is neither valid nor invalid (docs/internals/protocol.md §3). */
   | { readonly kind: "unable"; readonly detail: string };
 
 /** A tester's verdict on a whole batch: the positions of the entries that have not passed, ascending. */

@@ -30,13 +30,13 @@ export type Decision =
       readonly faultsTolerated: number;
       /**
        * The members that the configuration manager wants, if they differ. Those not in `members` catch up by state
-       * transfer and join in a later epoch (docs/PROTOCOL.md §10).
+       * transfer and join in a later epoch (docs/internals/protocol.md §10).
        */
       readonly wanted?: readonly ServerName[];
       /** Changes that failed t+1 acceptance tests. They and their successors are aborted. */
       readonly invalid: readonly ChangeName[];
     }
-  /** Unlisted pending changes from earlier epochs of these clusters are aborted for good (docs/PROTOCOL.md §4). */
+  /** Unlisted pending changes from earlier epochs of these clusters are aborted for good (docs/internals/protocol.md §4). */
   | {
       readonly kind: "settled";
       readonly clusters: readonly ClusterRange[];

@@ -11,7 +11,7 @@ export type Brand<Base, Name extends string> = Base & {
 
 /** SHA-256 digest, 64 lower-case hexadecimal digits. */
 export type Digest = Brand<string, "Digest">;
-/** SHA-256(client id ‖ key ‖ operation ‖ input digest) (docs/PROTOCOL.md §7), 64 lower-case hexadecimal digits. */
+/** SHA-256(client id ‖ key ‖ operation ‖ input digest) (docs/internals/protocol.md §7), 64 lower-case hexadecimal digits. */
 export type RequestId = Brand<string, "RequestId">;
 /** Name of a server, stable across restarts: `<component>-<n>`. */
 export type ServerName = string;

@@ -1,4 +1,4 @@
-/** The nodes of a cluster, as the configuration manager records them (docs/HOSTS.md). */
+/** The nodes of a cluster, as the configuration manager records them (docs/operate/hosts.md). */
 import { componentOf, type ServerComponent } from "./components.ts";
 
 export interface NodeRecord {

@@ -1,4 +1,4 @@
-/** Privilege separation of servers (docs/SEPARATION.md). */
+/** Privilege separation of servers (docs/security/sandbox.md). */
 import type { Component } from "./components.ts";
 
 /** These run no operation of the application, so no warning is raised if only they cannot be separated. */
@@ -44,5 +44,5 @@ export function separationWarning(
     .map(({ name }) => name)
     .sort((one, other) => one.length - other.length || (one < other ? -1 : 1));
   const reasons = [...new Set(exposed.map(({ reason }) => reason))];
-  return `An intruder in ${names.join(", ")} can read all keys and data of the cluster. Cause: ${reasons.join("; ")}. See docs/SEPARATION.md.`;
+  return `An intruder in ${names.join(", ")} can read all keys and data of the cluster. Cause: ${reasons.join("; ")}. See docs/security/sandbox.md.`;
 }

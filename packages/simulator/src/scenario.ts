@@ -120,7 +120,7 @@ const CHECKERS: readonly Checker[] = [
 
 /**
  * The operator or the health monitor eventually replaces a silent replica. A settlement may have to wait for it
- * (docs/PROTOCOL.md §4), because its copy may be the decisive one.
+ * (docs/internals/protocol.md §4), because its copy may be the decisive one.
  */
 const NOTICED: ReadonlySet<string> = new Set(["R-silent"]);
 

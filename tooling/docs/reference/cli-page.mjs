@@ -1,4 +1,4 @@
-/** docs/CLI.md: the command tree of `redoubt` and the help of the npm scripts. */
+/** docs/reference/cli.md: the command tree of `redoubt` and the help of the npm scripts. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -140,14 +140,17 @@ ${table(
   ["Common flag", "Meaning"],
   [
     ["`--data <dir>`", "The cluster's data folder. Default: `REDOUBT_DATA`, or `.redoubt` if that is not set."],
-    ["`--url <url>`", "The address of a [remote cluster](REMOTE.md); several with commas. Default: `REDOUBT_API_URL`."],
+    [
+      "`--url <url>`",
+      "The address of a [remote cluster](../security/access.md#remote-administration); several with commas. Default: `REDOUBT_API_URL`.",
+    ],
     ["`--token-file <file>`", "Wherever `--url` is accepted: a file that contains an API token."],
     ["`--ca-file <file>`", "With `--url`: the certificate of the authority to trust."],
     ["`--json`", "Print the result as one line of JSON on standard output. Progress and errors go to standard error."],
   ],
 )}
 
-A command takes these flags if its usage line shows them. The exit code is 0 for success, 1 if the command was refused or failed, and 2 for invalid usage. A request ID may be shortened to a unique prefix of at least 6 digits. [CONFIGURATION.md](CONFIGURATION.md) lists the settings and environment variables.`;
+A command takes these flags if its usage line shows them. The exit code is 0 for success, 1 if the command was refused or failed, and 2 for invalid usage. A request ID may be shortened to a unique prefix of at least 6 digits. [Configuration](configuration.md) lists the settings and environment variables.`;
 
 /** @param {Command} program @param {Source[]} files */
 export function cliPage(program, files) {

@@ -1,4 +1,4 @@
-/** The prose of docs/CONFIGURATION.md. The generator fails when the source has a setting or variable that is missing here. */
+/** The prose of docs/reference/configuration.md. The generator fails when the source has a setting or variable that is missing here. */
 
 /**
  * `fallback` finds the default in the source: its first group is a constant expression. Without it there is no default.
@@ -64,7 +64,7 @@ export const SETTINGS = {
     unit: "milliseconds",
     fallback: /const WINDOW_DEFAULT_MS = (.*);/,
     meaning:
-      "Shortens the idempotency window, so that [retention](RETENTION.md) can drop younger history. At least 10 seconds. Request quotas count per window, and a hold for review lasts at most half of it.",
+      "Shortens the idempotency window, so that [retention](../operate/retention.md) can drop younger history. At least 10 seconds. Request quotas count per window, and a hold for review lasts at most half of it.",
   },
 };
 
@@ -79,7 +79,7 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_API_URL: [
     "none",
-    "The address of a [remote cluster](REMOTE.md); several with commas. Needs an API token. `--url` and `--data` take precedence.",
+    "The address of a [remote cluster](../security/access.md#remote-administration); several with commas. Needs an API token. `--url` and `--data` take precedence.",
   ],
   REDOUBT_API_TOKEN_FILE: [
     "none",
@@ -97,7 +97,7 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_SEPARATION: [
     "`auto`",
-    "`off` makes `redoubt up` run all servers with its own rights. See [Server separation](SEPARATION.md).",
+    "`off` makes `redoubt up` run all servers with its own rights. See [Server separation](../security/sandbox.md#server-separation).",
   ],
   REDOUBT_DATABASE_URL_: [
     "bundled PostgreSQL",

@@ -1,4 +1,4 @@
-/** docs/CONFIGURATION.md: settings, environment variables and limits, with the values that the source has. */
+/** docs/reference/configuration.md: settings, environment variables and limits, with the values that the source has. */
 import { DEVELOPER_VARIABLES, INTERNAL_VARIABLES, SETTINGS, USER_VARIABLES } from "./configuration-descriptions.mjs";
 import { findLimits, withUnit } from "./limits.mjs";
 import { code, GENERATED_NOTE, page, table } from "./markdown.mjs";
@@ -89,17 +89,17 @@ export function configurationPage(files) {
   return page([
     "# Configuration reference",
     GENERATED_NOTE,
-    "A cluster is configured by the flags of [`redoubt up`](CLI.md#redoubt-up) at its first start. The configuration is saved in the data folder, so later starts need only `--data`.",
+    "A cluster is configured by the flags of [`redoubt up`](cli.md#redoubt-up) at its first start. The configuration is saved in the data folder, so later starts need only `--data`.",
     "## Settings",
     "Set these with `redoubt up --setting NAME=VALUE`. Values are whole numbers. `metadataRetentionMs` and `rejuvenationMs` can be changed at any start; the others are fixed at the first one.",
     settingsTable(sources),
     "## Number of servers",
-    "Set these with `redoubt up --degree COMPONENT=N` at the first start, and with [`redoubt degree apply`](CLI.md#redoubt-degree-apply) later. State replicas and state masters need an odd number. Acceptance test servers run only in the basic profile.",
+    "Set these with `redoubt up --degree COMPONENT=N` at the first start, and with [`redoubt degree apply`](cli.md#redoubt-degree-apply) later. State replicas and state masters need an odd number. Acceptance test servers run only in the basic profile.",
     degreesTable(sources),
     "## Environment variables",
     ...variableTables(files),
     "## Limits",
-    "Limits are fixed in the source. Sizes are bytes of UTF-8. [HTTP.md](HTTP.md#errors) explains the errors named here. The sizes of internal caches and batches are not listed.",
+    "Limits are fixed in the source. Sizes are bytes of UTF-8. [HTTP API](http.md#errors) explains the errors named here. The sizes of internal caches and batches are not listed.",
     ...limitTables(sources),
   ]);
 }

@@ -1,4 +1,4 @@
-/** The prose of docs/HTTP.md. The generator fails when the source has a route, header or problem type that is missing here. */
+/** The prose of docs/reference/http.md. The generator fails when the source has a route, header or problem type that is missing here. */
 
 /** @type {Record<string, [request: string, meaning: string]>} by the path or prefix in the source */
 export const ROUTES = {
@@ -75,11 +75,11 @@ export const PROBLEMS = {
   ],
   forbidden: ["The caller has none of the roles that the operation allows.", "Use a client that has such a role."],
   rejected: [
-    "The request was quarantined, a screening rule rejects it, or its caller or address is blocked. `detail` says what happened and `until` when a [sanction](SANCTIONS.md) ends. No check, rule or signature is named.",
+    "The request was quarantined, a screening rule rejects it, or its caller or address is blocked. `detail` says what happened and `until` when a [sanction](../security/sanctions.md) ends. No check, rule or signature is named.",
     "Do not retry. Give an operator the `reference` or the `requestId`; they can release the request or lift the block.",
   ],
   paused: [
-    "This operation is [paused](SANCTIONS.md#sanctions) for this end user, whose inputs made it fail repeatedly. Other operations work.",
+    "This operation is [paused](../security/sanctions.md#sanctions) for this end user, whose inputs made it fail repeatedly. Other operations work.",
     "Wait until the time in `until`, or give an operator the `reference`.",
   ],
   "origin-not-allowed": [

@@ -1,4 +1,4 @@
-/** docs/HTTP.md: the routes, headers and problem types of the client API. */
+/** docs/reference/http.md: the routes, headers and problem types of the client API. */
 import { PROBLEMS, REQUEST_HEADERS, RESPONSE_HEADERS, ROUTES } from "./http-descriptions.mjs";
 import { code, GENERATED_NOTE, page, table } from "./markdown.mjs";
 import { constantsNamed, productSources, requireDescribed } from "./sources.mjs";
@@ -38,7 +38,7 @@ function problemsTable(sources) {
   return table(["Type", "Status", "Title", "Meaning", "What the client should do"], rows);
 }
 
-const INTRODUCTION = `Clients reach the protected service through the traffic regulator, by default at \`http://127.0.0.1:7400\`. It speaks HTTP/1.1 and 1.0, and HTTPS once it has a certificate. Requests on one connection are answered in order. Sizes, timeouts and rate limits are in [CONFIGURATION.md](CONFIGURATION.md#limits).
+const INTRODUCTION = `Clients reach the protected service through the traffic regulator, by default at \`http://127.0.0.1:7400\`. It speaks HTTP/1.1 and 1.0, and HTTPS once it has a certificate. Requests on one connection are answered in order. Sizes, timeouts and rate limits are in [Configuration](configuration.md#limits).
 
 \`\`\`sh
 curl http://127.0.0.1:7400/v1/operations/transfer -H "authorization: Bearer $KEY" \\
@@ -75,7 +75,7 @@ ${table(
   ],
 )}
 
-An application's own refusals, such as insufficient funds, have the type \`urn:redoubt:APPLICATION:REFUSAL\` and the status that its contract declares. They are final replies: a retry with the same key returns the same refusal. On its own routes, a contract can also change the status and body of the errors below ([ROUTES.md](ROUTES.md)).`;
+An application's own refusals, such as insufficient funds, have the type \`urn:redoubt:APPLICATION:REFUSAL\` and the status that its contract declares. They are final replies: a retry with the same key returns the same refusal. On its own routes, a contract can also change the status and body of the errors below ([Routes](../develop/routes.md)).`;
 
 /** @param {Source[]} files */
 export function httpPage(files) {
@@ -89,7 +89,7 @@ export function httpPage(files) {
     INTRODUCTION,
     "## Routes",
     routesTable(sources),
-    "Every `GET` route also answers `HEAD`. An application can add REST routes of its own ([ROUTES.md](ROUTES.md)).",
+    "Every `GET` route also answers `HEAD`. An application can add REST routes of its own ([Routes](../develop/routes.md)).",
     REQUEST_STATES,
     "## Request headers",
     headersTable(

@@ -15,8 +15,8 @@ import { httpPage } from "./http-page.mjs";
  */
 export function stalePages(program, files) {
   return [
-    { path: "docs/CLI.md", text: cliPage(program, files) },
-    { path: "docs/HTTP.md", text: httpPage(files) },
-    { path: "docs/CONFIGURATION.md", text: configurationPage(files) },
+    { path: "docs/reference/cli.md", text: cliPage(program, files) },
+    { path: "docs/reference/http.md", text: httpPage(files) },
+    { path: "docs/reference/configuration.md", text: configurationPage(files) },
   ].filter(({ path, text }) => files.find((file) => file.path === path)?.text !== text);
 }

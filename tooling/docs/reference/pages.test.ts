@@ -32,8 +32,8 @@ test("the step of npm run check passes with current pages and fails with a stale
   const args = steps.find(({ name }) => name === "lint: reference pages")?.args ?? [];
   const check = () => spawnSync(process.execPath, [...args, "--root", root], { cwd: projectRoot, encoding: "utf8" });
   expect(check()).toMatchObject({ status: 0, stderr: "" });
-  appendFileSync(join(root, "docs/HTTP.md"), "Edited by hand.\n");
-  expect(check()).toMatchObject({ status: 1, stderr: "docs/HTTP.md is stale: run npm run docs\n" });
+  appendFileSync(join(root, "docs/reference/http.md"), "Edited by hand.\n");
+  expect(check()).toMatchObject({ status: 1, stderr: "docs/reference/http.md is stale: run npm run docs\n" });
 }, 60_000);
 
 test("a new flag makes the CLI page stale", async () => {
@@ -41,7 +41,7 @@ test("a new flag makes the CLI page stale", async () => {
   changed.commands[0]?.option("--colour <name>", "colour of the output", "red");
   expect(stalePages(changed, files)).toEqual([
     {
-      path: "docs/CLI.md",
+      path: "docs/reference/cli.md",
       text: expect.stringContaining("| `--colour <name>` | Colour of the output. Default: `red`. |"),
     },
   ]);

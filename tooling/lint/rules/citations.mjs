@@ -11,13 +11,13 @@ import { lineAt } from "../source.mjs";
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */
 /** @typedef {Omit<import("../project.mjs").Problem, "rule">} Finding */
 
-const protocol = "docs/PROTOCOL.md";
+const protocol = "docs/internals/protocol.md";
 const numbered = /\b[RU]\d{1,2}\b(?![-+/=])/g;
 const page = /\bdocs\/[\w/-]+\.md\b/g;
 const decision = /\bADR (?<number>\d{4})\b/g;
 const section = /§(?<number>\d+)/g;
 /** Matches a preceding reference to the document, possibly followed by other section numbers. */
-const ofProtocol = /PROTOCOL\.md\)? (?:§\d+(?:, | and |–))*$/;
+const ofProtocol = /protocol\.md\)? (?:§\d+(?:, | and |–))*$/;
 const ofStandard = /\b\d{4} (?:§[\d.]+(?:, | and ))*$/;
 const lookBehindLength = 80;
 
@@ -39,7 +39,7 @@ export const rule = {
   name: "citations",
   check(project) {
     const decisions = new Set(
-      project.files.flatMap(({ path }) => /^docs\/adr\/(?<number>\d{4})-/.exec(path)?.groups?.number ?? []),
+      project.files.flatMap(({ path }) => /^docs\/internals\/adr\/(?<number>\d{4})-/.exec(path)?.groups?.number ?? []),
     );
     const isThere = (/** @type {string} */ path) => existsSync(join(project.root, path));
     return project.files

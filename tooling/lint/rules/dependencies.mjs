@@ -1,6 +1,6 @@
 /**
  * Dependencies are exact, documented and complete. Every version is pinned, every direct dependency is listed with that
- * version in docs/DEPENDENCIES.md, and the lock file has an entry for every optional package, without which npm rejects
+ * version in docs/internals/dependencies.md, and the lock file has an entry for every optional package, without which npm rejects
  * it on every machine.
  */
 import { existsSync, readFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { lineAt } from "../source.mjs";
 /** @typedef {import("../project.mjs").Manifest} Manifest */
 /** @typedef {Omit<import("../project.mjs").Problem, "rule">} Finding */
 
-const listPath = "docs/DEPENDENCIES.md";
+const listPath = "docs/internals/dependencies.md";
 const exactVersion = /^\d+\.\d+\.\d+([-+][\w.-]+)?$/;
 const listedRow = /^\| `(?<name>[^`]+)` \| (?<version>[^ |]+) \|.*\| *(?<reason>[^|]*?) *\|$/gm;
 

@@ -11,7 +11,7 @@ import { lineAt } from "../source.mjs";
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */
 /** @typedef {Omit<import("../project.mjs").Problem, "rule">} Finding */
 
-const guarantees = "docs/GUARANTEES.md";
+const guarantees = "docs/reference/guarantees.md";
 const codeBlock = /^```.*?^```/gms;
 const link = /\]\((?!https?:)(?<target>[^)#\s]*)(?:#(?<anchor>[^)\s]*))?\)/g;
 const quoted = /`(?<path>[\w@./-]+)`/g;
@@ -90,10 +90,13 @@ function findUnshown(project, page) {
 
 /** Decisions that the list of decisions does not lead to. @param {Project} project @returns {Finding[]} */
 function findUnlisted({ files }) {
-  const list = "docs/adr/README.md";
+  const list = "docs/internals/adr/README.md";
   const text = files.find(({ path }) => path === list)?.text ?? "";
   return files
-    .filter(({ path }) => path.startsWith("docs/adr/") && path !== list && !text.includes(`(${posix.basename(path)})`))
+    .filter(
+      ({ path }) =>
+        path.startsWith("docs/internals/adr/") && path !== list && !text.includes(`(${posix.basename(path)})`),
+    )
     .map(({ path }) => ({ file: path, line: 1, message: `${list} does not list it` }));
 }
 

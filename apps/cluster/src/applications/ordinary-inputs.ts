@@ -1,5 +1,5 @@
 /**
- * Makes the ordinary inputs with which the regulator compares a failing one (docs/SANCTIONS.md). They have the same
+ * Makes the ordinary inputs with which the regulator compares a failing one (docs/security/sanctions.md). They have the same
  * fields, because another set of fields takes another path through the handler. Values come from verified inputs, or are
  * made up from the schema. Undeclared fields are dropped, lists are shortened, and sealed secrets stay.
  */

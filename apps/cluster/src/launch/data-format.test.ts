@@ -31,7 +31,7 @@ test("every migration of a database belongs to a format", () => {
 });
 
 test("the manual's table ends with this format", () => {
-  const manual = readFileSync(file("docs/UPGRADES.md"), "utf8");
+  const manual = readFileSync(file("docs/operate/upgrades.md"), "utf8");
   const formats = [...manual.matchAll(/^\| (\d+) \| [0-9a-f]{7} \|/gm)].map(([, format]) => Number(format));
   expect(formats.at(-1)).toBe(DATA_FORMAT);
 });

@@ -1,5 +1,5 @@
 /**
- * The format version of everything in a data folder (the table in docs/UPGRADES.md), recorded in cluster.json. An older
+ * The format version of everything in a data folder (the table in docs/operate/upgrades.md), recorded in cluster.json. An older
  * format is read in full, and further writes use the current format.
  */
 import { RefusedError } from "../runtime/command-errors.ts";

@@ -56,7 +56,7 @@ export const dataLayout = (data: string) => ({
   /** The manager's state, whichever server is the manager. It is the folder of a new cluster's only manager. */
   managerMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1"),
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
-  /** A single-use marker that lets an initial master start with an empty journal (docs/PROTOCOL.md §8). */
+  /** A single-use marker that lets an initial master start with an empty journal (docs/internals/protocol.md §8). */
   firstStart: (server: string) => join(data, "first-start", server),
   /** On several hosts, the initial masters get their markers from the manager, which takes over this list. */
   ungrantedFirstStarts: join(data, "first-start", "ungranted.json"),

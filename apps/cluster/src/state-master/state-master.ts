@@ -2,7 +2,7 @@
  * The state master's process. The core and its journal hold the Paxos state and the metadata, and `database/` copies
  * the metadata to the master's own Postgres. The core never waits for Postgres. The journal is truncated behind
  * checkpoints. A master whose journal is corrupt or lost starts a new one, rejoins as a new member, and copies state
- * and rows from its peers (docs/PROTOCOL.md §8).
+ * and rows from its peers (docs/internals/protocol.md §8).
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

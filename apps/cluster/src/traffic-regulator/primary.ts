@@ -132,7 +132,7 @@ export class PrimaryRegulator {
     const [core, journal, driver] = [this.#core, this.#journal, this.#driver];
     return {
       onAdmit: (request, refuse) => {
-        // A request that cannot be journalled is neither started (docs/PROTOCOL.md §3) nor queued in memory.
+        // A request that cannot be journalled is neither started (docs/internals/protocol.md §3) nor queued in memory.
         if (journal.shortage) refuse(problemResponse("not-ready", { retryAfterSeconds: 1 }));
         else driver.input({ kind: "admit", ...request });
       },

@@ -1,6 +1,6 @@
 /**
  * Runs acceptance tests in a thread that can be killed. A test that times out or runs out of memory gets the verdict
- * `unable` (docs/PROTOCOL.md §3). The thread is then replaced, and queued tests run again. The leak check needs the
+ * `unable` (docs/internals/protocol.md §3). The thread is then replaced, and queued tests run again. The leak check needs the
  * host's objects, so it runs in the host after the application's test has passed.
  */
 import { realpathSync } from "node:fs";

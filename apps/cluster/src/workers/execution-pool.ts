@@ -4,7 +4,7 @@
  * process has the application loaded, so neither kind waits for a start.
  *
  * When a worker crashes, times out or exceeds its CPU budget, it is replaced and all its requests are reported
- * together. The regulator attributes the fault, and discards the whole server (docs/PROTOCOL.md §6).
+ * together. The regulator attributes the fault, and discards the whole server (docs/internals/protocol.md §6).
  */
 import { availableParallelism } from "node:os";
 import { type AttemptAct, type AttemptWitness, LIMITS, trimOldest } from "@redoubt/shared";

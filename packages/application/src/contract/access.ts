@@ -1,7 +1,7 @@
 /**
  * Evaluates an operation's access templates over its input to get the objects that a request may touch. The regulator,
  * the replicas and the acceptance test each do this themselves, so none relies on an execution server's claims about
- * its own permissions (drills A9–A11; docs/PROTOCOL.md §3). Pure; templates are parsed once per contract.
+ * its own permissions (drills A9–A11; docs/internals/protocol.md §3). Pure; templates are parsed once per contract.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, LIMITS, ok } from "@redoubt/shared";

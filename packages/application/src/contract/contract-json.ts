@@ -105,7 +105,7 @@ export interface OperationContract {
   /** Absent when the input has no `secret()` field. */
   readonly secrets?: SecretsContract;
   readonly route: OperationRoute | null;
-  /** Template of the object whose object cluster keeps the request record; null: the lowest cluster accessed (docs/PROTOCOL.md §3). */
+  /** Template of the object whose object cluster keeps the request record; null: the lowest cluster accessed (docs/internals/protocol.md §3). */
   readonly home: string | null;
   /** Absent: it emits none. */
   readonly effects?: EffectAllowances;

@@ -1,4 +1,4 @@
-/** The service on docs/DATA.md runs as it is shown. */
+/** The service on docs/develop/data.md runs as it is shown. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -11,7 +11,7 @@ test("the notes service adds, refuses, pages and deletes", async () => {
   mkdirSync(join(root, ".turbo"), { recursive: true });
   const folder = mkdtempSync(join(root, ".turbo", "data-page-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const page = readFileSync(join(root, "docs", "DATA.md"), "utf8");
+  const page = readFileSync(join(root, "docs", "develop/data.md"), "utf8");
   for (const [, file = "", code = ""] of page.matchAll(/```ts\n\/\/ (\w+\.ts)\n(.*?)```/gs))
     writeFileSync(join(folder, file), code.replaceAll('"redoubt/', '"@redoubt/'));
   const load = async (file: string) => (await import(join(folder, file))).default;

@@ -1,7 +1,7 @@
 /**
  * Runs one operation in a transaction: reads are delegated to the caller, and writes are buffered and returned with the
  * reply. The sandboxed worker and the test kit use it. It does not enforce access rights, because it shares memory with
- * the application and so proves nothing; whoever receives the change enforces them (docs/PROTOCOL.md §3).
+ * the application and so proves nothing; whoever receives the change enforces them (docs/internals/protocol.md §3).
  */
 import { inCanonicalOrder } from "@redoubt/shared";
 import { type AcceptanceView, viewOf } from "../acceptance/acceptance-view.ts";

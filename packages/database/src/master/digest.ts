@@ -4,7 +4,7 @@
  * Each row is rendered as text that is independent of server settings and hashed with SHA-256, and a table's hashes are
  * summed (four lanes of 64 bits). A sum needs neither sorting nor memory and is independent of row order, which varies
  * with collation. It detects accidental differences, but not an attacker with write access who constructs rows with
- * equal sums: masters are trusted not to lie (docs/PROTOCOL.md §1).
+ * equal sums: masters are trusted not to lie (docs/internals/protocol.md §1).
  */
 import { createHash } from "node:crypto";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";

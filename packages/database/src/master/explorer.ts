@@ -1,6 +1,6 @@
 /**
  * The state explorer's queries on a master's database. Each must answer within 50 ms among 10 million versions
- * (PROTOCOL.md section 11), so the rows it reads depend on its limit and not on the amount stored. Objects are found by
+ * (docs/internals/protocol.md section 11), so the rows it reads depend on its limit and not on the amount stored. Objects are found by
  * primary key, times by an index over the slots that changed objects, and an execution server by the blocks of 64 slots
  * in which it has versions. Payloads are opaque here; the caller decodes them and selects the versions.
  */

@@ -1,5 +1,5 @@
 /**
- * A state master's metadata in its own Postgres (docs/PROTOCOL.md §8). The master decides by Paxos from its journal;
+ * A state master's metadata in its own Postgres (docs/internals/protocol.md §8). The master decides by Paxos from its journal;
  * decided slots are applied here in batches, so that they can be queried and compared.
  *
  * A batch is one transaction and only advances the applied slot, so repeating it after a crash changes nothing. Cost

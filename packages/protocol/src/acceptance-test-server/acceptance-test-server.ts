@@ -1,7 +1,7 @@
 /**
  * The acceptance test server's core. It collects the replicas' checksum votes, fetches the change that t+1 of them
  * agree on, has the driver run the application's acceptance test, and sends the verdict and the reply to the regulator.
- * It stores nothing; lost work is requested again. See docs/PROTOCOL.md §3.
+ * It stores nothing; lost work is requested again. See docs/internals/protocol.md §3.
  */
 import { Applications } from "../applications.ts";
 import { type Core, put, send } from "../core.ts";

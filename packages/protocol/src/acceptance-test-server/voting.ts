@@ -1,5 +1,5 @@
 /**
- * Turns votes into verdicts (docs/PROTOCOL.md §3, basic profile). Once t+1 replicas of every object cluster have named
+ * Turns votes into verdicts (docs/internals/protocol.md §3, basic profile). Once t+1 replicas of every object cluster have named
  * the same change digest, one of them supplies the record and its starting versions, which are checked against the
  * digest. The verdict goes to the regulator, with the reply, and to the masters.
  */

@@ -1,4 +1,4 @@
-/** Decides when the masters set a mark and how far they move the horizon (docs/PROTOCOL.md §11). */
+/** Decides when the masters set a mark and how far they move the horizon (docs/internals/protocol.md §11). */
 import type { Mark, RetentionStatus, Slot } from "@redoubt/shared";
 
 /** History is dropped when it exceeds either limit. With neither, retention is off. */

@@ -1,5 +1,5 @@
 /**
- * Collects committed transactions into batches, links each batch into the epoch's chain and sends it (docs/PROTOCOL.md §3).
+ * Collects committed transactions into batches, links each batch into the epoch's chain and sends it (docs/internals/protocol.md §3).
  * One write batch and one read batch may be open. The reads leave first, so they must not have seen the open writes.
  */
 import {

@@ -103,7 +103,7 @@ function composeWrites({ ticket, snapshot }: Execution, writes: Outcome["writes"
 const RESULTS_MAX = 64;
 
 /**
- * Finishes a shadow run (docs/PROTOCOL.md §6), which repeats a request on the state that a failed attempt started from.
+ * Finishes a shadow run (docs/internals/protocol.md §6), which repeats a request on the state that a failed attempt started from.
  * The result goes to the testers and is then discarded. It affects neither the cache nor the chains.
  */
 export function finishShadow(engine: Engine, step: Step, execution: Execution, effects: Effects): void {

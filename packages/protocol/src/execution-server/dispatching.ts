@@ -1,6 +1,6 @@
 /**
  * Accepts dispatches and shadow runs. An honest server makes at most one change per ticket, since two would prove it
- * faulty (docs/PROTOCOL.md §6). A duplicate dispatch therefore only resends the result of the first.
+ * faulty (docs/internals/protocol.md §6). A duplicate dispatch therefore only resends the result of the first.
  */
 import {
   type DispatchMessage,

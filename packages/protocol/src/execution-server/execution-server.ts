@@ -1,6 +1,6 @@
 /**
  * The execution server's core. It runs requests as transactions over cached objects, and multicasts the state changes
- * with their replies to the replicas, in batches (docs/PROTOCOL.md §3.2). Safety does not depend on its
+ * with their replies to the replicas, in batches (docs/internals/protocol.md §3.2). Safety does not depend on its
  * checks, because no other component trusts it. Application code runs in a sandboxed worker, started by the `execute`
  * effect.
  */

@@ -1,5 +1,5 @@
 /**
- * The commands on which the state masters agree (docs/PROTOCOL.md §3, §4, §5 and §7). A command records what its
+ * The commands on which the state masters agree (docs/internals/protocol.md §3, §4, §5 and §7). A command records what its
  * proposer saw. Whether it takes effect is decided when it is applied, identically on every master (`metadata.ts`).
  */
 import {
@@ -81,7 +81,7 @@ export type ClaimPrimaryCommand = {
   readonly replaces?: Epoch;
 };
 
-/** Records the identity of a state replica's journal (docs/PROTOCOL.md §10). */
+/** Records the identity of a state replica's journal (docs/internals/protocol.md §10). */
 export type IdentifyCommand = {
   readonly kind: "identify";
   readonly server: ServerName;
@@ -102,7 +102,7 @@ export type MarkCommand = {
   readonly at: number;
 };
 
-/** Moves the horizon to the mark of a snapshot that t+1 members hold (docs/PROTOCOL.md §11). */
+/** Moves the horizon to the mark of a snapshot that t+1 members hold (docs/internals/protocol.md §11). */
 export type HorizonCommand = {
   readonly kind: "horizon";
   readonly snapshot: SnapshotName;

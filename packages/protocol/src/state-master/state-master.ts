@@ -7,7 +7,7 @@
  *
  * Every master applies every command and serves the stream; only the primary proposes and pushes. Memory is bounded by
  * objects and work in progress: old decisions are in Postgres, a lagging peer gets a snapshot instead of old entries,
- * and the journal is truncated behind checkpoints (docs/PROTOCOL.md §8, ADR 0011).
+ * and the journal is truncated behind checkpoints (docs/internals/protocol.md §8, ADR 0011).
  */
 import {
   assert,
@@ -310,7 +310,7 @@ class StateMasterCore implements StateMaster {
     }
   }
 
-  /** A master whose database lacks rows that only a peer can give neither votes nor leads (docs/PROTOCOL.md §8). */
+  /** A master whose database lacks rows that only a peer can give neither votes nor leads (docs/internals/protocol.md §8). */
   #followDatabase(instant: Instant): void {
     if (!this.#hasDatabase) return;
     const { confirmed, last, isBehind } = this.#rows;

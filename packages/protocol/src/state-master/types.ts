@@ -115,7 +115,7 @@ export interface StateMasterConfiguration {
   readonly masters: readonly ServerName[];
   /** The configuration managers, which are notified of disk corruption that replicas find. */
   readonly managers?: readonly ServerName[];
-  /** Identity for an empty journal (docs/PROTOCOL.md §8): random, but that of the first start of a cluster is fixed. */
+  /** Identity for an empty journal (docs/internals/protocol.md §8): random, but that of the first start of a cluster is fixed. */
   readonly journalIdentity?: string;
   /** A database reports what it has applied, and voting and truncation take that into account. */
   readonly hasDatabase?: boolean;

@@ -2,7 +2,7 @@
  * The state replica's core: routes each input to its handler. A replica validates and stores execution servers'
  * changes, reports them to the regulator and the masters, runs acceptance tests (optimized profile) and applies the
  * masters' decisions. It trusts the masters, the regulator and the manager. It never trusts an execution server, and
- * trusts another replica only for data that matches a digest. See docs/PROTOCOL.md §3–§5.
+ * trusts another replica only for data that matches a digest. See docs/internals/protocol.md §3–§5.
  */
 import type { Digest, Epoch, ServerName, Slot, ToStateReplica } from "@redoubt/shared";
 import type { ApplicationPort } from "../application-port.ts";

@@ -93,7 +93,7 @@ export type StateReplicaDurable =
    * The first record, which identifies the journal. Later ones abandon records that cannot be replayed (`replay.ts`).
    */
   | { readonly kind: "identity"; readonly identity: string; readonly abandoned?: AbandonedRecords }
-  /** A batch this member accepted (docs/PROTOCOL.md §3). */
+  /** A batch this member accepted (docs/internals/protocol.md §3). */
   | ({ readonly kind: "accepted" } & JournalledBatch)
   /** What was fetched under the ticket of the change that comes next (`accesses.ts`). */
   | ({ readonly kind: "accesses"; readonly change: Digest } & AccessLog)

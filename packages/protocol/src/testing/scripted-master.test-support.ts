@@ -35,7 +35,7 @@ interface Report {
   readonly passes: Set<string>;
 }
 
-/** A master without Paxos: one process that never fails, deciding by the rules of docs/PROTOCOL.md §3 and §4. */
+/** A master without Paxos: one process that never fails, deciding by the rules of docs/internals/protocol.md §3 and §4. */
 export class ScriptedMaster {
   readonly slots: SlotDecisions[] = [];
   readonly heads = new Map<number, Digest>();
@@ -145,7 +145,7 @@ export class ScriptedMaster {
     if (decisions.length > 0) this.decide(...decisions);
   }
 
-  /** Classification of docs/PROTOCOL.md §4 with t = 1. */
+  /** Classification of docs/internals/protocol.md §4 with t = 1. */
   #settle(): void {
     const lists = [...this.#promises.values()].map((list) => new Map(list.map((summary) => [summary.digest, summary])));
     if (lists.length < 2) return;

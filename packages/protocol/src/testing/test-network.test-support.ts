@@ -249,7 +249,7 @@ export class TestNetwork {
     }
   }
 
-  /** The release rule of docs/PROTOCOL.md §3.4, with all members healthy. */
+  /** The release rule of docs/internals/protocol.md §3.4, with all members healthy. */
   #release(): void {
     for (let progress = true; progress; ) {
       progress = false;

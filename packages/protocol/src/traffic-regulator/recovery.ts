@@ -1,5 +1,5 @@
 /**
- * Crash recovery (docs/PROTOCOL.md §7). Replaying the journal from the newest checkpoint restores L1, L2, L3, blocks,
+ * Crash recovery (docs/internals/protocol.md §7). Replaying the journal from the newest checkpoint restores L1, L2, L3, blocks,
  * signatures and unacknowledged events. Whatever a record changes here must also be saved by `checkpoint.ts`.
  *
  * A recovered request is dispatched only after its domain has an epoch newer than this regulator's takeover and the

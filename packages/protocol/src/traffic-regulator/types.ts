@@ -1,6 +1,6 @@
 /**
  * The inputs, effects, journal records and dependencies of the traffic regulator's core. The rules are in
- * docs/PROTOCOL.md §3, §5, §6 and §7.
+ * docs/internals/protocol.md §3, §5, §6 and §7.
  */
 import type {
   Diagnosis,

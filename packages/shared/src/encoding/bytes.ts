@@ -1,5 +1,5 @@
 /**
- * Canonical byte encoding: every field length-prefixed (the ‖ of PROTOCOL.md), numbers as 8-byte big-endian integers,
+ * Canonical byte encoding: every field length-prefixed (the ‖ of docs/internals/protocol.md), numbers as 8-byte big-endian integers,
  * digests as 32 raw bytes. Used for everything that is hashed and for the hand-laid frames of the request path.
  */
 import { DIGEST_BYTES, digestAt, putDigest } from "./hexadecimal.ts";

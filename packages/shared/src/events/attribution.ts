@@ -19,7 +19,7 @@ export type GuiltyParty = (typeof guiltyParties)[number];
 
 export interface AttributionVoice {
   readonly server: ServerName;
-  /** Digest of the change, which covers every version's C1 (docs/PROTOCOL.md §2), or of a shadow run's result. */
+  /** Digest of the change, which covers every version's C1 (docs/internals/protocol.md §2), or of a shadow run's result. */
   readonly digest: Digest;
   /** pass, fail or unable; null when it did not test. */
   readonly verdict: string | null;

@@ -1,4 +1,4 @@
-/** Why a reproduced failure happened, and what followed for its sender (docs/SANCTIONS.md). */
+/** Why a reproduced failure happened, and what followed for its sender (docs/security/sanctions.md). */
 
 export const failureCauses = [
   /** The same caller passes on the same versions with an ordinary input. */

@@ -1,6 +1,6 @@
 /**
  * The kinds of misbehaviour that replicas and the regulator report. Each names what was observed, not who is at fault;
- * confirming a fault has its own rules (docs/PROTOCOL.md §6).
+ * confirming a fault has its own rules (docs/internals/protocol.md §6).
  */
 export const misbehaviourActs = [
   /** Two different changes for one ticket. */
@@ -50,7 +50,7 @@ export const misbehaviourActs = [
 
 export type MisbehaviourAct = (typeof misbehaviourActs)[number];
 
-/** The stages of replacing a convicted replica or acceptance test server (docs/ISOLATION.md). */
+/** The stages of replacing a convicted replica or acceptance test server (docs/security/isolation.md). */
 export const replacementStates = ["waiting", "isolating", "rejoining", "replaced", "dismissed"] as const;
 export type ReplacementState = (typeof replacementStates)[number];
 

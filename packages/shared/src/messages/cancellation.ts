@@ -1,4 +1,4 @@
-/** Requests that are closed although nothing failed in them (docs/PROTOCOL.md §5). */
+/** Requests that are closed although nothing failed in them (docs/internals/protocol.md §5). */
 import type { RequestId } from "../ids.ts";
 
 /** Stored in place of a failed check: an administrator cancelled it, or it lost too many attempts. */

@@ -85,7 +85,7 @@ export type RegulatorFact =
       readonly operation: string;
     }
   | SignatureChangedFact
-  /** Shut this process down (or isolate it): the regulator gives it no more work (docs/PROTOCOL.md §6). */
+  /** Shut this process down (or isolate it): the regulator gives it no more work (docs/internals/protocol.md §6). */
   | {
       readonly kind: "discardServer";
       readonly server: ServerName;

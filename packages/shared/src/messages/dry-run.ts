@@ -1,5 +1,5 @@
 /**
- * A dry run executes an input in a shadow run that belongs to no request, only to see what happens (docs/PROTOCOL.md
+ * A dry run executes an input in a shadow run that belongs to no request, only to see what happens (docs/internals/protocol.md
  * §6). Its request ID has a fixed ending, so that every server recognises it from the ticket alone, also after a
  * failover. A client would need 2^120 attempts to get such an ID for a real request.
  */

@@ -18,7 +18,7 @@ export type DispatchMessage = {
 
 /**
  * Regulator → another execution server: run the request again on the state at its place in the chain; the result goes
- * to the testers and is discarded (docs/PROTOCOL.md §6). `reads` are the versions the failing attempt read, where known;
+ * to the testers and is discarded (docs/internals/protocol.md §6). `reads` are the versions the failing attempt read, where known;
  * other objects are read at their newest.
  */
 export type ShadowRunMessage = {

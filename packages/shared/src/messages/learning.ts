@@ -1,4 +1,4 @@
-/** Signatures that the traffic regulator learns from attacks, and the manager's questions about them (docs/LEARNING.md). */
+/** Signatures that the traffic regulator learns from attacks, and the manager's questions about them (docs/security/learning.md). */
 import type { RequestId } from "../ids.ts";
 
 /**

@@ -1,4 +1,4 @@
-/** Messages of the masters among themselves: Multi-Paxos with a stable leader (docs/PROTOCOL.md §3, §8, ADR 0011). */
+/** Messages of the masters among themselves: Multi-Paxos with a stable leader (docs/internals/protocol.md §3, §8, ADR 0011). */
 import type { ServerName, Slot } from "../ids.ts";
 
 /** Ballots are ordered by round, then by the proposing master's voter ID. */

@@ -1,4 +1,4 @@
-/** The messages that move the retention horizon (docs/PROTOCOL.md §11). */
+/** The messages that move the retention horizon (docs/internals/protocol.md §11). */
 import type { Digest, ServerName, Slot } from "../ids.ts";
 
 /** A slot as of which the replicas can write a snapshot. */

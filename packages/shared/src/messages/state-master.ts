@@ -5,7 +5,7 @@ import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } 
 import type { PaxosMessage } from "./paxos.ts";
 import type { RetentionMessage, SnapshotTakenMessage } from "./retention.ts";
 
-/** Member or acceptance test server → masters (docs/PROTOCOL.md §3). */
+/** Member or acceptance test server → masters (docs/internals/protocol.md §3). */
 export type ReportMessage = {
   readonly kind: "report";
   readonly changes: readonly {
@@ -55,7 +55,7 @@ export type FollowMessage = {
 };
 /**
  * State replica → masters: C2 of the newest verified version of its objects, recomputed from what is on its disk
- * (docs/PROTOCOL.md §10). One pass over all objects is many messages with one `pass` number.
+ * (docs/internals/protocol.md §10). One pass over all objects is many messages with one `pass` number.
  */
 export type ChecksumsMessage = {
   readonly kind: "checksums";
@@ -85,7 +85,7 @@ export type DamageEvent = {
   /** Milliseconds since 1970 by the server's clock. */
   readonly at: number;
 };
-/** Member → masters: a predecessor has been missing for too long (docs/PROTOCOL.md §3). */
+/** Member → masters: a predecessor has been missing for too long (docs/internals/protocol.md §3). */
 export type GapMessage = {
   readonly kind: "gap";
   readonly epoch: Epoch;
@@ -163,7 +163,7 @@ export type MetadataQueryMessage = {
     | { readonly kind: "placement" };
 };
 
-/** Manager → masters: the desired voters, resent until in effect. They change one at a time (docs/PROTOCOL.md §8). */
+/** Manager → masters: the desired voters, resent until in effect. They change one at a time (docs/internals/protocol.md §8). */
 export type ChangeMastersMessage = {
   readonly kind: "changeMasters";
   readonly masters: readonly ServerName[];

@@ -26,7 +26,7 @@ export type ChangeMessage = {
   readonly kind: "change";
   readonly batch: Batch;
 };
-/** Ed25519 over SHA-256 of the listed change digests: evidence for disputes (docs/PROTOCOL.md §3). */
+/** Ed25519 over SHA-256 of the listed change digests: evidence for disputes (docs/internals/protocol.md §3). */
 export type EvidenceMessage = {
   readonly kind: "evidence";
   readonly digests: readonly Digest[];

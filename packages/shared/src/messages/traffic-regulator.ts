@@ -16,7 +16,7 @@ export type AnswerMessage = {
   readonly answers: readonly Answer[];
 };
 
-/** The batch with this request is durable here; with the verdict if this member tested it (docs/PROTOCOL.md §3). */
+/** The batch with this request is durable here; with the verdict if this member tested it (docs/internals/protocol.md §3). */
 export type Answer = {
   readonly requestId: RequestId;
   readonly attempt: number;
@@ -26,7 +26,7 @@ export type Answer = {
   readonly index: number;
   /** Undefined if this member has not tested the batch. */
   readonly notPassed: NotPassed | undefined;
-  /** `follows` of the batch's links, without {@link ZERO_DIGEST}: what release rule (c) asks about (docs/PROTOCOL.md §3). */
+  /** `follows` of the batch's links, without {@link ZERO_DIGEST}: what release rule (c) asks about (docs/internals/protocol.md §3). */
   readonly follows: readonly Digest[];
   /** False for read-only requests, which are only confirmed. */
   readonly durable: boolean;
@@ -144,7 +144,7 @@ export type PrimaryIsMessage = {
 };
 
 /**
- * Master → regulator: a member's list in a settlement is impossible for a correct member (docs/PROTOCOL.md §4), or its
+ * Master → regulator: a member's list in a settlement is impossible for a correct member (docs/internals/protocol.md §4), or its
  * checksums differ from the masters'.
  */
 export type MemberMisbehavedMessage = {
@@ -216,7 +216,7 @@ export type ApplicationChoice = {
   readonly current: string;
   /** The version it replaced; absent for the first version, which cannot be rolled back. */
   readonly replaces?: string;
-  /** Number of initial requests over which the circuit breaker counts all failures together (docs/PROTOCOL.md §6). */
+  /** Number of initial requests over which the circuit breaker counts all failures together (docs/internals/protocol.md §6). */
   readonly trialRequests: number;
 };
 /** Manager → regulator: this execution server's process is gone. */

@@ -33,7 +33,7 @@ const BATCH_MAX = 16;
 const WORK_MS_MAX = 25;
 /** The poll interval, as in a real master's driver. */
 const POLL_MS = 250;
-/** Rows this much older than the newest are reduced (docs/adr/0022-reduced-metadata.md). */
+/** Rows this much older than the newest are reduced (docs/internals/adr/0022-reduced-metadata.md). */
 const WHOLE_MS = 1_000;
 
 const isNeeded = (decision: Decision): boolean => decision.kind !== "verified" || !decision.readOnly;

@@ -8,7 +8,7 @@ import { canonical } from "../bank.ts";
 import type { SeededRandom } from "../random.ts";
 import { SnapshotShelf } from "./snapshot-shelf.ts";
 
-/** Written records are synced at the latest after this time (docs/PROTOCOL.md §3, `written`). */
+/** Written records are synced at the latest after this time (docs/internals/protocol.md §3, `written`). */
 const WRITTEN_FOR_MS = 50;
 /** Real files keep two; one more makes restarts from old ones likelier. */
 const CHECKPOINTS_MAX = 3;

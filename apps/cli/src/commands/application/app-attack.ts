@@ -55,7 +55,7 @@ function failuresOf({ stateChanging: { tried, caught }, neverSucceeded }: Attack
   return [
     ...accepted,
     `never succeeded, so not attacked: ${neverSucceeded.join(", ")}`,
-    "add a request that succeeds to scenarios.ts in the application's folder (see docs/TESTING.md)",
+    "add a request that succeeds to scenarios.ts in the application's folder (see docs/develop/testing.md)",
   ];
 }
 
@@ -126,7 +126,7 @@ function describeAppendable({ appendableReplies }: AttackReport): void {
   if (appendableReplies.length === 0) return;
   print("text can be appended to these replies, so a compromised server can leak data in them:");
   for (const { operation, field } of appendableReplies) print(`    ${operation}: ${field}`);
-  print("  use a derived reply (see docs/DATA.md), or compare the whole text in the test");
+  print("  use a derived reply (see docs/develop/data.md), or compare the whole text in the test");
 }
 
 const EXAMPLES_MAX = 3;

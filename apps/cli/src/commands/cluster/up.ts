@@ -72,7 +72,7 @@ export function registerUp(program: Command): void {
       .option("--port-base <n>", "first port of a block of 100 (default: 7400)", wholeNumber(0))
       .option("--nodes <n>", "number of nodes on this machine (default: 5, or 1 with --address)", wholeNumber(1))
       .option("--degree <component=n>", "initial number of servers of a component (repeatable)", degree, {})
-      .option("--setting <name=n>", "a setting from docs/CONFIGURATION.md (repeatable)", setting, {})
+      .option("--setting <name=n>", "a setting from docs/reference/configuration.md (repeatable)", setting, {})
       .option(
         "--client-address <address>",
         "address on which the client API listens; 0.0.0.0 for all (default: 127.0.0.1)",

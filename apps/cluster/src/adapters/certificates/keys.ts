@@ -1,5 +1,5 @@
 /**
- * Key pairs: P-256 for links (TLS), Ed25519 for evidence (docs/PROTOCOL.md §3).
+ * Key pairs: P-256 for links (TLS), Ed25519 for evidence (docs/internals/protocol.md §3).
  *
  * An evidence signature costs about 250 µs, so its caller signs one digest for a batch; this file only signs and verifies.
  */

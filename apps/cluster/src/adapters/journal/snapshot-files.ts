@@ -1,5 +1,5 @@
 /**
- * The files that retention adds to a replica's journal folder (docs/STORAGE.md):
+ * The files that retention adds to a replica's journal folder (docs/operate/storage.md):
  *
  *   <slot>.snapshot            the state as of a slot
  *   horizon.json               names the snapshot that the journal continues from, and the first record it still needs

@@ -1,5 +1,5 @@
 /**
- * Replaces replicas and acceptance test servers that are caught lying (docs/ISOLATION.md).
+ * Replaces replicas and acceptance test servers that are caught lying (docs/security/isolation.md).
  *
  *   accusation ──▶ conviction ──▶ waiting ──▶ isolating ──▶ rejoining ──▶ replaced
  *

@@ -70,7 +70,7 @@ export function tellNodeState(
   else if (to === "up") void incidents.close(key, `${node.name} is up again`);
 }
 
-/** A server that runs but cannot serve: its disk is full (docs/FAILOVER.md). */
+/** A server that runs but cannot serve: its disk is full (docs/operate/failover.md). */
 export function tellCondition(
   incidents: Incidents,
   server: ServerName,

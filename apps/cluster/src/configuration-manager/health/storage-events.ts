@@ -1,6 +1,6 @@
 /**
  * Reports disk corruption found by replicas: one event per finding, and one incident per server while any of it is
- * unrepaired (docs/STORAGE.md). The masters forward the findings, sometimes twice, so events are deduplicated by
+ * unrepaired (docs/operate/storage.md). The masters forward the findings, sometimes twice, so events are deduplicated by
  * number.
  */
 import { type DamageEvent, type ServerName, trimOldest } from "@redoubt/shared";

@@ -1,7 +1,7 @@
 /**
  * Issues and revokes certificates. A certificate is issued only to a node agent, and only for a server placed on its
  * node. It belongs to one process: when that process exits or is discarded, its serial is revoked everywhere
- * (docs/PROTOCOL.md §6).
+ * (docs/internals/protocol.md §6).
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Samples the service every second and reports outages, crash loops and failovers as incidents (docs/INCIDENTS.md). */
+/** Samples the service every second and reports outages, crash loops and failovers as incidents (docs/operate/incidents.md). */
 import { CrashLoops, DISCARDED, lostTolerance, OutageDetector, type Symptom, symptomsOf } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { ServiceCheck } from "../administration/index.ts";

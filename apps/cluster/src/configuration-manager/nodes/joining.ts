@@ -1,4 +1,4 @@
-/** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/HOSTS.md). */
+/** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/operate/hosts.md). */
 import { createPublicKey } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";

@@ -1,4 +1,4 @@
-/** Has the masters set marks and move the horizon as the policy demands (docs/PROTOCOL.md §11). */
+/** Has the masters set marks and move the horizon as the policy demands (docs/internals/protocol.md §11). */
 import { type HistorySize, planRetention, type RetentionPlan } from "@redoubt/protocol";
 import { formatDuration, type RetentionMessage, type RetentionStatus } from "@redoubt/shared";
 import type { RetentionHold, RetentionPolicy } from "../administration/index.ts";

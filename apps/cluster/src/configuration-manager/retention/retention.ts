@@ -1,4 +1,4 @@
-/** The manager's part of retention: it stores the policy, acts on it once a second, and reports the state (docs/RETENTION.md). */
+/** The manager's part of retention: it stores the policy, acts on it once a second, and reports the state (docs/operate/retention.md). */
 import type { HistorySize } from "@redoubt/protocol";
 import type { Horizon } from "@redoubt/shared";
 import { messageOf } from "../../archive/file-errors.ts";

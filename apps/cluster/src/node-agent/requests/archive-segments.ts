@@ -1,5 +1,5 @@
 /**
- * Moves the segments that a replica has dropped to the archive folder (docs/RETENTION.md). A segment is deleted only after its copy
+ * Moves the segments that a replica has dropped to the archive folder (docs/operate/retention.md). A segment is deleted only after its copy
  * is durable and has been read back. The work runs in the background, because the folder may be a hung mount.
  */
 import { hash } from "node:crypto";

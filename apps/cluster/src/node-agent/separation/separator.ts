@@ -1,5 +1,5 @@
 /**
- * Separates servers and the console from the rest of their host (docs/SEPARATION.md). Root gives each
+ * Separates servers and the console from the rest of their host (docs/security/sandbox.md). Root gives each
  * process a new user id, and a private file system if it may mount. Other users need bubblewrap.
  *
  * A server keeps the first mechanism that passes its trial for as long as the agent runs, so nothing that an intruder

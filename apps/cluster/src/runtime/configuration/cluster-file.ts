@@ -49,7 +49,7 @@ export const clusterFileSchema = z.object({
     "state-master": degree,
     "configuration-manager": degree,
   }),
-  /** Settings of the state replicas, by name (docs/STORAGE.md). */
+  /** Settings of the state replicas, by name (docs/operate/storage.md). */
   settings: z.record(z.string(), z.string()).default({}),
   /** The listener for remote clients; if absent, only local clients can connect. */
   door: doorSchema.optional(),

@@ -1,6 +1,6 @@
 /**
  * Writes a state master's metadata to its own Postgres. Rows are derived from applied slots, in slot order, and are the
- * same on every master (docs/PROTOCOL.md §8). While Postgres is down, slots wait in a bounded queue and the core keeps
+ * same on every master (docs/internals/protocol.md §8). While Postgres is down, slots wait in a bounded queue and the core keeps
  * voting.
  *
  * Rows can be missing because the queue overflowed, the core was restored from a snapshot, or the database is new or

@@ -1,5 +1,5 @@
 /**
- * Decides which replicas may be members of an epoch (docs/PROTOCOL.md §10).
+ * Decides which replicas may be members of an epoch (docs/internals/protocol.md §10).
  *
  * A replica's commitments live in its journal, so the masters record each member's journal identity. A replica that
  * returns with another identity has lost its promises, fences and acknowledged changes. It counts as faulty until it

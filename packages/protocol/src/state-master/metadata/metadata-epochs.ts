@@ -1,4 +1,4 @@
-/** Effect of the commands `openEpoch` and `settle` (docs/PROTOCOL.md §4). */
+/** Effect of the commands `openEpoch` and `settle` (docs/internals/protocol.md §4). */
 import type { ChangeName, Digest, ObjectClusterNumber, RequestId, ServerName, Slot } from "@redoubt/shared";
 import { areValidRanges, eachCluster, inRanges, toRanges } from "../../ranges.ts";
 import { type MasterChange, namesOf, type OpenEpochCommand, type SettleCommand, toMasterChange } from "../commands.ts";

@@ -1,4 +1,4 @@
-/** Effect of the commands `mark` and `horizon` (docs/PROTOCOL.md §11). */
+/** Effect of the commands `mark` and `horizon` (docs/internals/protocol.md §11). */
 import type { Mark, RetentionStatus, Slot } from "@redoubt/shared";
 import type { HorizonCommand, MarkCommand } from "../commands.ts";
 import type { Applied, MetadataState } from "./metadata-state.ts";

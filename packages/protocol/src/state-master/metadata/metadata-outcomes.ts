@@ -1,4 +1,4 @@
-/** Effect of the commands `verify`, `close` and `claimPrimary` (docs/PROTOCOL.md §3, §5, §7). */
+/** Effect of the commands `verify`, `close` and `claimPrimary` (docs/internals/protocol.md §3, §5, §7). */
 import {
   type Digest,
   type Epoch,

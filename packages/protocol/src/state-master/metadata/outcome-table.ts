@@ -1,5 +1,5 @@
 /**
- * A packed table of the outcome of every request ID within the window (docs/PROTOCOL.md §7), about 120 bytes each. IDs
+ * A packed table of the outcome of every request ID within the window (docs/internals/protocol.md §7), about 120 bytes each. IDs
  * are grouped in generations. The oldest generation is dropped when all of it has expired or there are too many. The
  * content depends only on the applied commands, so all masters drop the same IDs.
  */

@@ -1,5 +1,5 @@
 /**
- * Multi-Paxos, generic in its command type (docs/PROTOCOL.md §8).
+ * Multi-Paxos, generic in its command type (docs/internals/protocol.md §8).
  *
  *   command ──▶ leader ──accept──▶ majority of acceptors ──▶ decided, in slot order
  *                 ▲ election after a leader timeout

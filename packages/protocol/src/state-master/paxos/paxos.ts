@@ -1,5 +1,5 @@
 /**
- * Multi-Paxos with a stable leader, as a pure state machine (docs/PROTOCOL.md §8).
+ * Multi-Paxos with a stable leader, as a pure state machine (docs/internals/protocol.md §8).
  *
  * A leader wins a ballot by learning everything that a majority has accepted. It can then fill slots with one round
  * trip each, many in parallel. A master that sees a higher ballot follows it. A pre-vote precedes every election, so

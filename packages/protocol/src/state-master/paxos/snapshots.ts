@@ -3,7 +3,7 @@
  * a snapshot in parts from one peer at a time. A lost part is requested again, and an unreachable source is replaced by
  * the next that offers one. Parts are journalled before the snapshot is installed.
  *
- * The parts are opaque and trusted, because masters are assumed to crash but not to lie (docs/PROTOCOL.md §1).
+ * The parts are opaque and trusted, because masters are assumed to crash but not to lie (docs/internals/protocol.md §1).
  */
 import { assert, type MasterMembership, type ServerName, type Slot } from "@redoubt/shared";
 import type { Machine, MessageOf } from "./machine.ts";

@@ -1,4 +1,4 @@
-/** Times and bounds of the consensus machine (docs/PROTOCOL.md §8). Only liveness depends on them. */
+/** Times and bounds of the consensus machine (docs/internals/protocol.md §8). Only liveness depends on them. */
 export const PAXOS_LIMITS = {
   /** A follower that heard nothing from a leader for this long, plus up to as much again at random, asks for votes. */
   electionTimeoutMs: 150,

@@ -1,6 +1,6 @@
 /**
  * Compares the C2 checksums that replicas recompute from disk with those of the newest verified versions
- * (docs/PROTOCOL.md §10). A mismatch is sent to the replica, which repairs it. A pass in which every object matches
+ * (docs/internals/protocol.md §10). A mismatch is sent to the replica, which repairs it. A pass in which every object matches
  * admits a replica that is not yet a member.
  *
  * A replica may lag, or be ahead just after an election, and objects change during a pass, so a few recent versions are

@@ -1,5 +1,5 @@
 /**
- * Closes a request ID for a definite rejection (docs/PROTOCOL.md §5). First, t+1 replicas of its home cluster must
+ * Closes a request ID for a definite rejection (docs/internals/protocol.md §5). First, t+1 replicas of its home cluster must
  * fence it durably, so that no change for it can ever get t+1 votes. A replica with a pending record for the ID cannot
  * fence it; if that persists, a new epoch's settlement decides the record first.
  */

@@ -1,5 +1,5 @@
 /**
- * Moves the retention horizon on the manager's command (docs/PROTOCOL.md §11). It has the members write their snapshots,
+ * Moves the retention horizon on the manager's command (docs/internals/protocol.md §11). It has the members write their snapshots,
  * ends the epochs that began before the mark, and proposes the horizon once t+1 members report the same snapshot.
  */
 import type { RetentionMessage, ServerName, Slot, SnapshotName, SnapshotTakenMessage } from "@redoubt/shared";

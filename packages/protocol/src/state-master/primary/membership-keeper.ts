@@ -1,5 +1,5 @@
 /**
- * Proposes membership changes (docs/PROTOCOL.md §10). It records the journal identity that a replica reports, admits a
+ * Proposes membership changes (docs/internals/protocol.md §10). It records the journal identity that a replica reports, admits a
  * replica after a complete matching scrub, and opens a new epoch with the same holder when an epoch's members differ
  * from those that `membership.ts` computes.
  *

@@ -1,6 +1,6 @@
 /**
  * Decides which pending batches survive the end of their epoch, as a pure function of the replicas' lists
- * (docs/PROTOCOL.md §4).
+ * (docs/internals/protocol.md §4).
  *
  * A reply can have been released only if its change is durable on *every* replica of every cluster that it touches, or
  * if the masters verified it. So a change that t+1 promised replicas lack (at least one of them correct) was not

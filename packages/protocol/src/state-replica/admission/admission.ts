@@ -1,5 +1,5 @@
 /**
- * The stateful checks of a batch (docs/PROTOCOL.md §3): a pure function that accepts, holds or refuses all of it.
+ * The stateful checks of a batch (docs/internals/protocol.md §3): a pure function that accepts, holds or refuses all of it.
  *
  * The order of the checks matters. The epoch comes first, then the serial: a batch is judged only after all earlier
  * batches of its epoch, so that every replica judges the same sequence. A batch that is refused in sequence consumes its

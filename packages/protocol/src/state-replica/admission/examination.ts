@@ -1,5 +1,5 @@
 /**
- * The stateless checks of a batch, run once per copy received (docs/PROTOCOL.md §3). Each ticket must be authentic for
+ * The stateless checks of a batch, run once per copy received (docs/internals/protocol.md §3). Each ticket must be authentic for
  * this replica, the sender must be the server that it names, the input must match it, and every object must be within
  * the operation's access templates, which the replica evaluates itself. `admission.ts` has the checks that depend on
  * stored state.

@@ -62,7 +62,7 @@ export interface RefusedDigests {
 }
 
 /**
- * A single ticket that is invalid for this member is no evidence against its sender (docs/PROTOCOL.md §3) and is not
+ * A single ticket that is invalid for this member is no evidence against its sender (docs/internals/protocol.md §3) and is not
  * reported. Many are.
  */
 export function sendRefusal(

@@ -1,5 +1,5 @@
 /**
- * This replica's ticket keys, one per regulator epoch (docs/PROTOCOL.md §3). The regulator sends the key when an epoch
+ * This replica's ticket keys, one per regulator epoch (docs/internals/protocol.md §3). The regulator sends the key when an epoch
  * opens. A replica that was down then, or has restarted since, requests it. Without the key it can neither serve
  * fetches nor accept changes, and must not blame their sender.
  */

@@ -1,5 +1,5 @@
 /**
- * Tests the result of a shadow run against the versions stored here and returns a verdict (docs/PROTOCOL.md §6). The
+ * Tests the result of a shadow run against the versions stored here and returns a verdict (docs/internals/protocol.md §6). The
  * result is not stored.
  */
 import {

@@ -27,7 +27,7 @@ const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequence
   ...[...clusters].flatMap((cluster) => keysOfCluster(replica, cluster)),
 ];
 
-/** The old epoch's testers may be gone, so every home member tests a survivor (docs/PROTOCOL.md §4). */
+/** The old epoch's testers may be gone, so every home member tests a survivor (docs/internals/protocol.md §4). */
 function takeUpSurvivor(replica: Replica, step: Step, batch: StoredBatch): void {
   // Its client may be waiting for the masters' decision.
   replica.reports.expedite(step.now);

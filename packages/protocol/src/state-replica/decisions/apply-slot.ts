@@ -1,5 +1,5 @@
 /**
- * Applies the masters' decisions of one slot (docs/PROTOCOL.md §4). It only changes state, and is the same for the live
+ * Applies the masters' decisions of one slot (docs/internals/protocol.md §4). It only changes state, and is the same for the live
  * stream and for journal replay. A slot is applied atomically once every change that it names is available, which
  * `stream.ts` ensures. `after-slot.ts` has the effects that follow.
  */

@@ -1,5 +1,5 @@
 /**
- * A fence guarantees that a request ID with no record on this replica will never get one (docs/PROTOCOL.md §5). It is
+ * A fence guarantees that a request ID with no record on this replica will never get one (docs/internals/protocol.md §5). It is
  * durable before it is acknowledged, and is never lifted.
  */
 import type { FenceMessage, ServerName } from "@redoubt/shared";

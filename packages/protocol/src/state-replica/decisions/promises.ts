@@ -1,5 +1,5 @@
 /**
- * A promise commits this replica to accept nothing from older epochs in the given clusters (docs/PROTOCOL.md §4). It is
+ * A promise commits this replica to accept nothing from older epochs in the given clusters (docs/internals/protocol.md §4). It is
  * durable before the answer, which lists the pending changes there. The list is valid only after the epoch's own slot
  * has been applied, so an earlier request waits until then.
  */

@@ -1,5 +1,5 @@
 /**
- * A replica's side of the retention horizon (docs/PROTOCOL.md §11). It notes where each mark lies in the journal, has a
+ * A replica's side of the retention horizon (docs/internals/protocol.md §11). It notes where each mark lies in the journal, has a
  * snapshot written when the masters ask for one, and switches to the snapshot that they decide. History is dropped only
  * after the file has been read back, has matched the decided digest, and is durable.
  */

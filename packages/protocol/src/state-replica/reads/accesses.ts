@@ -4,7 +4,7 @@
  * and a change served from the execution server's cache has no log.
  *
  * Each replica logs only what it saw, so none can forge or withhold another's log. A log can be lost in a restart, and
- * a missing log fails no test (docs/PROTOCOL.md §3).
+ * a missing log fails no test (docs/internals/protocol.md §3).
  */
 import { ByteWriter, type ChangeRecord, type Digest, type LoggedAccess, type TicketBody } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

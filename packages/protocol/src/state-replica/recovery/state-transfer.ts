@@ -1,5 +1,5 @@
 /**
- * State transfer for a new replica or one that lost its disk (docs/PROTOCOL.md §10). The replica follows the decision
+ * State transfer for a new replica or one that lost its disk (docs/internals/protocol.md §10). The replica follows the decision
  * stream as usual and fetches every change named there from the others, after the snapshot if there is a horizon. A
  * restart resumes the transfer. This file throttles the transfer, so that the others keep serving clients, and measures it. The
  * masters decide when the replica becomes a member.

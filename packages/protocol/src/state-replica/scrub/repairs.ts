@@ -1,5 +1,5 @@
 /**
- * Repairs corrupt journal records (docs/PROTOCOL.md §10). A recent record is rewritten from memory. For an older one,
+ * Repairs corrupt journal records (docs/internals/protocol.md §10). A recent record is rewritten from memory. For an older one,
  * the decisions show which change is missing; the replica fetches it from another replica, checks its digest, and
  * offers it for each corrupt position. The journal accepts only bytes that match its hash chain, so a wrong guess
  * changes nothing.

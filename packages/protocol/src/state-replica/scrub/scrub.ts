@@ -1,5 +1,5 @@
 /**
- * Scrubbing (docs/PROTOCOL.md §10). Once per period the replica reads its whole journal from disk, recomputes all C1
+ * Scrubbing (docs/internals/protocol.md §10). Once per period the replica reads its whole journal from disk, recomputes all C1
  * and C2 checksums, and sends each object's C2 to the masters. Corrupt records are rewritten from other replicas
  * (`repairs.ts`). A replica that is waiting to become a member scrubs continuously, because a complete matching pass
  * admits it.

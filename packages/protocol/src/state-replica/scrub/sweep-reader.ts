@@ -1,5 +1,5 @@
 /**
- * The reader of a scrub (docs/PROTOCOL.md §10). It processes the journal in large ranges outside the core, and returns
+ * The reader of a scrub (docs/internals/protocol.md §10). It processes the journal in large ranges outside the core, and returns
  * one result for thousands of records. Its host passes it the commands of `scrub.ts` and the ranges that it asks for,
  * and passes the results back. The host is a thread in a server and a function call in the simulator.
  *

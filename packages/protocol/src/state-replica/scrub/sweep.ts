@@ -1,5 +1,5 @@
 /**
- * One pass over the whole journal, as a state machine without effects (docs/PROTOCOL.md §10). From the snapshot and the records on disk
+ * One pass over the whole journal, as a state machine without effects (docs/internals/protocol.md §10). From the snapshot and the records on disk
  * alone, it recomputes every batch digest, and thus every version's C1, and every object's C2 along the verified
  * chain.
  *

@@ -1,5 +1,5 @@
 /**
- * The layout of a snapshot file (docs/PROTOCOL.md §11). It is the same, byte for byte, on every correct replica.
+ * The layout of a snapshot file (docs/internals/protocol.md §11). It is the same, byte for byte, on every correct replica.
  *
  *   parts      each object's newest version with its C2, in the order in which they were verified
  *   manifest   the slot, the chain heads, and for each part its length, its digest and a fingerprint of each name

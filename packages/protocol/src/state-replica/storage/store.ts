@@ -220,7 +220,7 @@ export class ReplicaStore {
     return numbers.length > 1 ? numbers.toSorted((one, other) => other - one) : numbers;
   }
 
-  /** True when the request id is never to be recorded here (docs/PROTOCOL.md §5). */
+  /** True when the request id is never to be recorded here (docs/internals/protocol.md §5). */
   isFenced(requestId: RequestId, needs: Needs): boolean {
     if (this.#recentFences.has(requestId)) return true;
     for (const number of this.#requests.candidates(hashOfDigest(requestId))) {

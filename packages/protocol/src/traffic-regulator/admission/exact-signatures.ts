@@ -1,4 +1,4 @@
-/** Decides what happens to a request that has the payload of a known attack (docs/PROTOCOL.md §6). */
+/** Decides what happens to a request that has the payload of a known attack (docs/internals/protocol.md §6). */
 import { isEndUser } from "@redoubt/shared";
 import type { MalformedSignature } from "../attribution/index.ts";
 import type { AdmittedRecord } from "../types.ts";

@@ -1,5 +1,5 @@
 /**
- * Refuses requests that would only wait (docs/LIMITS.md). While the cluster is serving and has more pending requests than
+ * Refuses requests that would only wait (docs/reference/limits.md). While the cluster is serving and has more pending requests than
  * it can answer in half a second, a longer queue adds latency and no throughput. During an outage nothing is answered, and
  * requests queue up to the fixed limits, so that a short failover stays invisible to clients.
  */

@@ -1,5 +1,5 @@
 /**
- * Pure functions that attribute a fault from votes, verdicts and signatures (docs/PROTOCOL.md §6). None of them trusts
+ * Pure functions that attribute a fault from votes, verdicts and signatures (docs/internals/protocol.md §6). None of them trusts
  * an execution server: its reports can count only against itself.
  */
 import type { Digest, ExecutionFailedMessage, ServerName, Verdict } from "@redoubt/shared";

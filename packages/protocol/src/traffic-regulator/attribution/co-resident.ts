@@ -1,6 +1,6 @@
 /**
  * Handles the requests that shared a worker or process when it crashed or hung. Any of them may be the cause, but most
- * are not (docs/PROTOCOL.md §6, ADR 0019).
+ * are not (docs/internals/protocol.md §6, ADR 0019).
  *
  * A small group goes straight to shadow runs, one request each. A large group is first dispatched again in batches of
  * eight, and only the requests present at the next crash get shadow runs. A request is malformed only if it fails

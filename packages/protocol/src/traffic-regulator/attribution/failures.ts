@@ -1,5 +1,5 @@
 /**
- * Handles failed attempts (docs/PROTOCOL.md §6). The execution server's process is discarded immediately, its domain
+ * Handles failed attempts (docs/internals/protocol.md §6). The execution server's process is discarded immediately, its domain
  * gets a new epoch with another lease holder, and its other requests are dispatched again without a strike. The cause
  * is determined afterwards.
  */

@@ -1,5 +1,5 @@
 /**
- * Bounds what repeated failures cost (docs/SANCTIONS.md). A failed attempt costs an execution server and an epoch, and a
+ * Bounds what repeated failures cost (docs/security/sanctions.md). A failed attempt costs an execution server and an epoch, and a
  * failed shadow run only a worker. So after a reproduced failure its operation is guarded: callers without a record take
  * the suspect lane, which starts with a shadow run. `learning/lane.ts` runs the lane; this file says who needs it.
  */

@@ -1,5 +1,5 @@
 /**
- * Discards execution server processes and reschedules their work (docs/PROTOCOL.md §6).
+ * Discards execution server processes and reschedules their work (docs/internals/protocol.md §6).
  *
  * The two share a file because each can cause the other: discarding a process requeues its shadow runs, and a shadow
  * run that has failed on every live process needs one of them to be replaced.
@@ -15,7 +15,7 @@ import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
 import type { AttributionContext } from "./state.ts";
 import { isStruckOut } from "./strikes.ts";
 
-/** Concurrent runs, in total and per principal: failing must not gain a client more CPU (docs/PROTOCOL.md §6). */
+/** Concurrent runs, in total and per principal: failing must not gain a client more CPU (docs/internals/protocol.md §6). */
 const RUNS_MAX = 8;
 const RUNS_PER_PRINCIPAL_MAX = 2;
 /** Inconclusive runs after which a request that has not failed itself gets its attempt, in a dedicated worker. */

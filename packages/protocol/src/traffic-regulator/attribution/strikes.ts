@@ -23,7 +23,7 @@ export const strikeKind = (detector: Detector, check: string): string =>
 const COMPUTED_ALONE_MIN = 2;
 
 /**
- * True if timeouts are the only evidence against a request (docs/PROTOCOL.md §6): it may have been waiting, or the
+ * True if timeouts are the only evidence against a request (docs/internals/protocol.md §6): it may have been waiting, or the
  * machine was slow. A request that used up its CPU time alone in several processes is itself the cause.
  */
 export function isByTimeAlone({

@@ -1,6 +1,6 @@
 /**
  * Records each attempt and shadow run of a failing request until attribution is complete: who ran it, how replicas and
- * testers voted, and what was signed. The record becomes the evidence for the verdict (docs/PROTOCOL.md §6). Its size
+ * testers voted, and what was signed. The record becomes the evidence for the verdict (docs/internals/protocol.md §6). Its size
  * is bounded whatever servers send, and no decision depends on it.
  */
 import type { AttributionEvidence, AttributionRun } from "@redoubt/shared";

@@ -1,5 +1,5 @@
 /**
- * Learning turns one confirmed attack into signatures that also match its variants (docs/LEARNING.md).
+ * Learning turns one confirmed attack into signatures that also match its variants (docs/security/learning.md).
  *
  *   attack ──▶ lessons ──▶ learner/ ◀──probes──▶ dry runs
  *                 │

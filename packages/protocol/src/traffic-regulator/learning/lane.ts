@@ -1,6 +1,6 @@
 /**
- * The suspect lane, for requests that match a learned signature (docs/LEARNING.md) or whose operation is guarded
- * (docs/SANCTIONS.md). Such a request starts with a shadow run, so a failure costs no execution server and no epoch.
+ * The suspect lane, for requests that match a learned signature (docs/security/learning.md) or whose operation is guarded
+ * (docs/security/sanctions.md). Such a request starts with a shadow run, so a failure costs no execution server and no epoch.
  *
  * The lane is small on purpose. It has one place for established callers and one for all others, who also wait out the
  * pauses of `share.ts`. A request that does not get its place soon is answered with 503. Where a weak signature's recent

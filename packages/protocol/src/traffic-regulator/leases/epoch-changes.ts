@@ -1,5 +1,5 @@
 /**
- * Pending requests for new epochs (docs/PROTOCOL.md §4). Requests for one domain are merged, and retried until the
+ * Pending requests for new epochs (docs/internals/protocol.md §4). Requests for one domain are merged, and retried until the
  * decision stream shows that the domain has been replaced.
  */
 import type { ChangeName, ClusterRange, Epoch, ServerName } from "@redoubt/shared";

@@ -1,5 +1,5 @@
 /**
- * Load balancing: moves part of an overloaded domain to an idle execution server (docs/PROTOCOL.md §4, ADR 0013). A
+ * Load balancing: moves part of an overloaded domain to an idle execution server (docs/internals/protocol.md §4, ADR 0013). A
  * move starts when a lease holder has been overloaded for a while, another server is idle, and recent requests split
  * into two sets of object clusters. One domain at a time passes through these phases:
  *

@@ -1,6 +1,6 @@
 /**
  * The regulator's connection to the state masters: it follows the decision stream in order and claims the role of
- * primary regulator (docs/PROTOCOL.md §2, §7). It tracks positions and times, and does not interpret decisions.
+ * primary regulator (docs/internals/protocol.md §2, §7). It tracks positions and times, and does not interpret decisions.
  */
 import type { Epoch, ServerName, Slot, SlotDecisions, StreamMessage } from "@redoubt/shared";
 import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";

@@ -1,6 +1,6 @@
 /**
  * The table of lease holders, epochs and replicas per object cluster, derived only from the masters' decisions
- * (docs/PROTOCOL.md §2, §4). A domain is the set of clusters that share one epoch number; they open and settle
+ * (docs/internals/protocol.md §2, §4). A domain is the set of clusters that share one epoch number; they open and settle
  * together.
  */
 import {

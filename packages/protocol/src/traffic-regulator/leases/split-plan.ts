@@ -1,7 +1,7 @@
 /**
  * A pure function that picks object clusters to move out of an overloaded domain so that few requests span both parts.
  * Clusters that recent requests touched together stay together. If all are connected there is no plan, so random
- * transfers do not move leases (docs/PROTOCOL.md §4).
+ * transfers do not move leases (docs/internals/protocol.md §4).
  */
 import { OBJECT_CLUSTERS, type ObjectClusterNumber } from "@redoubt/shared";
 

@@ -1,4 +1,4 @@
-/** Sends each replica the key with which it verifies this regulator's tickets (docs/PROTOCOL.md §3). */
+/** Sends each replica the key with which it verifies this regulator's tickets (docs/internals/protocol.md §3). */
 import type { AskTicketKeyMessage, ServerName } from "@redoubt/shared";
 import { isPrimary, sendTo } from "../context.ts";
 import type { LeasesContext } from "./state.ts";

@@ -1,5 +1,5 @@
 /**
- * Issues dispatch tickets (docs/PROTOCOL.md §3.1). They are authenticated with one key per replica.
+ * Issues dispatch tickets (docs/internals/protocol.md §3.1). They are authenticated with one key per replica.
  * The regulator generates new keys in every regulator epoch and does not store them.
  */
 import type { Epoch, Profile, ServerName, Ticket } from "@redoubt/shared";

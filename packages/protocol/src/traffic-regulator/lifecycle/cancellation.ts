@@ -1,5 +1,5 @@
 /**
- * Cancels a pending request for an administrator (docs/PROTOCOL.md §5). An attempt in flight may already have reached the
+ * Cancels a pending request for an administrator (docs/internals/protocol.md §5). An attempt in flight may already have reached the
  * replicas, so a settlement decides it first. If its change survives, the request completes as usual.
  */
 import type { CancelRequestMessage } from "@redoubt/shared";

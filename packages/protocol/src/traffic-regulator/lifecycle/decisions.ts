@@ -1,4 +1,4 @@
-/** Applies the masters' decisions, strictly in slot order (docs/PROTOCOL.md §2, §4). */
+/** Applies the masters' decisions, strictly in slot order (docs/internals/protocol.md §2, §4). */
 import {
   type ChangeName,
   type ClusterRange,

@@ -1,6 +1,6 @@
 /**
  * Paces dispatches, so that requests which arrive while a server is busy reach it together and form one batch
- * (docs/PROTOCOL.md §3). A request for an idle server leaves at the end of its step.
+ * (docs/internals/protocol.md §3). A request for an idle server leaves at the end of its step.
  */
 import { type DispatchOrder, type Epoch, LIMITS, type ServerName } from "@redoubt/shared";
 import { type BaseContext, sendTo } from "../context.ts";

@@ -1,5 +1,5 @@
 /**
- * Sends requests to execution servers (docs/PROTOCOL.md §3.1). A request is dispatched when all its object clusters are
+ * Sends requests to execution servers (docs/internals/protocol.md §3.1). A request is dispatched when all its object clusters are
  * in one settled domain without undecided survivors, whose lease holder is live and has capacity. Code that changes one of these conditions calls
  * {@link dispatchWaiting}.
  */
@@ -87,7 +87,7 @@ export function dispatchOldest(regulator: LifecycleContext): void {
   }
 }
 
-/** If a request's clusters have different holders, joins their domains under one (docs/PROTOCOL.md §3.1). */
+/** If a request's clusters have different holders, joins their domains under one (docs/internals/protocol.md §3.1). */
 function joinDomains(regulator: LifecycleContext, request: PendingRequest): void {
   const domains = new Set(request.clusters.map((cluster) => regulator.leases.placement.domainOf(cluster)));
   const newest = [...domains].reduce((best, each) => (each.epoch > best.epoch ? each : best));

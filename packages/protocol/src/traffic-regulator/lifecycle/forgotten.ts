@@ -1,5 +1,5 @@
 /**
- * Requests whose outcome the masters have forgotten (docs/PROTOCOL.md §7). Such a request is dispatched again, and the members, who
+ * Requests whose outcome the masters have forgotten (docs/internals/protocol.md §7). Such a request is dispatched again, and the members, who
  * keep every request id up to the retention horizon, refuse its change. The execution server only followed its ticket, so it is not at fault.
  */
 import type { RefusalReportMessage, ServerName } from "@redoubt/shared";

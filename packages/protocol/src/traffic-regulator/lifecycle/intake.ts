@@ -13,7 +13,7 @@ import { askOutcome } from "./master-queries.ts";
 import type { LifecycleContext } from "./state.ts";
 import { schedule } from "./timeouts/timers.ts";
 
-/** True once the idempotency window has passed, after which a retry gets no reply (docs/PROTOCOL.md §7). */
+/** True once the idempotency window has passed, after which a retry gets no reply (docs/internals/protocol.md §7). */
 export const isPastWindow = (
   { settings, step: { wall } }: Pick<BaseContext, "settings" | "step">,
   admittedAt: number,

@@ -1,6 +1,6 @@
 /**
  * Applies the final outcome of a request or an attempt: verified, closed, expired, unknown to the masters, or aborted
- * by a settlement (docs/PROTOCOL.md §4, §5, §7).
+ * by a settlement (docs/internals/protocol.md §4, §5, §7).
  */
 import type { OutcomesMessage, RequestId, RequestOutcome } from "@redoubt/shared";
 import { clearSuspicion } from "../attribution/index.ts";

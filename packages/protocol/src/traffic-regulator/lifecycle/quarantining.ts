@@ -150,7 +150,7 @@ export function quarantineRequest(
 }
 
 /**
- * Timeouts alone never cause a block or a signature (docs/PROTOCOL.md §6). A principal that keeps sending such requests
+ * Timeouts alone never cause a block or a signature (docs/internals/protocol.md §6). A principal that keeps sending such requests
  * is moved to dedicated workers.
  */
 function isSpared(

@@ -1,6 +1,6 @@
 /**
  * The idempotency keys of writes whose replies have left L2's memory, kept until their window ends. It stores fingerprints only:
- * enough to tell a retry from a reused key. The reply to a retry comes from the masters and replicas (docs/PROTOCOL.md §7).
+ * enough to tell a retry from a reused key. The reply to a retry comes from the masters and replicas (docs/internals/protocol.md §7).
  *
  * Keys are grouped by age into hash tables, and a table is dropped as a whole. No key is dropped to make room; admission refuses
  * new keys instead. Only the newest table changes, so a checkpoint shares the others without copying them.

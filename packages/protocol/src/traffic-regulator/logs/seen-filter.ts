@@ -1,6 +1,6 @@
 /**
  * A Bloom filter of request IDs whose outcome the regulator does not hold. On a hit, the regulator asks the masters
- * before it dispatches (docs/PROTOCOL.md §7). A false positive costs one query, and there are no false negatives within
+ * before it dispatches (docs/internals/protocol.md §7). A false positive costs one query, and there are no false negatives within
  * the retention period.
  *
  * Two generations keep the filter from filling up: an ID is retained for one to two periods. After that the replicas,

@@ -1,5 +1,5 @@
 /**
- * Checks definite rejections (docs/PROTOCOL.md §5, I4). An executed request gets 403 only after the masters have closed
+ * Checks definite rejections (docs/internals/protocol.md §5, I4). An executed request gets 403 only after the masters have closed
  * it. They close it only after t+1 replicas of its home cluster have fenced it durably; only faulty replicas may have
  * claimed a fence without storing it.
  */

@@ -1,5 +1,5 @@
 /**
- * Recomputes C1 and C2 (docs/PROTOCOL.md §2) for every object's verified chain from the bytes on disk. Every database
+ * Recomputes C1 and C2 (docs/internals/protocol.md §2) for every object's verified chain from the bytes on disk. Every database
  * row that any master emitted must match.
  */
 import { computeC1, extendC2, passDigest } from "@redoubt/protocol";

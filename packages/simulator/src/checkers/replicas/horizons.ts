@@ -1,5 +1,5 @@
 /**
- * Checks retention (docs/PROTOCOL.md §11). A horizon names a snapshot that a correct replica wrote, and follows the end of
+ * Checks retention (docs/internals/protocol.md §11). A horizon names a snapshot that a correct replica wrote, and follows the end of
  * every epoch that it covers. Every correct replica's snapshot holds exactly the newest versions as of its slot.
  */
 import { eachCluster } from "@redoubt/protocol";

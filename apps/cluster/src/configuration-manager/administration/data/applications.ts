@@ -55,7 +55,7 @@ export interface ApplicationVersion {
   servers: { loaded: number; of: number };
 }
 
-/** One circuit of the breaker (docs/PROTOCOL.md §6). It exists from its first counted failure. */
+/** One circuit of the breaker (docs/internals/protocol.md §6). It exists from its first counted failure. */
 export interface BreakerState {
   applicationVersion: string;
   operation: string;

@@ -103,7 +103,7 @@ export interface SimilarRequest {
   outcome: string;
 }
 
-/** Result of running the request again in isolation on the state at its place in the version chain (docs/PROTOCOL.md §6). */
+/** Result of running the request again in isolation on the state at its place in the version chain (docs/internals/protocol.md §6). */
 export interface ShadowRun {
   at: string;
   outcome: "failed again" | "passed" | "crashed again" | "not run";

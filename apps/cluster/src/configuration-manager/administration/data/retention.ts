@@ -1,4 +1,4 @@
-/** Plain data about retention (docs/RETENTION.md). Times are ISO 8601 UTC. */
+/** Plain data about retention (docs/operate/retention.md). Times are ISO 8601 UTC. */
 
 /** With neither limit, nothing is dropped. */
 export interface RetentionPolicy {

@@ -15,7 +15,7 @@ const uploadInput = z.object({
 });
 const deployInput = z.object({
   hash: hashInput,
-  /** The length of the canary period, in requests (docs/PROTOCOL.md §6). */
+  /** The length of the canary period, in requests (docs/internals/protocol.md §6). */
   trialRequests: z
     .int("expected a whole number")
     .min(0, "expected 0 or more")

@@ -1,5 +1,5 @@
 /**
- * The circuit breaker distinguishes a faulty acceptance test from malformed requests (docs/PROTOCOL.md §6). A circuit
+ * The circuit breaker distinguishes a faulty acceptance test from malformed requests (docs/internals/protocol.md §6). A circuit
  * covers one check of one operation of one version. It opens when several principals in good standing have failures
  * confirmed by shadow runs, either within a minute or, for a version that replaced another, among that version's first
  * requests.

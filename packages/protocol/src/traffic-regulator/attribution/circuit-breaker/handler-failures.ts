@@ -1,5 +1,5 @@
 /**
- * Failures that an honest client can cause: the request runs into a limit, or its handler throws (docs/PROTOCOL.md §6). Only
+ * Failures that an honest client can cause: the request runs into a limit, or its handler throws (docs/internals/protocol.md §6). Only
  * execution servers report them, so they count only when shadow runs on distinct processes end the same way. A limit then
  * blames nobody. A thrown error blames a principal only when it keeps causing them.
  */

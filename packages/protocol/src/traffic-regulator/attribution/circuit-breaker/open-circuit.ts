@@ -1,5 +1,5 @@
 /**
- * The effects of an open circuit (docs/PROTOCOL.md §6). Requests that fail the suspect check get 503 (`withheld`) and
+ * The effects of an open circuit (docs/internals/protocol.md §6). Requests that fail the suspect check get 503 (`withheld`) and
  * stay in L3 without an attempt, so that they can be served after a rollback. Earlier sanctions for the same check are
  * revoked. New requests for the operation start with a shadow run, which costs no server and no epoch, so other
  * operations are unaffected.

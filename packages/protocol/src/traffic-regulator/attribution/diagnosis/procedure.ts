@@ -1,5 +1,5 @@
 /**
- * Finds out what a reproduced failure depends on (docs/SANCTIONS.md). This file is the reasoning alone: it yields the dry
+ * Finds out what a reproduced failure depends on (docs/security/sanctions.md). This file is the reasoning alone: it yields the dry
  * runs that it needs, all as the failing caller at the failing request's time, and gets their outcomes.
  *
  *   an ordinary input on the same objects passes ──▶ the input

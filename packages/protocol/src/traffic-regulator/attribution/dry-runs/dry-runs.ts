@@ -1,6 +1,6 @@
 /**
  * A dry run executes any input in a shadow run and reports the outcome to its caller, and that is all it does: nothing
- * is stored, journalled or held against anybody (docs/PROTOCOL.md §6). Dry runs have their own queue and slots, so
+ * is stored, journalled or held against anybody (docs/internals/protocol.md §6). Dry runs have their own queue and slots, so
  * fault attribution never waits for them.
  */
 import {

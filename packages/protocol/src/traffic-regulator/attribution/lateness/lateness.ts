@@ -1,6 +1,6 @@
 /**
  * Before a timeout counts against a server, the regulator asks the node agent for the CPU use of its process
- * (docs/PROTOCOL.md §6). Requests that finish in time cause no probe.
+ * (docs/internals/protocol.md §6). Requests that finish in time cause no probe.
  */
 import type { ProcessorReading } from "@redoubt/shared";
 import { put } from "../../../core.ts";

@@ -1,5 +1,5 @@
 /**
- * Decides which misbehaviour of a replica or an acceptance test server counts towards its replacement (docs/PROTOCOL.md
+ * Decides which misbehaviour of a replica or an acceptance test server counts towards its replacement (docs/internals/protocol.md
  * §6). An act is either proved, or an execution server could have made a correct server appear to commit it. In the second
  * case the accusation names that execution server's process, and the manager waits for more of them.
  *

@@ -1,5 +1,5 @@
 /**
- * Audits the acceptance test servers of the basic profile (docs/PROTOCOL.md §3). A sample of released replies is
+ * Audits the acceptance test servers of the basic profile (docs/internals/protocol.md §3). A sample of released replies is
  * retested by a random server, and conflicting verdicts are put to all servers. A server that the majority contradicts
  * is reported to the manager, which replaces it. Until then it is not designated, as long as enough others remain. Replies
  * do not wait for audits: with a = 0, a wrong reply is detected but not prevented.

@@ -1,5 +1,5 @@
 /**
- * Resolves different changes for one ticket by their signatures (docs/PROTOCOL.md §6). Replicas submit signatures when
+ * Resolves different changes for one ticket by their signatures (docs/internals/protocol.md §6). Replicas submit signatures when
  * their answers diverge, and unprompted when they refuse a second change for a ticket. Two signed changes for one
  * ticket prove the execution server faulty; a replica's unsigned claim does not.
  *

@@ -1,6 +1,6 @@
 /**
  * Decides and applies what follows an attack for its sender, whether the regulator detected it or an administrator
- * confirmed it (docs/SANCTIONS.md).
+ * confirmed it (docs/security/sanctions.md).
  */
 import { anonymousAddressOf, isEndUser, isOutboxOperation, isSystemPrincipal, pausedName } from "@redoubt/shared";
 import { digestText } from "../../../digests.ts";

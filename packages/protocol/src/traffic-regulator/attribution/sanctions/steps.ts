@@ -1,5 +1,5 @@
 /**
- * The sanctions of end users grow in steps (docs/SANCTIONS.md), because an honest user can send an input that meets a
+ * The sanctions of end users grow in steps (docs/security/sanctions.md), because an honest user can send an input that meets a
  * bug. The count is taken from L1, so a restart forgets nothing, and a request that was released or cleared does not count.
  */
 import { anonymousAddressOf, type RequestId, type Sanction, trimOldest } from "@redoubt/shared";

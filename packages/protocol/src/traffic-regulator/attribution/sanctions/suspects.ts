@@ -1,5 +1,5 @@
 /**
- * The suspect lane (docs/PROTOCOL.md §6). A suspect's requests run in dedicated workers and are tested by every home
+ * The suspect lane (docs/internals/protocol.md §6). A suspect's requests run in dedicated workers and are tested by every home
  * replica. A principal is a suspect from its first failure until attribution is complete, or when its requests
  * repeatedly end with a server confirmed faulty.
  *

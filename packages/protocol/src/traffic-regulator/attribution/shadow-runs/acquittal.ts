@@ -32,7 +32,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
     // That attempt no longer counts against the request, since many servers may be compromised.
     request.failures = 0;
   }
-  // The servers that failed with it are confirmed faulty, so its strikes are cleared (docs/PROTOCOL.md §6).
+  // The servers that failed with it are confirmed faulty, so its strikes are cleared (docs/internals/protocol.md §6).
   request.strikes.clear();
   request.isBatched = false;
   request.hasFailedAlone = false;

@@ -1,5 +1,5 @@
 /**
- * Handles a request whose shadow runs failed, and reports the result of attribution to the manager (docs/PROTOCOL.md
+ * Handles a request whose shadow runs failed, and reports the result of attribution to the manager (docs/internals/protocol.md
  * §6).
  */
 import { type Attribution, isEndUser } from "@redoubt/shared";

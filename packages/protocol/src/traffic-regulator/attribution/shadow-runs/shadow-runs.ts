@@ -1,6 +1,6 @@
 /**
  * A shadow run repeats a request alone, in a fresh worker on another execution server. All home replicas test the
- * result, which is then discarded (docs/PROTOCOL.md §6). This file queues runs and handles their verdicts, failures and
+ * result, which is then discarded (docs/internals/protocol.md §6). This file queues runs and handles their verdicts, failures and
  * timeouts; `attribution.ts` judges them.
  */
 import { type ExecutionFailedMessage, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";

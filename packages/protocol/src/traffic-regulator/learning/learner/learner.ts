@@ -1,5 +1,5 @@
 /**
- * Learns from one confirmed attack (docs/LEARNING.md):
+ * Learns from one confirmed attack (docs/security/learning.md):
  *
  *   reproduce ──▶ reduce ──▶ find the guilty fields ──▶ generalise each ──▶ confirm with other callers
  *                                                                   └─────▶ guess, for the suspect lane

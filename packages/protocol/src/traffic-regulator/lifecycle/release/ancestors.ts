@@ -1,6 +1,6 @@
 /**
  * Tracks which batches are final, for condition (c) of the release rule: a reply may be sent only when all ancestors of
- * its batch have been released or verified (docs/PROTOCOL.md §3.4). Forgetting an ancestor only delays the reply,
+ * its batch have been released or verified (docs/internals/protocol.md §3.4). Forgetting an ancestor only delays the reply,
  * because the masters' decision on a batch also covers its ancestors.
  */
 import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";

@@ -43,7 +43,7 @@ interface Retest {
 /**
  * Retests of changes that the masters have not decided, whether or not their replies were released. A single trusted
  * acceptance test server could pass a change to the regulator and withhold its verdict from the masters. Neither the
- * change nor its successors would then ever be verified (docs/PROTOCOL.md §3).
+ * change nor its successors would then ever be verified (docs/internals/protocol.md §3).
  *
  * A faulty member may ask about anything, so it can fill only its own share, and asking about a nonexistent attempt
  * does not delay the retest of the real one.

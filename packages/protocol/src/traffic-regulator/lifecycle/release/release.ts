@@ -1,5 +1,5 @@
 /**
- * The release rule decides whether the reply of an attempt may be sent (docs/PROTOCOL.md §3.4; invariant I2). It is a
+ * The release rule decides whether the reply of an attempt may be sent (docs/internals/protocol.md §3.4; invariant I2). It is a
  * pure function of what the regulator knows about the attempt.
  *
  * Up to t replicas may lie, so an answer counts only when t+1 replicas of the home cluster give it. The change must

@@ -1,6 +1,6 @@
 /**
  * Tracks the batches that survived each domain's last settlement. Nothing is dispatched in the domain until the masters have
- * verified them all, so every chain starts from verified state (docs/PROTOCOL.md §4). A survivor that fails its tests is
+ * verified them all, so every chain starts from verified state (docs/internals/protocol.md §4). A survivor that fails its tests is
  * aborted by another epoch, even if a power cut has made this regulator forget its requests.
  */
 import type {

@@ -1,6 +1,6 @@
 /**
  * Limits the attempts that a request may lose through nobody's fault. Each costs its whole domain an epoch, so a request
- * that can never finish would otherwise hold up all others for good (docs/PROTOCOL.md §5).
+ * that can never finish would otherwise hold up all others for good (docs/internals/protocol.md §5).
  */
 import type { PendingRequest } from "../../logs/index.ts";
 import type { LifecycleContext } from "../state.ts";

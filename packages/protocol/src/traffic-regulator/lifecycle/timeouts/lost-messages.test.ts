@@ -66,7 +66,7 @@ describe("a lost message", () => {
   });
 });
 
-test("strikes from servers confirmed faulty no longer count against the request (docs/PROTOCOL.md §6)", () => {
+test("strikes from servers confirmed faulty no longer count against the request (docs/internals/protocol.md §6)", () => {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
   stage.answerAll(request, { verdict: fails() });

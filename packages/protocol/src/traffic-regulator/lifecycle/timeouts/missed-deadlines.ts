@@ -30,7 +30,7 @@ const CPU_PROBE_MS = 20;
 /** An attempt that is late through nobody's fault is judged again after half its elapsed time, within these bounds. */
 const POSTPONED_MIN_MS = 250;
 const POSTPONED_MAX_MS = 5_000;
-/** A change neither released nor aborted after this long is settled by a new epoch (docs/PROTOCOL.md §4). */
+/** A change neither released nor aborted after this long is settled by a new epoch (docs/internals/protocol.md §4). */
 const STUCK_CHANGE_MS = 5_000;
 const PROBE_AGAIN_MS = 100;
 /** An execution server resends a change for 30 s, and fetches for longer. An older attempt may have been dropped. */

@@ -58,7 +58,7 @@ const KEY_REPEAT_MS = 500;
 const TRAFFIC_MS = 1_000;
 /** Maximum number of expired replies evicted per round of maintenance. */
 const FORGOTTEN_PER_ROUND_MAX = 4_096;
-/** Minimum number of windows for which an ID is remembered as having had an outcome (docs/PROTOCOL.md §7). */
+/** Minimum number of windows for which an ID is remembered as having had an outcome (docs/internals/protocol.md §7). */
 const SEEN_WINDOWS = 7;
 export const MAINTENANCE_MS = 100;
 export const IDLE_MS = 300;
@@ -223,7 +223,7 @@ function questionTo(
   }
 }
 
-/** Basic profile: the acceptance test server is silent, so the next one is designated too (docs/PROTOCOL.md §3). */
+/** Basic profile: the acceptance test server is silent, so the next one is designated too (docs/internals/protocol.md §3). */
 function designateNext(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   const { wanted } = regulator;
   if (wanted?.profile !== "basic" || attempt.votes.size === 0) return;
