@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { freePort } from "../adapters/testing/free-port.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import type { CommonSettings } from "../server-base/component.ts";
-import { ClientDoor, type Desk } from "./client-listener.ts";
+import { ClientDoor, type Primary } from "./client-listener.ts";
 import { deriveUserKeys } from "./end-users/user-keys.ts";
 
 const CONTRACT = {
@@ -33,15 +33,16 @@ function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
   return door;
 }
 
-function deskOf(door: ClientDoor, seen: string[]): Desk & { isOpen: boolean } {
+function deskOf(door: ClientDoor, seen: string[]): Primary & { isOpen: boolean } {
   const desk = {
     isOpen: false,
-    onAdmit: (request: { readonly exchange: string; readonly operation: string }) => {
+    admit: (request: { readonly exchange: string; readonly operation: string }) => {
       seen.push(request.operation);
       door.respond(request.exchange, problemResponse("not-found"));
     },
-    onLookUp: () => undefined,
-    onAbandoned: () => undefined,
+    lookUp: () => undefined,
+    abandon: () => undefined,
+    clientOf: () => undefined,
     isReady: () => desk.isOpen,
   };
   return desk;

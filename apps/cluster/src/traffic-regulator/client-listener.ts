@@ -15,6 +15,7 @@ import { EndUserGate } from "./end-users/gate.ts";
 import type { UserKeys } from "./end-users/user-keys.ts";
 import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
+import type { PrimaryRegulator } from "./primary.ts";
 import { NO_PRIMARY, type RelayClient, type RelayServer } from "./relay.ts";
 import { ResponseCounts } from "./response-counts.ts";
 
@@ -38,12 +39,11 @@ export interface DoorParts {
   readonly clientOf?: (credentialDigest: string) => string | undefined;
 }
 
-/** The primary's interface for incoming requests. */
-export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | "isReady" | "clientOf"> {
-  onAdmit(request: AdmitRequest, refuse: (answer: Answer) => void): void;
-}
+/** The part of the primary that takes requests. */
+export type Primary = Pick<PrimaryRegulator, "admit" | "lookUp" | "abandon" | "isReady" | "clientOf">;
 
-export class ClientDoor {
+/** A request passes from `http/client-api.ts` to {@link admit}, {@link EndUserGate.admit} and {@link PrimaryRegulator.admit}. */
+export class ClientDoor implements ClientApiPorts {
   readonly responses = new ResponseCounts();
   /** Set while a primary is cut off from the cluster or has been replaced. */
   isSuspended = false;
@@ -52,7 +52,7 @@ export class ClientDoor {
   #relayed: RelayServer | undefined;
   readonly #gate: EndUserGate;
   #api: ClientApi | undefined;
-  #desk: Desk | undefined;
+  #primary: Primary | undefined;
   /** Requests queued during a failover; undefined when there is no queue. */
   #early: AdmitRequest[] | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -66,8 +66,7 @@ export class ClientDoor {
       },
       readKeys: parts.readUserKeys,
       issuers: parts.userIssuers,
-      admit: (request) => this.#desk?.onAdmit(request, (answer) => this.respond(request.exchange, answer)),
-      lookUp: (request) => this.#desk?.onLookUp(request),
+      primary: () => this.#primary,
       respond: (exchange, answer) => {
         this.responses.count(answer);
         if (!this.#relayed?.respond(exchange, answer)) this.#api?.respond(exchange, answer);
@@ -80,8 +79,8 @@ export class ClientDoor {
     return this.#api !== undefined;
   }
 
-  get isReady(): boolean {
-    return this.#desk ? !this.isSuspended && this.#desk.isReady() : (this.#relay?.isReady ?? false);
+  isReady(): boolean {
+    return this.#primary ? !this.isSuspended && this.#primary.isReady() : (this.#relay?.isReady ?? false);
   }
 
   useRelay(asBackup: RelayClient, asPrimary: RelayServer): void {
@@ -90,8 +89,8 @@ export class ClientDoor {
   }
 
   /** From now on requests go to the core. */
-  serve(desk: Desk): void {
-    this.#desk = desk;
+  serve(primary: Primary): void {
+    this.#primary = primary;
     // Time spent waiting for the former primary to finish does not count.
     if (this.#early) this.#timer?.refresh();
     this.letIn();
@@ -132,7 +131,7 @@ export class ClientDoor {
   }
 
   async #listen(clientAddress: string): Promise<void> {
-    const { settings, current, versions, server } = this.#parts;
+    const { settings, current, server } = this.#parts;
     const { clientTls, trustedProxies, clientPort } = settings;
     const [host = clientAddress, ...otherHosts] = doorAddresses(clientAddress);
     const certificate = clientTls && readCertificateOrLastGood(clientTls);
@@ -151,15 +150,7 @@ export class ClientDoor {
           return current().openApi;
         },
       },
-      {
-        onAdmit: (request) => this.admit(request),
-        onLookUp: (request) => this.lookUp(request),
-        onAbandoned: (exchange) => this.abandon(exchange),
-        isReady: () => this.isReady,
-        clientOf: (credentialDigest) => (this.#desk ?? this.#parts).clientOf?.(credentialDigest),
-        onThrottled: (answer) => this.responses.count(answer),
-        validateInput: (operation, input) => validateBySome(current(), versions(), operation, input),
-      },
+      this,
     );
     renewCertificate(this.#api, settings, server);
   }
@@ -170,7 +161,7 @@ export class ClientDoor {
 
   /** To be called when the core may have become ready. */
   letIn(): void {
-    if (this.#early && this.isReady) this.#letAllIn();
+    if (this.#early && this.isReady()) this.#letAllIn();
   }
 
   async close(): Promise<void> {
@@ -206,11 +197,32 @@ export class ClientDoor {
 
   abandon(exchange: string): void {
     this.#relay?.abandon(exchange);
-    this.#desk?.onAbandoned(exchange);
+    this.#primary?.abandon(exchange);
+  }
+
+  clientOf(credentialDigest: string): string | undefined {
+    return (this.#primary ?? this.#parts).clientOf?.(credentialDigest);
+  }
+
+  /**
+   * Validates against the current version. An input that only another version allows may be a retry of a request that this other
+   * version admitted, so it is passed to the core, which can tell.
+   */
+  readonly validateInput = (operation: string, input: unknown): ValidatedInput => {
+    const current = this.#parts.current();
+    const problems = current.validateValue(operation, input);
+    const other = problems.length > 0 && this.#parts.versions().find((each) => each.validateValue(operation, input).length === 0);
+    return other
+      ? { problems: [], validatedBy: other.regulated.version }
+      : { problems, validatedBy: current.regulated.version };
+  };
+
+  onThrottled(answer: Answer): void {
+    this.responses.count(answer);
   }
 
   get #target(): EndUserGate | RelayClient | undefined {
-    if (!this.#desk) return this.#relay;
+    if (!this.#primary) return this.#relay;
     return this.isSuspended ? undefined : this.#gate;
   }
 
@@ -236,21 +248,4 @@ function renewCertificate(api: ClientApi, { clientTls }: CommonSettings, server:
       server.log.error({ reason }, "cannot use the new TLS certificate for clients; keeping the current one"),
   });
   server.onStop(async () => stop());
-}
-
-/**
- * Validates against the current version. An input that only another version allows may be a retry of a request that this other
- * version admitted, so it is passed to the core, which can tell.
- */
-function validateBySome(
-  current: ServedContract,
-  all: readonly ServedContract[],
-  operation: string,
-  input: unknown,
-): ValidatedInput {
-  const problems = current.validateValue(operation, input);
-  const other = problems.length > 0 && all.find((each) => each.validateValue(operation, input).length === 0);
-  return other
-    ? { problems: [], validatedBy: other.regulated.version }
-    : { problems, validatedBy: current.regulated.version };
 }

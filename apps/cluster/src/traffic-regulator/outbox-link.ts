@@ -3,8 +3,8 @@ import type { TrafficRegulator, TrafficRegulatorEffect } from "@redoubt/protocol
 import type { RequestId, SystemReplyMessage, SystemRequestMessage } from "@redoubt/shared";
 import { isSystemPrincipal } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";
-import type { Desk } from "./client-listener.ts";
 import type { Answer } from "./http/index.ts";
+import type { PrimaryRegulator } from "./primary.ts";
 
 const EXCHANGE_PREFIX = "system ";
 /** Shown where a client's address would be. */
@@ -36,10 +36,10 @@ export class OutboxLink {
     return this.#notifications === 0 ? {} : { effectNotifications: this.#notifications };
   }
 
-  admit({ query, principal, operation, key, inputText }: SystemRequestMessage, desk: Pick<Desk, "onAdmit">): void {
+  admit({ query, principal, operation, key, inputText }: SystemRequestMessage, primary: Pick<PrimaryRegulator, "admit">): void {
     if (!isSystemPrincipal(principal)) return;
     const request = { exchange: EXCHANGE_PREFIX + query, clientId: principal, address: ADDRESS, operation, inputText };
-    desk.onAdmit(key === undefined ? request : { ...request, key }, (answer) => this.#reply(query, answer));
+    primary.admit(key === undefined ? request : { ...request, key });
   }
 
   /** True for the answer to a request of the manager, which must not go to a client. */

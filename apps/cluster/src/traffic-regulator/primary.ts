@@ -1,5 +1,6 @@
 /** The primary regulator: runs the core on its journal (L1, L2 and L3) and replicates that journal to the backups. */
 import {
+  type AdmitRequest,
   problemResponse,
   type RegulatedApplication,
   type TrafficRegulator,
@@ -8,15 +9,16 @@ import {
 } from "@redoubt/protocol";
 import type { ControlMessage, ToTrafficRegulator } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
-import { Driver } from "../runtime/driver.ts";
+import { Driver, type OwnEffect } from "../runtime/driver.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";
 import type { Turn } from "./backup.ts";
 import { checkpointOptions } from "./checkpoint-options.ts";
-import type { ClientDoor, Desk } from "./client-listener.ts";
+import type { ClientDoor } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";
+import type { LookUpRequest } from "./http/client-api.ts";
 import { LogServer } from "./log-server.ts";
 import { OutboxLink } from "./outbox-link.ts";
 import type { OwnStatus } from "./regulator-peers.ts";
@@ -50,7 +52,7 @@ export class PrimaryRegulator {
   readonly #driver: RegulatorDriver;
   readonly #logs: LogServer;
   readonly #outbox: OutboxLink;
-  readonly #responses: ClientDoor["responses"];
+  readonly #door: ClientDoor;
 
   private constructor(
     { server, door, turn, effectsOf, onReady }: PrimaryParts,
@@ -60,7 +62,7 @@ export class PrimaryRegulator {
     this.#server = server;
     this.#core = core;
     this.#journal = journal;
-    this.#responses = door.responses;
+    this.#door = door;
     this.#logs = new LogServer(server, core);
     this.#outbox = new OutboxLink(server, core, effectsOf);
     const cutter = new JournalCutter(journal, server.log);
@@ -79,13 +81,7 @@ export class PrimaryRegulator {
       },
       checkpoints: checkpointOptions(server, cutter),
       isCurrent: turn?.copy !== undefined,
-      perform: (effect) => {
-        if (this.#outbox.perform(effect)) return;
-        if (effect.kind === "respond") door.respond(effect.exchange, effect);
-        else if (effect.kind === "lookAt") askAgents(server, effect);
-        else if (effect.kind === "passedOver") this.#passedOver(effect);
-        else server.log.debug({ fact: effect.fact }, "fact");
-      },
+      perform: (effect) => this.#perform(effect),
     });
   }
 
@@ -121,26 +117,33 @@ export class PrimaryRegulator {
   onControl({ server }: Parameters<ServerProcessHandlers["onMessage"]>[0], message: ControlMessage): void {
     if (message.kind === "processor") this.#driver.input({ ...message, kind: "looked" });
     else if (message.kind === "followLogs") this.#logs.ask(server, message);
-    else if (message.kind === "systemRequest") this.#outbox.admit(message, this.desk);
+    else if (message.kind === "systemRequest") this.#outbox.admit(message, this);
   }
 
   loaded(application: RegulatedApplication): void {
     this.#driver.input({ kind: "loaded", application });
   }
 
-  get desk(): Desk {
-    const [core, journal, driver] = [this.#core, this.#journal, this.#driver];
-    return {
-      onAdmit: (request, refuse) => {
-        // A request that cannot be journalled is neither started (docs/internals/protocol.md §3) nor queued in memory.
-        if (journal.shortage) refuse(problemResponse("not-ready", { retryAfterSeconds: 1 }));
-        else driver.input({ kind: "admit", ...request });
-      },
-      onLookUp: (request) => driver.input({ kind: "lookUp", ...request }),
-      onAbandoned: (exchange) => driver.input({ kind: "abandoned", exchange }),
-      clientOf: (credentialDigest) => core.clientOf(credentialDigest),
-      isReady: () => core.ready && !core.isBelowQuorum && !journal.shortage,
-    };
+  admit(request: AdmitRequest): void {
+    // A request that cannot be journalled is neither started (docs/PROTOCOL.md §3) nor queued in memory.
+    if (this.#journal.shortage) this.#perform({ kind: "respond", exchange: request.exchange, ...problemResponse("not-ready", { retryAfterSeconds: 1 }) });
+    else this.#driver.input({ kind: "admit", ...request });
+  }
+
+  lookUp(request: LookUpRequest & Pick<AdmitRequest, "endUser">): void {
+    this.#driver.input({ kind: "lookUp", ...request });
+  }
+
+  abandon(exchange: string): void {
+    this.#driver.input({ kind: "abandoned", exchange });
+  }
+
+  clientOf(credentialDigest: string): string | undefined {
+    return this.#core.clientOf(credentialDigest);
+  }
+
+  isReady(): boolean {
+    return this.#core.ready && !this.#core.isBelowQuorum && !this.#journal.shortage;
   }
 
   get health(): Pick<HealthPart, "ready" | "role" | "counters"> {
@@ -159,9 +162,17 @@ export class PrimaryRegulator {
         firstRecord: this.#journal.statistics.firstRecord,
         ...this.#logs.lags,
         ...this.#outbox.counters,
-        ...this.#responses.totals,
+        ...this.#door.responses.totals,
       },
     };
+  }
+
+  #perform(effect: OwnEffect<TrafficRegulatorEffect>): void {
+    if (this.#outbox.perform(effect)) return;
+    if (effect.kind === "respond") this.#door.respond(effect.exchange, effect);
+    else if (effect.kind === "lookAt") askAgents(this.#server, effect);
+    else if (effect.kind === "passedOver") this.#passedOver(effect);
+    else this.#server.log.debug({ fact: effect.fact }, "fact");
   }
 
   #encode(record: unknown): Uint8Array {

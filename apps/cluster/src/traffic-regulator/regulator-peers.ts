@@ -136,7 +136,7 @@ export class RegulatorPeers {
       role: isPrimary && (hasResigned || this.#stage === "leaving") ? "leaving" : role,
       epoch,
       reachesMasters: this.#view.reachesMasters(now),
-      isReady: isPrimary && door.isReady,
+      isReady: isPrimary && door.isReady(),
       applicationVersion,
     };
     for (const other of this.#view.regulators) if (other !== server.environment.server) server.send(other, status);

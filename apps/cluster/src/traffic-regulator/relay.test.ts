@@ -54,13 +54,14 @@ async function regulators(trustedProxies: string[] = []) {
   const server: RelayServer = new RelayServer(send, primary);
   for (const door of [backup, primary]) door.useRelay(client, server);
   primary.serve({
-    onAdmit(request) {
+    admit(request) {
       admitted.push(request);
       const answer = { status: 200, headers: { "redoubt-request-id": "abc" }, bodyText: request.inputText };
       if (request.operation !== "hang") primary.respond(request.exchange, answer);
     },
-    onLookUp: ({ exchange }) => primary.respond(exchange, problemResponse("unknown-request")),
-    onAbandoned: (exchange) => abandoned.push(exchange),
+    lookUp: ({ exchange }) => primary.respond(exchange, problemResponse("unknown-request")),
+    abandon: (exchange) => abandoned.push(exchange),
+    clientOf: () => undefined,
     isReady: () => true,
   });
   await backup.open();

@@ -83,7 +83,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     await server.open(links);
     await door.open();
   }
-  door.serve(role.desk);
+  door.serve(primary);
   server.onStop(() => {
     if (peers.isAcrossHosts) return peers.leave();
     return primary.announceLeaving() ? door.handOver() : door.close();

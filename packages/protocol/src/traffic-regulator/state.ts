@@ -9,7 +9,6 @@ import { createLearningState, type LearningState, withdrawLessons } from "./lear
 import { createLeasesState, type LeasesState } from "./leases/index.ts";
 import {
   advance,
-  createLifecycleEntry,
   createLifecycleState,
   dispatchWaiting,
   enterWaiting,
@@ -84,7 +83,6 @@ export function createRegulatorState(
     learning: createLearningState(),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
     admission: createAdmissionState(
-      createLifecycleEntry(() => regulator),
       dependencies.compileExpression,
     ),
     orders: new Set(),

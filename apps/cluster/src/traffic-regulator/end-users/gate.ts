@@ -8,6 +8,7 @@ import { REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
 import type { LookUpRequest } from "../http/client-api.ts";
 import type { Answer } from "../http/index.ts";
+import type { PrimaryRegulator } from "../primary.ts";
 import { Accounts, type Call } from "./accounts.ts";
 import { type SplitAnswer, splitAnswer, withoutPartInBody } from "./answers.ts";
 import { fingerprintOf, PASSWORD_COST } from "./passwords.ts";
@@ -31,9 +32,8 @@ export interface GateParts {
   /** Called when a key is first needed, and again after it has thrown. */
   readonly readKeys: () => UserKeys;
   readonly issuers: readonly UserIssuer[];
-  /** To the core, which answers through {@link EndUserGate.onAnswer}. */
-  readonly admit: (request: AdmitRequest) => void;
-  readonly lookUp: (request: LookUpRequest & Pick<AdmitRequest, "endUser">) => void;
+  /** It answers through {@link EndUserGate.onAnswer}. */
+  readonly primary: () => Pick<PrimaryRegulator, "admit" | "lookUp"> | undefined;
   /** To the client. */
   readonly respond: (exchange: string, answer: Answer) => void;
   readonly logError: (fields: Readonly<Record<string, string>>, message: string) => void;
@@ -90,7 +90,7 @@ export class EndUserGate {
       return;
     }
     if (!contract.users && !operation?.secrets) {
-      this.#parts.admit(request);
+      this.#parts.primary()?.admit(request);
       return;
     }
     void this.#handle(request, async () => {
@@ -107,7 +107,7 @@ export class EndUserGate {
   lookUp({ authorization, ...request }: LookUpRequest): void {
     void this.#handle(request, async () => {
       const { signedIn: _, ...who } = await this.#identify(request, authorization);
-      return withoutPartInBody(await this.#ask((exchange) => this.#parts.lookUp({ ...request, ...who, exchange })));
+      return withoutPartInBody(await this.#ask((exchange) => this.#parts.primary()?.lookUp({ ...request, ...who, exchange })));
     });
   }
 
@@ -183,7 +183,7 @@ export class EndUserGate {
   }
 
   async #submit(request: AdmitRequest): Promise<SplitAnswer> {
-    return splitAnswer(await this.#ask((exchange) => this.#parts.admit({ ...request, exchange })));
+    return splitAnswer(await this.#ask((exchange) => this.#parts.primary()?.admit({ ...request, exchange })));
   }
 
   /** The core answers every exchange, at the latest with 504. */

@@ -37,14 +37,14 @@ export async function openBankDoor(configuration: Partial<ClientApiConfiguration
   const api: ClientApi = await openClientApi(
     { host: "127.0.0.1", port: 0, openApi: { openapi: "3.1.0" }, ...configuration },
     {
-      onAdmit(request) {
+      admit(request) {
         const answer = decide(request);
         const respond = (): void => api.respond(request.exchange, answer);
         if (door.hold) door.hold(respond);
         else setImmediate(respond);
       },
-      onLookUp: ({ exchange }) => setImmediate(() => api.respond(exchange, problemResponse("unknown-request"))),
-      onAbandoned: () => undefined,
+      lookUp: ({ exchange }) => setImmediate(() => api.respond(exchange, problemResponse("unknown-request"))),
+      abandon: () => undefined,
       isReady: () => true,
       clientOf: (digest) => (digest === CLIENT_KEY_DIGEST ? "known" : undefined),
       validateInput: (_operation, input) => {

@@ -39,7 +39,7 @@ async function start(
   const api: ClientApi = await openClientApi(
     { host: "127.0.0.1", port: 0, openApi: { openapi: "3.1.0" }, ...configuration },
     {
-      onAdmit(request) {
+      admit(request) {
         admitted.push(request);
         notify();
         if (silent) return;
@@ -49,11 +49,11 @@ async function start(
           : { status: 200, headers: { "content-type": "application/json" }, bodyText: request.inputText };
         api.respond(request.exchange, { ...answer, status: inputProblem?.status ?? answer.status });
       },
-      onLookUp(request) {
+      lookUp(request) {
         lookedUp.push(request);
         api.respond(request.exchange, problemResponse("unknown-request"));
       },
-      onAbandoned(exchange) {
+      abandon(exchange) {
         abandoned.push(exchange);
         notify();
       },

@@ -31,11 +31,11 @@ export interface LookUpRequest {
 /** What the API needs from the process around the core. */
 export interface ClientApiPorts {
   /** A request for the core; answered by {@link ClientApi.respond} with the same exchange. */
-  onAdmit(request: AdmitRequest): void;
+  admit(request: AdmitRequest): void;
   /** `GET /v1/requests/{id}`; answered the same way. */
-  onLookUp(request: LookUpRequest): void;
+  lookUp(request: LookUpRequest): void;
   /** The client disconnected before it got a response. */
-  onAbandoned(exchange: string): void;
+  abandon(exchange: string): void;
   isReady(): boolean;
   readonly validateInput: ValidateInput;
   /** The client that has this key. Senders without a known key share capacity by address. */
@@ -283,7 +283,7 @@ class Exchanges {
     if (exchange === undefined || !waiting) return;
     this.#waiting.delete(exchange);
     if (waiting.charge) this.#shares.abandoned(waiting.charge, performance.now());
-    this.#ports.onAbandoned(exchange);
+    this.#ports.abandon(exchange);
   }
 
   /** Admitted operations continue without their clients, so their outcome is reported as unknown. */
@@ -317,7 +317,7 @@ class Exchanges {
     const input = this.#input(request, call, operation, routes);
     if (charge) this.#shares.parsed(charge, performance.now());
     const { idempotencyKey: key } = request.fields;
-    this.#ports.onAdmit({
+    this.#ports.admit({
       exchange,
       ...sender,
       operation,
@@ -342,7 +342,7 @@ class Exchanges {
   #lookUp(connection: Connection, sender: Sender, requestId: string): void {
     if (this.#isFull(connection, undefined)) return;
     const exchange = this.#begin({ connection, isOperation: false, route: undefined, charge: undefined });
-    this.#ports.onLookUp({ exchange, ...sender, requestId });
+    this.#ports.lookUp({ exchange, ...sender, requestId });
   }
 
   /** Made-up keys and new accounts cost nothing, so only a known client key has a share of its own. */

@@ -44,9 +44,9 @@ async function connectTo(configuration: Partial<ClientApiConfiguration>): Promis
   api = await openClientApi(
     { host: "127.0.0.1", port: 0, openApi: {}, ...configuration },
     {
-      onAdmit: () => undefined,
-      onLookUp: ({ exchange, address }) => api?.respond(exchange, { status: 200, headers: {}, bodyText: address }),
-      onAbandoned: () => undefined,
+      admit: () => undefined,
+      lookUp: ({ exchange, address }) => api?.respond(exchange, { status: 200, headers: {}, bodyText: address }),
+      abandon: () => undefined,
       isReady: () => true,
       validateInput: () => ({ problems: [], validatedBy: "1" }),
     },

@@ -5,11 +5,12 @@
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
-import { type MalformedSignature, pauseOf, sanctionNotice } from "../attribution/index.ts";
+import { answerWithheld, type MalformedSignature, noteAdmitted, pauseOf, sanctionNotice } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
 import { BACKLOG_MS } from "./load-shedding.ts";
-import { heldResponse, isPastWindow, refuseBelowQuorum, replyResponse } from "../lifecycle/index.ts";
+import { lacksRoomInLane, screenLearned } from "../learning/index.ts";
+import { answerBelowQuorum, heldResponse, holdTerms, isAdmitting, isPastWindow, makePending, quarantineRequest, quarantineResponse, refuseBelowQuorum, replyResponse, schedule, startRequest } from "../lifecycle/index.ts";
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
@@ -27,7 +28,7 @@ const TEXT_KEPT_MAX = 200;
 
 export function admit(regulator: AdmissionContext, request: AdmitRequest): void {
   regulator.traffic.countEdge("client", "traffic-regulator");
-  if (!regulator.admission.entry.isAdmitting()) {
+  if (!isAdmitting(regulator)) {
     regulator.traffic.count("rejected.not-ready");
     respond(regulator, request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
     return;
@@ -98,7 +99,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const ruled = use === "same-request" ? "passed" : screenRules(regulator, exchange, record, client.roles);
   if (typeof ruled === "object") refuse(regulator, request, ruled);
   if (typeof ruled === "object" || ruled === "held") return;
-  const learned = use === "same-request" || isCopy ? undefined : regulator.admission.entry.screenLearned(record);
+  const learned = use === "same-request" || isCopy ? undefined : screenLearned(regulator, record);
   if (learned && learned.action !== "lane") {
     refuseLearned(regulator, exchange, record, learned, () => holdAtAdmission(regulator, record));
     return;
@@ -107,7 +108,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuseBelowQuorum(regulator, exchange);
     return;
   }
-  if (use !== "same-request" && regulator.admission.entry.lacksRoomInLane(record)) {
+  if (use !== "same-request" && lacksRoomInLane(regulator, record)) {
     refuseForLane(regulator, exchange, record);
     return;
   }
@@ -121,14 +122,15 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     return;
   }
   const lane = ruled === "passed" ? learned?.signature.id : ruled;
-  const pending = regulator.admission.entry.create(lane === undefined ? record : { ...record, lane }, access);
+  const admitted = lane === undefined ? record : { ...record, lane };
+  const pending = makePending(regulator, admitted, access, undefined, noteAdmitted(regulator, admitted));
   if (ruled !== "passed") regulator.admission.ruleLane.add(pending);
   pending.malformedAs = exact?.action === "test-under-this-version" ? exact.signature.requestId : undefined;
   pending.isCopyOfAttack = isCopy;
   // A client-chosen key may have been used by a request that is older than the logs.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
   attach(regulator, pending, exchange, false);
-  regulator.admission.entry.start(pending);
+  startRequest(regulator, pending);
 }
 
 function screenCapacity(
@@ -200,14 +202,16 @@ function answerKnown(regulator: AdmissionContext, exchange: string, requestId: R
     } else {
       attach(regulator, pending, exchange, true);
       note(regulator, pending, { kind: "repeated" });
-      regulator.admission.entry.onRetry(pending);
+      if (regulator.lifecycle.quorum.isMissing) answerBelowQuorum(regulator, pending);
+      else if (pending.withheldFor !== undefined) answerWithheld(regulator, pending);
+      else schedule(regulator, pending);
     }
     return true;
   }
   const malformed = logs.malformed(requestId);
   if (!malformed) return false;
   traffic.count(malformed.hold ? "held" : "rejected.known-malformed");
-  const answer = regulator.admission.entry.quarantineResponse(malformed);
+  const answer = quarantineResponse(regulator, malformed);
   respond(regulator, exchange, answer);
   noteReplay(regulator, requestId, answer.status);
   return true;
@@ -255,8 +259,8 @@ function quarantineBySignature(
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
   };
-  regulator.admission.entry.quarantine(entry);
-  respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
+  quarantineRequest(regulator, entry);
+  respond(regulator, exchange, quarantineResponse(regulator, entry));
 }
 
 /** Refuses the request. If the request itself was invalid or unauthorised, logs it in L1. */
@@ -320,5 +324,5 @@ export function holdAtAdmission(regulator: AdmissionContext, record: AdmittedRec
   const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
   return "problem" in access
     ? undefined
-    : regulator.admission.entry.holdTerms(record, { home: access.home, attempts: 0 });
+    : holdTerms(regulator, record, { home: access.home, attempts: 0 });
 }

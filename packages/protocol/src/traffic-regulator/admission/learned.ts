@@ -1,13 +1,14 @@
 /** Answers a request that a learned signature rejects, or for which the suspect lane has no room. Nobody is blocked. */
 import { respond } from "../context.ts";
-import type { LearnedMatch } from "../learning/index.ts";
+import { laneFullResponse, type LearnedMatch } from "../learning/index.ts";
+import { quarantineRequest, quarantineResponse } from "../lifecycle/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import type { AdmissionContext } from "./state.ts";
 
 export function refuseForLane(regulator: AdmissionContext, exchange: string, record: AdmittedRecord): void {
   regulator.traffic.count("rejected.lane-full");
-  respond(regulator, exchange, regulator.admission.entry.laneFullResponse(record));
+  respond(regulator, exchange, laneFullResponse(regulator, record));
 }
 
 export function refuseLearned(
@@ -52,6 +53,6 @@ export function refuseLearned(
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
   };
-  regulator.admission.entry.quarantine(entry);
-  respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
+  quarantineRequest(regulator, entry);
+  respond(regulator, exchange, quarantineResponse(regulator, entry));
 }

@@ -2,7 +2,7 @@
 import { isRequestId, type RequestId } from "@redoubt/shared";
 import { normaliseAddress } from "../addresses.ts";
 import { respond } from "../context.ts";
-import { heldView } from "../lifecycle/index.ts";
+import { heldView, isAdmitting } from "../lifecycle/index.ts";
 import { type ProblemName, problemResponse } from "../problems.ts";
 import type { EndUser } from "../types.ts";
 import type { AdmissionContext } from "./state.ts";
@@ -31,7 +31,7 @@ export function lookUp(regulator: AdmissionContext, question: LookUp): void {
 function findAnswer(regulator: AdmissionContext, question: LookUp): ProblemName | { readonly bodyText: string } {
   const { quarantine } = regulator.attribution;
   const { wall } = regulator.step;
-  if (!regulator.admission.entry.isAdmitting()) return "not-ready";
+  if (!isAdmitting(regulator)) return "not-ready";
   // Anonymous callers behind one address cannot be told apart, so none of them owns a request.
   const client = question.endUser?.id === null ? undefined : regulator.admission.clients.find(question);
   // Holding a request blocks its sender, who may still ask about it, and about nothing else.

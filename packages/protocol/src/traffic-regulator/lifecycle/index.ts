@@ -2,9 +2,9 @@
  * The lifecycle of one request in L3, from admission to reply. A successful request passes through these files in
  * order:
  *
- *   entry ──▶ intake ──▶ dispatch ──▶ (execution server, replicas) ──▶ release/answers ──▶ completion
- *                           ▲                                            │ no answer, or a failure
- *                           └──────── timeouts/, attribution ◀───────────┘
+ *   intake ──▶ dispatch ──▶ (execution server, replicas) ──▶ release/answers ──▶ completion
+ *                 ▲                                            │ no answer, or a failure
+ *                 └──────── timeouts/, attribution ◀───────────┘
  *
  * `transitions.ts` has the state machine, and `advance.ts` applies events that come from outside: votes, decisions and
  * timeouts. `release/` collects votes and applies the release rule. `timeouts/` handles timers, retries and loss of
@@ -19,8 +19,9 @@ export { onCancelRequest } from "./cancellation.ts";
 export { isAdmitting, replyResponse } from "./completion.ts";
 export { onPrimaryIs, onStream } from "./decisions.ts";
 export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
-export { createLifecycleEntry, type LifecycleEntry } from "./entry.ts";
-export { endHold, heldResponse, heldView } from "./holding.ts";
+export { quarantineRequest, quarantineResponse } from "./quarantining.ts";
+export { schedule } from "./timeouts/timers.ts";
+export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
 export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
 export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
@@ -29,6 +30,6 @@ export { onOutcomes, shed } from "./outcomes.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
 export { createLifecycleState, type LifecycleState } from "./state.ts";
-export { overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
+export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
 export { onForgottenRequest } from "./forgotten.ts";

@@ -39,9 +39,9 @@ async function start(
   const api: ClientApi = await openClientApi(
     { host: "127.0.0.1", port: 0, openApi: {}, ownRoutes: new RouteTable(contract), ...configuration },
     {
-      onAdmit: (request) => api.respond(request.exchange, core(request)),
-      onLookUp: ({ exchange }) => api.respond(exchange, problemResponse("unknown-request")),
-      onAbandoned: () => undefined,
+      admit: (request) => api.respond(request.exchange, core(request)),
+      lookUp: ({ exchange }) => api.respond(exchange, problemResponse("unknown-request")),
+      abandon: () => undefined,
       isReady: () => false,
       validateInput: (operation, input) => ({ problems: inputProblems(contract, operation, input), validatedBy: "1" }),
     },

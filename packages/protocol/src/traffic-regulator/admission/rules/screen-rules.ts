@@ -1,6 +1,7 @@
 /** Applies the screening rules to a new request and carries out their action. No rule blocks a sender. */
 import { respond } from "../../context.ts";
 import { findAccess } from "../../leases/index.ts";
+import { holdTerms, quarantineRequest, quarantineResponse } from "../../lifecycle/index.ts";
 import type { Refusal } from "../../problems.ts";
 import { expressionErrorText } from "../../rule-language.ts";
 import type { AdmittedRecord, QuarantinedRecord } from "../../types.ts";
@@ -47,11 +48,10 @@ function holdForReview(
   record: AdmittedRecord,
   { rule, error }: Ruling,
 ): RuleOutcome {
-  const { entry } = regulator.admission;
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   const access = findAccess(regulator.application, operation, inputText, clientId);
   if ("problem" in access) return { ...access, clientId };
-  const hold = entry.holdTerms(record, { home: access.home, attempts: 0, holdMs: rule.holdMs });
+  const hold = holdTerms(regulator, record, { home: access.home, attempts: 0, holdMs: rule.holdMs });
   // The sender is not blocked, so it must not be able to fill L1 once the review queue is full.
   if (!hold)
     return {
@@ -81,7 +81,7 @@ function holdForReview(
     at: record.admittedAt,
     hold,
   };
-  entry.quarantine(quarantined);
-  respond(regulator, exchange, entry.quarantineResponse(quarantined));
+  quarantineRequest(regulator, quarantined);
+  respond(regulator, exchange, quarantineResponse(regulator, quarantined));
   return "held";
 }
