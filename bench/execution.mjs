@@ -39,14 +39,14 @@ const { data } = values;
 const portBase = Number(values["port-base"]);
 if (data === "" || !Number.isInteger(portBase)) refuse("--data <empty folder> and --port-base <number> expected");
 if (!/^\d+(\.\d+)?(,\d+(\.\d+)?)*$/.test(values.work)) refuse("--work: expected numbers separated by commas");
-const tell = (/** @type {string} */ line) => process.stderr.write(`${line}\n`);
+const print = (/** @type {string} */ line) => process.stderr.write(`${line}\n`);
 const rounded = (/** @type {number} */ value, /** @type {number} */ digits) => Number(value.toFixed(digits));
 
 const redoubt = redoubtOn(data);
 const cpuMs = (/** @type {number} */ pid) => (cpuMicroseconds(pid) ?? 0) / 1_000;
 
 function measureWorkers() {
-  tell("the workers alone");
+  print("the workers alone");
   const run = path("./dist/execution-run.js");
   const args = [run, APPLICATION, join(data, "bundles"), values.work, values.seconds];
   const { stdout, status } = spawnSync(process.execPath, args, {
@@ -59,7 +59,7 @@ function measureWorkers() {
 
 /** @param {Record<string, number>} units of work by milliseconds */
 async function measureLive(units) {
-  tell("the whole path");
+  print("the whole path");
   const started = await redoubt("up", "--detach", "--port-base", String(portBase), "--app", APPLICATION);
   try {
     const client = createClient({ url: started.client.url, key: started.client.key });
@@ -96,7 +96,7 @@ async function measureLive(units) {
         shareOfIdeal: rounded(work / (availableParallelism() * summary.elapsedMs), 3),
         shareOfReceived: rounded(work / cpu, 3),
       };
-      tell(
+      print(
         `${workMs} ms: ${point.requestsPerSecond}/s, ${point.shareOfIdeal} of ideal, ${point.shareOfReceived} of received`,
       );
       points.push(point);

@@ -71,16 +71,16 @@ async function run(command, args, cwd) {
   if (output.includes(`spawn ${command} ENOENT`)) throw new Error(`there is no ${command} on this machine`);
   const lines = output.split("\n").filter((line) => /\S/.test(line));
   const faults = lines.filter((line) => /^(E:|npm (error|ERR!))/.test(line));
-  const said = (faults.length > 0 ? faults : lines.slice(-1)).join("; ").slice(0, REASON_LENGTH_MAX);
-  throw new Error(`${basename(command)} exited with code ${code}: ${said}`);
+  const messages = (faults.length > 0 ? faults : lines.slice(-1)).join("; ").slice(0, REASON_LENGTH_MAX);
+  throw new Error(`${basename(command)} exited with code ${code}: ${messages}`);
 }
 
-/** @param {Source} source @param {string} cache @param {(line: string) => void} tell @returns {Promise<Peer>} */
-async function peerOf({ from, folderName, program, fetch }, cache, tell) {
+/** @param {Source} source @param {string} cache @param {(line: string) => void} print @returns {Promise<Peer>} */
+async function peerOf({ from, folderName, program, fetch }, cache, print) {
   const folder = join(cache, folderName);
   const versionFile = "peer-version";
   if (!existsSync(join(folder, versionFile))) {
-    tell(`peers: downloading ${from} into ${folder}`);
+    print(`peers: downloading ${from} into ${folder}`);
     mkdirSync(cache, { recursive: true });
     const fresh = mkdtempSync(join(cache, "download-"));
     try {
@@ -97,22 +97,22 @@ async function peerOf({ from, folderName, program, fetch }, cache, tell) {
 }
 
 /**
- * @param {(line: string) => void} tell
+ * @param {(line: string) => void} print
  * @param {string[]} names of those that are wanted
  * @param {string} [cache]
  * @returns {Promise<{ found: Record<string, Peer>, missing: Record<string, string> }>} by name; why one cannot be had
  */
-export async function fetchPeers(tell, names, cache = join(homedir(), ".cache", "redoubt-bench")) {
+export async function fetchPeers(print, names, cache = join(homedir(), ".cache", "redoubt-bench")) {
   /** @type {Record<string, Peer>} */
   const found = {};
   /** @type {Record<string, string>} */
   const missing = {};
   for (const [name, source] of Object.entries(sources).filter(([each]) => names.includes(each)))
     try {
-      found[name] = await peerOf(source, cache, tell);
+      found[name] = await peerOf(source, cache, print);
     } catch (error) {
       missing[name] = error instanceof Error ? error.message : String(error);
-      tell(`peers: ${name} is not available and is skipped: ${missing[name]}`);
+      print(`peers: ${name} is not available and is skipped: ${missing[name]}`);
     }
   return { found, missing };
 }

@@ -6,7 +6,7 @@ import { fetchPeers } from "./fetch-peers.mjs";
 
 let cache: string;
 let told: string[];
-const tell = (line: string) => void told.push(line);
+const print = (line: string) => void told.push(line);
 
 beforeEach(() => {
   cache = mkdtempSync(join(tmpdir(), "redoubt-peers-"));
@@ -21,7 +21,7 @@ afterEach(() => {
 });
 
 test("what cannot be had is named with its reason, and nothing half is left", async () => {
-  const { found, missing } = await fetchPeers(tell, ["restate", "etcd"], cache);
+  const { found, missing } = await fetchPeers(print, ["restate", "etcd"], cache);
   expect(found).toEqual({});
   expect(missing).toEqual({
     restate: "there is no npm on this machine",
@@ -35,7 +35,7 @@ test("what was downloaded before is used again", async () => {
   const folder = join(cache, "etcd");
   mkdirSync(folder);
   writeFileSync(join(folder, "peer-version"), "3.4.23-4");
-  const { found } = await fetchPeers(tell, ["restate", "etcd"], cache);
+  const { found } = await fetchPeers(print, ["restate", "etcd"], cache);
   expect(found).toEqual({ etcd: { version: "3.4.23-4", folder, program: join(folder, "usr/bin/etcd") } });
   expect(told.filter((line) => line.includes("etcd"))).toEqual([]);
 });

@@ -14,7 +14,7 @@ const CALLERS = 100;
 /** What the young cluster has answered: enough that its processes run at their full speed. */
 const YOUNG_REQUESTS = 10_000;
 const IN_TURN = 2_500;
-const TOLD_EVERY = 100_000;
+const PRINT_EVERY = 100_000;
 const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
 
 /**
@@ -24,14 +24,14 @@ const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
 export async function measureGrowth(session, { seconds, rounds, requests, profile }) {
   const load = { workload: "transfer", options: { customers: CUSTOMERS }, callers: CALLERS };
   const answer = async (/** @type {string} */ name, /** @type {number} */ count) => {
-    for (let done = 0; done < count; done += TOLD_EVERY) {
-      const next = Math.min(TOLD_EVERY, count - done);
+    for (let done = 0; done < count; done += PRINT_EVERY) {
+      const next = Math.min(PRINT_EVERY, count - done);
       const { statuses, cpuMicrosecondsPerRequest } = await session.point(name, {
         ...load,
         options: { customers: CUSTOMERS, requests: next },
         seconds: 0,
       });
-      session.tell(
+      session.print(
         `growth: ${name} has answered ${done + next} requests, the last for ${cpuMicrosecondsPerRequest.total?.toFixed(0)} µs each: ${JSON.stringify(statuses)}`,
       );
     }

@@ -64,11 +64,11 @@ export async function measureIdle(session, { data, seconds, requests, profile })
   const memoryAfterStart = memoryNow(components);
   if (requests > 0) {
     const load = { workload: "transfer", options: { customers: CUSTOMERS, requests }, callers: CALLERS, seconds: 0 };
-    session.tell(`idle: ${requests} requests first`);
+    session.print(`idle: ${requests} requests first`);
     await session.load("redoubt", load);
   }
   await pause(SETTLING_MS);
-  session.tell(`idle: measuring for ${seconds} s`);
+  session.print(`idle: measuring for ${seconds} s`);
   const [before, switchesBefore, startedAt] = [cpuOf(components), switchesOf(components), performance.now()];
   await pause(seconds * 1_000);
   const elapsedMs = performance.now() - startedAt;

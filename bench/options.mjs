@@ -35,7 +35,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
   --requests   with --idle or --growth: requests to send before measuring
   --json       end with one line of JSON
 `;
-const WHOLE = /^\d{1,6}$/;
+const INTEGER = /^\d{1,6}$/;
 const DECIMAL = /^\d{1,6}(\.\d{1,6})?$/;
 const SYSTEMS = ["redoubt", "plain", "postgres", "bare"];
 /** @satisfies {Record<string, import("./flags.mjs").Flag>} */
@@ -79,7 +79,7 @@ export function readOptions() {
     return more.length === 0 ? value : refuse(`--${flag}: one number expected, not "${text}"`);
   };
 
-  if (flags.data === "" || !WHOLE.test(flags["port-base"]))
+  if (flags.data === "" || !INTEGER.test(flags["port-base"]))
     refuse("--data <empty folder> and --port-base <number> expected; npm run bench gives both");
   if (!["optimized", "basic"].includes(flags.profile))
     refuse(`--profile: optimized or basic expected, not "${flags.profile}"`);
@@ -87,7 +87,7 @@ export function readOptions() {
   for (const name of only) if (!SYSTEMS.includes(name)) refuse(`--only: ${SYSTEMS.join(", ")} expected, not "${name}"`);
   if ((flags.keep || flags.compare) && !only.includes("redoubt"))
     refuse("--keep and --compare need the cluster's costs, so --only must include redoubt");
-  const callers = numbers("callers", flags.callers, WHOLE, 1_000).sort((left, right) => left - right);
+  const callers = numbers("callers", flags.callers, INTEGER, 1_000).sort((left, right) => left - right);
   const kept = flags.compare === "" ? undefined : readKept(flags.compare, refuse);
   if (kept !== undefined && (kept.callers !== callers.at(-1) || kept.profile !== flags.profile))
     refuse(
@@ -123,7 +123,7 @@ export function readOptions() {
     peers: flags.peers ? ["etcd", ...(flags.restate ? ["restate"] : [])] : [],
     callers,
     works: flags.work === "none" ? [] : numbers("work", flags.work, DECIMAL, 1_000),
-    workCallers: number("work-callers", flags["work-callers"], WHOLE, 1_000),
+    workCallers: number("work-callers", flags["work-callers"], INTEGER, 1_000),
     seconds: number(
       "seconds",
       flags.seconds || (flags.idle ? "60" : flags.quick || flags.paper ? "1" : "5"),
@@ -134,7 +134,7 @@ export function readOptions() {
     // A cluster's processes keep compiling their code during the first 10 000 requests, which cost up to three times as much.
     clusterWarmUpSeconds: flags.quick ? 1 : 25,
     clusterWarmUpRequests: flags.quick ? 0 : 15_000,
-    rounds: number("rounds", flags.rounds, WHOLE, 100),
+    rounds: number("rounds", flags.rounds, INTEGER, 100),
     keep: flags.keep,
     kept,
   };

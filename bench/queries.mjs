@@ -86,10 +86,10 @@ async function add(workload, name, tokens, from, total) {
       retries: true,
     });
     if (wrong.length > 0) throw new Error(`${name}: ${workload} failed, ${JSON.stringify(statuses)}: ${wrong[0]}`);
-    if (statuses[503] !== undefined) session.tell(`${name}: ${workload}, ${statuses[503]} retries after a 503`);
+    if (statuses[503] !== undefined) session.print(`${name}: ${workload}, ${statuses[503]} retries after a 503`);
     done += options.articles;
     const rate = Math.round((1_000 * (done - from)) / (performance.now() - beganAt));
-    if (batch === BATCH_MAX || done === total) session.tell(`${name}: ${workload}, ${done} articles, ${rate}/s`);
+    if (batch === BATCH_MAX || done === total) session.print(`${name}: ${workload}, ${done} articles, ${rate}/s`);
   }
 }
 

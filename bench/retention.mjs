@@ -28,7 +28,7 @@ const GROWTH_MAX = 0.2;
 const MIB = 1024 * 1024;
 /** The size limit is reached after about a tenth of the requests, long before the first point. */
 const LIMIT_BYTES_PER_REQUEST = 100;
-const TOLD_EVERY = 50_000;
+const PRINT_EVERY = 50_000;
 const SAMPLE_MS = 3_000;
 
 const { flags, refuse } = readFlags("bench:retention", USAGE, {
@@ -73,11 +73,11 @@ async function load(name, workload, count) {
 
 /** @param {string} name @param {number} from @param {number} to */
 async function transfers(name, from, to) {
-  for (let done = from; done < to; done += TOLD_EVERY) {
-    const count = Math.min(TOLD_EVERY, to - done);
+  for (let done = from; done < to; done += PRINT_EVERY) {
+    const count = Math.min(PRINT_EVERY, to - done);
     const { elapsedMs, latencyMs } = await load(name, "transfer", count);
     const rate = Math.round((count * 1_000) / elapsedMs);
-    session.tell(`${name}: ${done + count} transfers, ${rate}/s, slowest ${Math.round(latencyMs.max)} ms`);
+    session.print(`${name}: ${done + count} transfers, ${rate}/s, slowest ${Math.round(latencyMs.max)} ms`);
   }
 }
 
@@ -132,7 +132,7 @@ async function pointAt(data, from, to) {
   await transfers("limited", sampledFrom, to).finally(() => clearInterval(timer));
   sample();
   const { horizon, hold } = await redoubtOn(data)("retention", "show");
-  if (hold !== null) session.tell(`limited: history is kept beyond its limit. ${hold.text}`);
+  if (hold !== null) session.print(`limited: history is kept beyond its limit. ${hold.text}`);
   return { requests: to, horizonSlot: horizon?.slot ?? 0, disk: meanOf(samples.disk), memory: meanOf(samples.memory) };
 }
 

@@ -226,7 +226,7 @@ const reportOfPeers = ({ found, missing }) => ({
 async function main() {
   const peers =
     options.peers.length > 0
-      ? await fetchPeers((line) => session.tell(line), options.peers)
+      ? await fetchPeers((line) => session.print(line), options.peers)
       : { found: {}, missing: {} };
   const { runs: transferRuns, reads: readRuns } = await measureTransfers(peers);
   const hasConduit = options.peers.length > 0 && options.only.includes("redoubt");

@@ -142,14 +142,14 @@ async function measure(pids, workload) {
   // By count, because a regulator compiles its code over its first thousands of requests, however slow the machine is.
   for (let done = 0; done < warmUp; ) {
     done += Math.min(...(await loadBoth(pids, workload, seconds)).map(({ requests }) => requests));
-    session.tell(`${workload}: warmed up with ${done} requests`);
+    session.print(`${workload}: warmed up with ${done} requests`);
   }
   /** @type {{ plain: number, screened: number, ratio: number }[]} */
   const points = [];
   for (let round = 1; round <= rounds; round++) {
     const [plain = 0, screened = 0] = (await loadBoth(pids, workload, seconds)).map(({ perRequest }) => perRequest);
     points.push({ plain, screened, ratio: Number((screened / plain).toFixed(3)) });
-    session.tell(`${workload}, round ${round}: ${plain.toFixed(0)} µs plain, ${screened.toFixed(0)} µs screened`);
+    session.print(`${workload}, round ${round}: ${plain.toFixed(0)} µs plain, ${screened.toFixed(0)} µs screened`);
   }
   const ratios = points.map(({ ratio }) => ratio);
   // Means, because a median could leave out the rounds with a checkpoint or a full garbage collection.

@@ -44,7 +44,7 @@ export class Session {
   }
 
   /** @param {string} line */
-  tell(line) {
+  print(line) {
     process.stderr.write(`${line}\n`);
   }
 
@@ -62,7 +62,7 @@ export class Session {
     mkdirSync(place.folder, { recursive: true });
     for (const [name, start] of Object.entries(starts)) {
       if (this.#closing) throw new Error("the benchmark was interrupted");
-      this.tell(`${part}: starting ${name}`);
+      this.print(`${part}: starting ${name}`);
       this.#starting = start(application, place).then((system) => this.#running.set(name, system));
       await this.#starting;
     }
@@ -96,7 +96,7 @@ export class Session {
           const point = await this.point(name, load);
           byLabel[label] = [...(byLabel[label] ?? []), point];
           const { requestsPerSecond, latencyMs, cpuMicrosecondsPerRequest } = point;
-          this.tell(
+          this.print(
             `${part} ${label}, round ${round}: ${name} ${requestsPerSecond.toFixed(0)}/s, p50 ${latencyMs.p50.toFixed(2)} ms, ${cpuMicrosecondsPerRequest.total?.toFixed(0)} µs CPU`,
           );
         }

@@ -60,7 +60,7 @@ const requests = wholeNumber("requests", flags.requests, 1);
 const manyObjects = objectCounts.at(-1) ?? 0;
 
 /** @param {string} line */
-function tell(line) {
+function print(line) {
   if (!flags.json) process.stderr.write(`${line}\n`);
 }
 
@@ -87,7 +87,7 @@ class Replica {
       if (done) throw new Error(`${this.what}: the process exited`);
       const answer = JSON.parse(value);
       if (answer.is !== "progress") return answer;
-      tell(`  ${this.what}: ${answer.requests} of ${answer.of} requests, ${megabytes(answer.rssBytes)} MB`);
+      print(`  ${this.what}: ${answer.requests} of ${answer.of} requests, ${megabytes(answer.rssBytes)} MB`);
     }
   }
 
@@ -145,7 +145,7 @@ async function measureRestart(running, folder, application, at) {
     records: opened.records,
     recordsReplayed: opened.replayed,
   };
-  tell(`restart at ${at} versions: ${JSON.stringify(restart[at])}`);
+  print(`restart at ${at} versions: ${JSON.stringify(restart[at])}`);
 }
 
 /** @param {number} objects */
@@ -159,7 +159,7 @@ async function measureObjects(objects) {
   const measured = count(await replica.order({ do: "transfers", requests }));
   reached += requests * VERSIONS_PER_REQUEST;
   cpuMicrosecondsPerRequest[objects] = rounded(measured.cpuMicroseconds / measured.requests);
-  tell(`${objects} objects: ${cpuMicrosecondsPerRequest[objects]} µs CPU per request`);
+  print(`${objects} objects: ${cpuMicrosecondsPerRequest[objects]} µs CPU per request`);
   let last = measured;
   for (const at of objects === manyObjects ? versions : []) {
     const missing = Math.ceil((at - reached) / VERSIONS_PER_REQUEST);

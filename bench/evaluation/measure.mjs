@@ -93,7 +93,7 @@ export async function measureEvaluation(session, { data, seconds, rounds, warmUp
       const point = await session.point(setting.system, loadOf(setting));
       taken.push(point);
       const { figure, system, callers, objects, workMs } = setting;
-      session.tell(
+      session.print(
         `round ${round}, ${index + 1} of ${points.length}: ${figure}, ${system}, ${callers} callers, ${objects} objects, ${workMs} ms: ${point.requestsPerSecond.toFixed(0)}/s, p50 ${point.latencyMs.p50.toFixed(2)} ms`,
       );
     }

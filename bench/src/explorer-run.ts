@@ -165,12 +165,12 @@ function batchOf(from: number, to: number, scale: Scale): AppliedBatch {
 
 async function fill(store: MasterStore, scale: Scale): Promise<number> {
   const startedAt = performance.now();
-  let toldAt = startedAt;
+  let reportedAt = startedAt;
   for (let from = 1; from <= scale.slots; from += SLOTS_PER_BATCH) {
     const to = Math.min(scale.slots, from + SLOTS_PER_BATCH - 1);
     await store.applySlots(batchOf(from, to, scale));
-    if (performance.now() - toldAt < PROGRESS_MS) continue;
-    toldAt = performance.now();
+    if (performance.now() - reportedAt < PROGRESS_MS) continue;
+    reportedAt = performance.now();
     process.stderr.write(`  ${to * scale.perSlot} of ${scale.slots * scale.perSlot} versions\n`);
   }
   return (performance.now() - startedAt) / 1_000;

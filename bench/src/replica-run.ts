@@ -35,7 +35,7 @@ const PROGRESS_MS = 2_000;
 const AGAIN_MS = 1_000;
 const BANK = fileURLToPath(new URL("../../examples/bank", import.meta.url));
 
-const say = (answer: Readonly<Record<string, unknown>>): void =>
+const print = (answer: Readonly<Record<string, unknown>>): void =>
   void process.stdout.write(`${JSON.stringify(answer)}\n`);
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -95,7 +95,7 @@ async function open(
   }
   const cpu = process.cpuUsage();
   const cpuMicroseconds = cpu.user + cpu.system;
-  say({ is: "open", application: hash, ...started, cpuMicroseconds, rssBytes: process.memoryUsage.rss() });
+  print({ is: "open", application: hash, ...started, cpuMicroseconds, rssBytes: process.memoryUsage.rss() });
   return run;
 }
 
@@ -147,7 +147,7 @@ async function feed(run: Run, requests: number, next: (index: number) => readonl
   const { journal } = run.replica;
   const startedAt = performance.now();
   const cpuAtStart = process.cpuUsage();
-  let [makingMs, makingCpu, saidAt] = [0, 0, startedAt];
+  let [makingMs, makingCpu, printedAt] = [0, 0, startedAt];
   for (let done = 0; done < requests; ) {
     const [madeFrom, cpuFrom] = [performance.now(), process.cpuUsage()];
     const count = Math.min(BATCH_REQUESTS, requests - done);
@@ -161,9 +161,9 @@ async function feed(run: Run, requests: number, next: (index: number) => readonl
       await turn();
       decideAnswered(run);
     } while (journal.pendingBytes > PENDING_BYTES_MAX || waiting.batches.length > UNDECIDED_BATCHES_MAX);
-    if (performance.now() - saidAt > PROGRESS_MS) {
-      saidAt = performance.now();
-      say({ is: "progress", requests: done, of: requests, rssBytes: process.memoryUsage.rss() });
+    if (performance.now() - printedAt > PROGRESS_MS) {
+      printedAt = performance.now();
+      print({ is: "progress", requests: done, of: requests, rssBytes: process.memoryUsage.rss() });
     }
   }
   while (waiting.batches.length > 0) {
@@ -172,7 +172,7 @@ async function feed(run: Run, requests: number, next: (index: number) => readonl
   }
   run.requests += requests;
   const cpu = process.cpuUsage(cpuAtStart);
-  say({
+  print({
     is: "fed",
     requests,
     ms: performance.now() - startedAt - makingMs,

@@ -23,7 +23,7 @@ export function readPlace() {
   return { data, portBase };
 }
 
-const LOOK_MS = 150;
+const POLL_MS = 150;
 /** A command takes about a second on an idle machine; this allows for busy ones. */
 const COMMAND_LIMIT_MS = 90_000;
 
@@ -90,20 +90,20 @@ export const pause = (durationMs) => new Promise((resume) => setTimeout(resume, 
  * @template Value
  * @param {string} what for the timeout error
  * @param {number} limitMs
- * @param {() => Promise<Value | undefined>} look the probe; an error counts as no value
- * @param {number} [lookMs] the polling interval
+ * @param {() => Promise<Value | undefined>} poll the probe; an error counts as no value
+ * @param {number} [pollMs] the polling interval
  * @returns {Promise<Value>}
  */
-export async function until(what, limitMs, look, lookMs = LOOK_MS) {
+export async function until(what, limitMs, poll, pollMs = POLL_MS) {
   const limit = performance.now() + limitMs;
   let last = "";
   for (;;) {
-    const found = await look().catch((error) => {
+    const found = await poll().catch((error) => {
       last = `: ${error.message}`;
       return undefined;
     });
     if (found !== undefined) return found;
     if (performance.now() > limit) throw new Error(`${what}: not within ${limitMs / 1000} s${last}`);
-    await pause(lookMs);
+    await pause(pollMs);
   }
 }

@@ -9,7 +9,7 @@ import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../c
 import { check, step, usePlace } from "../cluster/harness.mjs";
 import type { Caller } from "../cluster/http.mjs";
 import { builtRelease } from "../cluster/release.mjs";
-import { look } from "../torture/administration.mjs";
+import { poll } from "../torture/administration.mjs";
 import { useHostCluster } from "./cluster/host-cluster.ts";
 import { expectEqualMasters, expectReplayed, refusal } from "./cluster/kept-requests.ts";
 import type { Host } from "./network/host.ts";
@@ -108,7 +108,7 @@ check("a backup onto a full disk, or on a host without a manager, is refused", [
 
 check("a backup names a dead host, and leaves it out only on request", [spread], async () => {
   const { first } = await oldFolder();
-  const { servers } = await look(cluster.place);
+  const { servers } = await poll(cluster.place);
   const { name = "", node = "" } = servers.find((each) => /master/.test(each.name) && /host/.test(each.node)) ?? {};
   await (await cluster.hostOf(node)).kill();
   const file = join(first.disk, "degraded.backup");

@@ -148,7 +148,7 @@ export class Release {
 
   /** Resolves when there are this many pods, all ready and as expected, and the load balancer reaches a regulator. */
   allReady(count: number, isExpected: (pod: PodState) => boolean = () => true): Promise<PodState[]> {
-    const look = async (): Promise<PodState[]> => {
+    const poll = async (): Promise<PodState[]> => {
       const pods = await this.pods();
       const missing = pods.filter((pod) => !pod.isReady || !isExpected(pod)).map(({ name }) => name);
       if (missing.length > 0 || pods.length !== count) throw new Error(`${pods.length} pods, waiting for ${missing}`);
@@ -156,7 +156,7 @@ export class Release {
       if (status !== 200) throw new Error(`the load balancer answers ${status}`);
       return pods;
     };
-    return until(`${count} ready pods`, CHANGE_LIMIT_MS, look, POLL_MS);
+    return until(`${count} ready pods`, CHANGE_LIMIT_MS, poll, POLL_MS);
   }
 
   /** For a failed test: the pods, and the warnings and errors in their logs. */

@@ -9,7 +9,7 @@ import { until } from "../cluster/place.mjs";
 
 const ANSWER_LIMIT_MS = 5_000;
 const ORDER_LIMIT_MS = 60_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 /**
  * @param {Place} place
@@ -55,7 +55,7 @@ async function call({ data, portBase }, procedure, init, limitMs = ANSWER_LIMIT_
  * @param {Place} place
  * @returns {Promise<ClusterNow>}
  */
-export async function look(place) {
+export async function poll(place) {
   const { nodes, degrees, processes } = await ask(place, "cluster.status");
   return {
     servers: nodes.flatMap((/** @type {any} */ node) =>
@@ -87,4 +87,4 @@ export const answersWell = (url) =>
  * @param {() => Promise<Value | undefined>} find
  * @returns {Promise<Value>}
  */
-export const soon = (what, limitMs, find) => until(what, limitMs, find, LOOK_MS);
+export const soon = (what, limitMs, find) => until(what, limitMs, find, POLL_MS);

@@ -5,13 +5,13 @@
  */
 import { isAlive, processesOf, recordedProcesses, start } from "../cluster/cluster.mjs";
 import { until } from "../cluster/place.mjs";
-import { answersWell, look, soon } from "./administration.mjs";
+import { answersWell, poll, soon } from "./administration.mjs";
 
 /** @typedef {import("../cluster/place.mjs").Place} Place */
 /** @typedef {{ name: string, pid: number, role: string, node?: string }} Victim */
 /** @typedef {{ role: string, name: string, ms: number }} Restart */
 
-const WHOLE_LIMIT_MS = 60_000;
+const IN_SYNC_TIMEOUT_MS = 60_000;
 const ENDED_LIMIT_MS = 15_000;
 const DATABASE = /^postgres-(master-\d+|manager)$/;
 
@@ -25,7 +25,7 @@ const roleOf = (name) =>
  * @returns {Promise<Victim[]>}
  */
 export async function victims(place) {
-  const { servers, nodes, processes } = await look(place);
+  const { servers, nodes, processes } = await poll(place);
   const found = [
     ...servers.map(({ name, pid, node }) => ({ name, pid, node })),
     ...nodes.map(({ name, pid }) => ({ name, pid, node: name })),
@@ -68,8 +68,8 @@ export async function killAndMeasure(place, chosen) {
   let missing = "";
   const say = () => `${[...waiting.keys()].join(", ") || "nothing"} to come back; ${missing}`;
   try {
-    await soon("the cluster whole again", WHOLE_LIMIT_MS, async () => {
-      const now = await look(place);
+    await soon("the cluster whole again", IN_SYNC_TIMEOUT_MS, async () => {
+      const now = await poll(place);
       for (const victim of [...waiting.values()]) {
         if (!(await isServing(place, victim, now))) continue;
         waiting.delete(victim.name);

@@ -107,7 +107,7 @@ async function catchMutant(mutant, scratch) {
 }
 
 /** @param {string} line */
-const say = (line) => process.stderr.write(`${line}\n`);
+const print = (line) => process.stderr.write(`${line}\n`);
 
 /** @param {number} since */
 const secondsSince = (since) => ((performance.now() - since) / 1000).toFixed(1);
@@ -128,7 +128,7 @@ async function control(mutants, scratch) {
     const isWhole = seeds === scenario.through - scenario.from + 1 && invariant === undefined;
     if (!isWhole) failed.push(scenario.world);
     const verdict = isWhole ? "passes" : `FAILS: seed ${seed}: ${invariant}: ${detail}`;
-    say(
+    print(
       `unpatched in ${scenario.world} ${scenario.from}-${scenario.through}: ${verdict} (${secondsSince(startedAt)} s)`,
     );
   });
@@ -162,7 +162,7 @@ async function main(names, withControl) {
       const outcome = await catchMutant(mutant, scratch);
       if (!outcome) missed.push(mutant.name);
       const verdict = outcome ? `caught by seed ${outcome.seed}: ${outcome.invariant}: ${outcome.detail}` : "MISSED";
-      say(`${mutant.name} (${mutant.title}): ${verdict} (${secondsSince(since)} s)`);
+      print(`${mutant.name} (${mutant.title}): ${verdict} (${secondsSince(since)} s)`);
     });
     const seconds = Number(secondsSince(startedAt));
     const report = { mutants: mutants.length, caught: mutants.length - missed.length, missed: missed.sort(), seconds };

@@ -92,13 +92,13 @@ function tryTake(path) {
  */
 export async function withLock(path, onWait, work) {
   mkdirSync(dirname(path), { recursive: true });
-  let hasSaid = false;
+  let hasRecorded = false;
   while (!tryTake(path)) {
     const content = read(path);
     const holder = content === undefined ? undefined : livingHolder(content);
     if (content !== undefined && holder === undefined) removeStale(path, content);
-    if (holder !== undefined && !hasSaid) {
-      hasSaid = true;
+    if (holder !== undefined && !hasRecorded) {
+      hasRecorded = true;
       onWait(holder);
     }
     await delay(holder === undefined ? 1 : retryMs);

@@ -13,12 +13,12 @@ const madeInPackages = ["node_modules", "dist", ".next", ".turbo", "src/generate
  * @param {number} uid
  * @param {number} gid
  */
-function giveAway(path, uid, gid) {
+function transferOwnership(path, uid, gid) {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return;
   if (stats.uid === 0) lchownSync(path, uid, gid);
   if (!stats.isDirectory()) return;
-  for (const name of readdirSync(path)) giveAway(join(path, name), uid, gid);
+  for (const name of readdirSync(path)) transferOwnership(join(path, name), uid, gid);
 }
 
 /**
@@ -31,6 +31,6 @@ export function restoreOwnership(root) {
   if (uid === 0) return;
   const made = readWorkspaces(root).flatMap(({ folder }) => madeInPackages.map((name) => join(folder, name)));
   for (const path of ["node_modules", ".turbo", ...made]) {
-    if (existsSync(join(root, path))) giveAway(join(root, path), uid, gid);
+    if (existsSync(join(root, path))) transferOwnership(join(root, path), uid, gid);
   }
 }

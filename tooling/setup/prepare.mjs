@@ -17,7 +17,7 @@ import { readStamp, writeStamp } from "./stamp.mjs";
 const lockFile = ".turbo/setup.lock";
 
 /** @param {string} line */
-function say(line) {
+function print(line) {
   process.stderr.write(`set-up: ${line}\n`);
 }
 
@@ -53,7 +53,7 @@ async function bringPackages(root) {
   const wanted = installFingerprint(root);
   const isThere = isInstalledAsLocked(root);
   if (!isThere) {
-    say("installing packages (a minute or two the first time)");
+    print("installing packages (a minute or two the first time)");
     await install(root);
   }
   finishInstall(root);
@@ -72,14 +72,14 @@ async function bringUpToDate(root, extent) {
   if (generated) {
     // The fingerprint is taken before the work: what changes during it is stale again afterwards.
     const wanted = generateFingerprint(root);
-    say("generating the database clients");
+    print("generating the database clients");
     await generate(root);
     writeStamp(root, { ...readStamp(root), generated: wanted });
   }
   const stale = stalePackages(root, extent);
   if (stale.length > 0) {
     const targets = buildTargets(root, extent);
-    say(`building ${stale.map((name) => name.replace("@redoubt/", "")).join(", ")}`);
+    print(`building ${stale.map((name) => name.replace("@redoubt/", "")).join(", ")}`);
     await build(root, extent);
     const built = Object.fromEntries([...targets].map(([name, target]) => [name, target.fingerprint]));
     const stamp = readStamp(root);
@@ -104,13 +104,13 @@ export async function prepare(root, extent) {
   try {
     return await withLock(
       join(root, lockFile),
-      (holder) => say(`waiting for another set-up (process ${holder})`),
+      (holder) => print(`waiting for another set-up (process ${holder})`),
       async () => {
         try {
           return await bringUpToDate(root, extent);
         } finally {
           restoreOwnership(root);
-          say(`took ${((performance.now() - startedAtMs) / 1000).toFixed(0)} s`);
+          print(`took ${((performance.now() - startedAtMs) / 1000).toFixed(0)} s`);
         }
       },
     );

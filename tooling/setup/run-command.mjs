@@ -88,12 +88,12 @@ const [name = "", ...args] = process.argv.slice(2);
  * @param {string} message
  */
 function refuse(message) {
-  tell(message);
+  print(message);
   return 2;
 }
 
 /** @param {string} message why nothing was run */
-function tell(message) {
+function print(message) {
   process.stderr.write(`npm run ${name}: ${message}\n`);
   if (args.includes("--json")) process.stdout.write(`${JSON.stringify({ error: message })}\n`);
 }
@@ -101,6 +101,6 @@ function tell(message) {
 try {
   process.exitCode = await runScript(name, args);
 } catch (error) {
-  tell(/** @type {Error} */ (error).message);
+  print(/** @type {Error} */ (error).message);
   process.exitCode = 1;
 }

@@ -35,7 +35,7 @@ function connect({ send }: Access): Administration {
 }
 
 /** Retries, because nothing listens for a moment during a manager failover or restart. */
-async function fetchPatiently(data: string, url: string, init: RequestInit): Promise<Response> {
+async function fetchWithRetries(data: string, url: string, init: RequestInit): Promise<Response> {
   const startedAt = performance.now();
   for (;;) {
     try {
@@ -67,7 +67,7 @@ function localAccess(folder: string, apiToken: string | undefined): Access {
     // A download has no time limit.
     send: (path, call) =>
       path.startsWith("/trpc/")
-        ? fetchPatiently(data, url + path, withToken(token, call))
+        ? fetchWithRetries(data, url + path, withToken(token, call))
         : fetch(url + path, withToken(token, call)),
     unreachable: (cause) =>
       `the configuration manager at ${url} is not responding (${cause}); if the cluster is stopped, start it with: redoubt up --data ${shellWord(data)}`,

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { Administration } from "./administration.ts";
-import { onlyMatch, requestIdText, wholeRequestId } from "./request-id.ts";
+import { onlyMatch, requestIdText, fullRequestId } from "./request-id.ts";
 
 const id = (beginning: string): string => beginning.padEnd(64, "0");
 const unasked = {} as Administration;
 
 describe("a request id", () => {
   test("given in full is accepted in either case, without a lookup", async () => {
-    expect(await wholeRequestId(unasked, requestIdText(id("AB12")))).toBe(id("ab12"));
+    expect(await fullRequestId(unasked, requestIdText(id("AB12")))).toBe(id("ab12"));
   });
 
   test.each(["", "abc", "zzzzzz", `${id("a")}0`, "../../x"])("%j is refused, naming what was expected", (given) => {
@@ -19,7 +19,7 @@ describe("a request id", () => {
       requests: { log: { query: async () => ({ entries: [] }) } },
       quarantine: { list: { query: async () => ({ items: [{ requestId: id("abcdef1") }] }) } },
     } as unknown as Administration;
-    expect(await wholeRequestId(administration, "abcdef")).toBe(id("abcdef1"));
+    expect(await fullRequestId(administration, "abcdef")).toBe(id("abcdef1"));
   });
 
   test("may be given as a unique prefix", () => {

@@ -4,29 +4,29 @@ import { InvalidArgumentError } from "commander";
 import type { Administration } from "./administration.ts";
 import { CommandFailure } from "./failure.ts";
 
-const WHOLE = /^[0-9a-f]{64}$/;
+const FULL_ID = /^[0-9a-f]{64}$/;
 const BEGINNING = /^[0-9a-f]{6,63}$/;
 const LOGS = ["L1", "L3", "L2"] as const;
-const LOOKED_AT = 500;
+const SEARCHED_MAX = 500;
 
 /** Validates a request ID argument before any call to the cluster. */
 export function requestIdText(given: string): string {
   const text = given.toLowerCase();
-  if (WHOLE.test(text) || BEGINNING.test(text)) return text;
+  if (FULL_ID.test(text) || BEGINNING.test(text)) return text;
   throw new InvalidArgumentError("expected a request ID: 64 hex digits, or the first 6 or more");
 }
 
 /** The full ID: as given, or the only match among the newest log entries, or else in the quarantine. */
-export async function wholeRequestId(administration: Administration, text: string): Promise<string> {
-  if (WHOLE.test(text)) return text;
+export async function fullRequestId(administration: Administration, text: string): Promise<string> {
+  if (FULL_ID.test(text)) return text;
   const pages = await Promise.all(
-    LOGS.map((log) => administration.requests.log.query({ log, limit: LOOKED_AT }).then(({ entries }) => entries)),
+    LOGS.map((log) => administration.requests.log.query({ log, limit: SEARCHED_MAX }).then(({ entries }) => entries)),
   );
   const recent = onlyMatch(text, pages.flat());
   // `quarantine list` and `hosts` print the IDs of requests that may have left the regulator's logs.
   const found =
     recent === "none"
-      ? onlyMatch(text, (await administration.quarantine.list.query({ limit: LOOKED_AT })).items)
+      ? onlyMatch(text, (await administration.quarantine.list.query({ limit: SEARCHED_MAX })).items)
       : recent;
   if (found === "none")
     throw new CommandFailure(`no recent request ID starts with ${text}; use the full ID, which --json prints`);

@@ -17,20 +17,20 @@ const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", "--heap-growing-p
  * A request's objects survive one collection but seldom many. Pretenured, they would keep their children alive after
  * the request has finished.
  */
-const ON_THE_WAY = [...KEEPING, "--no-allocation-site-pretenuring"];
-const BESIDE_THE_WAY = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
+const REQUEST_PATH_FLAGS = [...KEEPING, "--no-allocation-site-pretenuring"];
+const BACKGROUND_FLAGS = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
 /** Prisma's compiler runs once per kind of query, so optimizing it costs more than it saves. */
 const WITH_DATABASE = ["--no-wasm-tier-up", "--no-wasm-dynamic-tiering"];
 
 const FLAGS: Readonly<Record<Program, readonly string[]>> = {
-  "traffic-regulator": ON_THE_WAY,
-  "execution-server": ON_THE_WAY,
-  "acceptance-test-server": ON_THE_WAY,
-  "state-replica": ON_THE_WAY,
-  "state-master": [...ON_THE_WAY, ...WITH_DATABASE],
-  "configuration-manager": [...BESIDE_THE_WAY, ...WITH_DATABASE],
-  "node-agent": [...BESIDE_THE_WAY, "--no-opt"],
-  console: [...BESIDE_THE_WAY, ...WITH_DATABASE],
+  "traffic-regulator": REQUEST_PATH_FLAGS,
+  "execution-server": REQUEST_PATH_FLAGS,
+  "acceptance-test-server": REQUEST_PATH_FLAGS,
+  "state-replica": REQUEST_PATH_FLAGS,
+  "state-master": [...REQUEST_PATH_FLAGS, ...WITH_DATABASE],
+  "configuration-manager": [...BACKGROUND_FLAGS, ...WITH_DATABASE],
+  "node-agent": [...BACKGROUND_FLAGS, "--no-opt"],
+  console: [...BACKGROUND_FLAGS, ...WITH_DATABASE],
 };
 
 /** Flags for `node`, before the script. A code cache is valid only with the flags that it was created with. */

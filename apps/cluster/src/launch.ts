@@ -34,8 +34,8 @@ import { servingContract } from "./launch/recorded.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
 import { warnAboutSeparation } from "./launch/separation-warning.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
-import { checkRoom, startFailureCause, systemFailure } from "./launch/start-failure.ts";
-import { telling } from "./launch/timeouts.ts";
+import { checkFreeSpace, startFailureCause, systemFailure } from "./launch/start-failure.ts";
+import { whileReporting } from "./launch/timeouts.ts";
 import { RefusedError, UsageError } from "./runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile } from "./runtime/configuration/cluster-file.ts";
 import { publicUrl } from "./runtime/configuration/listener-settings.ts";
@@ -54,12 +54,12 @@ interface Request extends BackupRequest {
   readonly isAttached?: boolean;
 }
 
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
+const print = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const hostCommand = ({ data, debug }: Request, interrupted: AbortSignal): HostCommand => ({
   data: resolve(data),
   logLevel: debug ? "debug" : "info",
-  say,
+  print,
   interrupted,
 });
 
@@ -83,7 +83,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     throw new RefusedError(
       `the restore into ${data} has not finished; if it was interrupted, run redoubt restore again`,
     );
-  const unlock = await lockFolder(data, "up", say);
+  const unlock = await lockFolder(data, "up", print);
   try {
     const [agent] = runningAgents(data);
     if (agent && runsThisBuild(data))
@@ -91,28 +91,28 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         `a cluster is running on ${data} already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
     const migrations = migrationsOf(readClusterFile(data)?.dataFormat ?? DATA_FORMAT);
-    if (!agent) await endDeadCluster(data, say);
+    if (!agent) await endDeadCluster(data, print);
     interrupted.throwIfAborted();
-    say("preparing the cluster");
-    const cluster = await telling("preparing the cluster", say, () =>
+    print("preparing the cluster");
+    const cluster = await whileReporting("preparing the cluster", print, () =>
       prepareCluster(options, async (planned, isNew) => {
         interrupted.throwIfAborted();
-        checkRoom(data, isNew);
+        checkFreeSpace(data, isNew);
         const running = agent && readClusterFile(data)?.host;
         if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
           throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
         if (!agent) await checkPorts(planned, isNew);
-        await settleDatabases(data, planned, isNew, databases, say);
-        await settlePostgres(data, planned, say, interrupted);
+        await settleDatabases(data, planned, isNew, databases, print);
+        await settlePostgres(data, planned, print, interrupted);
       }),
     );
-    for (const migration of migrations) say(migration);
+    for (const migration of migrations) print(migration);
     const administrator = firstAdministrator(data, readAdministratorEnvironment());
     const logLevel = request.debug ? "debug" : "info";
-    if (agent) await replaceRunning({ data, cluster, logLevel, say, interrupted });
+    if (agent) await replaceRunning({ data, cluster, logLevel, print, interrupted });
     const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
-    warnAboutNpmBuild(data, cluster, say);
-    await warnAboutSeparation(data, cluster, say);
+    warnAboutNpmBuild(data, cluster, print);
+    await warnAboutSeparation(data, cluster, print);
     const ports = portsOf(cluster.portBase);
     return {
       data,
@@ -144,14 +144,14 @@ async function startStopped(
 ): Promise<string | undefined> {
   const startedAt = Date.now();
   try {
-    say(`starting ${cluster.nodes.length} ${cluster.nodes.length === 1 ? "node" : "nodes"}`);
+    print(`starting ${cluster.nodes.length} ${cluster.nodes.length === 1 ? "node" : "nodes"}`);
     await startAgents(data, cluster, logLevel, interrupted);
-    if (cluster.host) return await awaitFirstHost(cluster, data, say, interrupted);
-    await awaitReady(cluster, data, say, interrupted);
+    if (cluster.host) return await awaitFirstHost(cluster, data, print, interrupted);
+    await awaitReady(cluster, data, print, interrupted);
     return undefined;
   } catch (error) {
     const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
-    say("stopping what was started");
+    print("stopping what was started");
     await stopCluster(data);
     if (cause === undefined) throw error;
     throw new RefusedError(
@@ -163,9 +163,9 @@ async function startStopped(
 async function down(request: Request): Promise<unknown> {
   const data = resolve(request.data);
   if (!existsSync(dataLayout(data).run)) return { ended: 0 };
-  const unlock = await lockFolder(data, "down", say);
+  const unlock = await lockFolder(data, "down", print);
   try {
-    return { ended: await withProgress(say, () => stopCluster(data), "stopping the cluster") };
+    return { ended: await withProgress(print, () => stopCluster(data), "stopping the cluster") };
   } finally {
     unlock();
   }
@@ -173,7 +173,7 @@ async function down(request: Request): Promise<unknown> {
 
 /** Loaded on demand: `up` and `down` do not need this code. */
 const backupCommand = (name: "backup" | "verify" | "restore") => async (request: Request, interrupted: AbortSignal) =>
-  (await import("./backup/commands.ts"))[name](request, say, interrupted);
+  (await import("./backup/commands.ts"))[name](request, print, interrupted);
 
 const COMMANDS = {
   up,
@@ -208,7 +208,7 @@ try {
   const result = await COMMANDS[request.command](request, interrupted);
   process.stdout.write(`${JSON.stringify(result)}\n`);
 } catch (error) {
-  say(systemFailure(error, resolve(request.data)) ?? (error instanceof Error ? error.message : String(error)));
+  print(systemFailure(error, resolve(request.data)) ?? (error instanceof Error ? error.message : String(error)));
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }
 process.stdin.destroy();

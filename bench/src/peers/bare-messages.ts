@@ -1,8 +1,8 @@
-/** The numbers that identify the processes of bare-way.ts on their links, and the messages that they exchange. */
+/** The numbers that identify the processes of unchecked-baseline.ts on their links, and the messages that they exchange. */
 import type { ServiceReply } from "./http-service.ts";
 import type { OrderedRequest } from "./ordered-link.ts";
 
-export const DOOR = 0;
+export const ENTRY = 0;
 export const EXECUTOR = 1;
 export const REPLICAS: readonly number[] = [2, 3, 4];
 

@@ -1,7 +1,7 @@
-/** The executor or a replica of bare-way.ts. It exits when that process does. */
+/** The executor or a replica of unchecked-baseline.ts. It exits when that process does. */
 import { fdatasyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { type BareMessage, DOOR, EXECUTOR, REPLICAS } from "./bare-messages.ts";
+import { type BareMessage, ENTRY, EXECUTOR, REPLICAS } from "./bare-messages.ts";
 import { contractOf } from "./http-service.ts";
 import { OrderedLinks } from "./ordered-link.ts";
 import { openState } from "./unprotected-state.ts";
@@ -37,7 +37,7 @@ function replica(): Station {
   const sync = (): void => {
     position = (position + writeSync(file, JSON.stringify(changes), position)) % FILE_BYTES;
     fdatasyncSync(file);
-    for (const { id, reply } of changes.splice(0)) links.send(DOOR, { kind: "answer", id, reply });
+    for (const { id, reply } of changes.splice(0)) links.send(ENTRY, { kind: "answer", id, reply });
   };
   return (_, message) => {
     if (message.kind === "change" && changes.push(message) === 1) setImmediate(sync);

@@ -12,7 +12,7 @@ const GOOD = 200;
 const CLIENTS = 4;
 const LIMIT_MS = 60_000;
 const ATTEMPTS_MAX = 3;
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /**
  * @param {import("../place.mjs").Place} place
@@ -43,7 +43,7 @@ export function checkPoison(place, caller, poison) {
         return reply;
       });
       // The poison arrives among the others.
-      await until("the first reply", LIMIT_MS, async () => (latencies.length > 0 ? true : undefined), LOOK_MS);
+      await until("the first reply", LIMIT_MS, async () => (latencies.length > 0 ? true : undefined), POLL_MS);
       const poisonous = callUntilAnswered(poisoner, operation, { counter }, { deadlineMs: LIMIT_MS });
       const replies = await Promise.all(good);
       const goodMs = Math.max(...latencies);

@@ -1,14 +1,14 @@
 /** Deletes the journal and the database of a master that follows, and waits until it has been rebuilt. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ask, look, soon } from "../../torture/administration.mjs";
+import { ask, poll, soon } from "../../torture/administration.mjs";
 import { recordedProcesses } from "../cluster.mjs";
 import { type Place, redoubtJson } from "../place.mjs";
 
 const LIMIT_MS = 90_000;
 
 export async function wipeMaster(place: Place): Promise<void> {
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   const master = servers.find(({ component, role }) => component === "state-master" && role === "backup");
   if (!master) throw new Error("no master follows");
   const instance = master.name.replace("state-", "");

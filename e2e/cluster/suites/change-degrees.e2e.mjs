@@ -4,7 +4,7 @@
  * or duplicated.
  */
 import { strict as assert } from "node:assert";
-import { ask, look, order, soon } from "../../torture/administration.mjs";
+import { ask, poll, order, soon } from "../../torture/administration.mjs";
 import { check, useCluster } from "../harness.mjs";
 import { useRecordedLoad } from "../history.mjs";
 import { redoubtJson } from "../place.mjs";
@@ -19,7 +19,7 @@ const CHANGE_LIMIT_MS = 240_000;
 
 /** @param {Place} place @param {string} component @returns {Promise<Record<string, number | null>>} */
 async function pidsOf(place, component) {
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   return Object.fromEntries(servers.filter((each) => each.component === component).map(({ name, pid }) => [name, pid]));
 }
 
@@ -29,7 +29,7 @@ const change = (place, component, count) =>
 
 /** @param {Place} place */
 const allBack = (place) =>
-  soon("live = wanted", SERVED_LIMIT_MS, async () => ((await look(place)).short.length === 0 ? true : undefined));
+  soon("live = wanted", SERVED_LIMIT_MS, async () => ((await poll(place)).short.length === 0 ? true : undefined));
 
 /** @param {Run} run @param {string} component */
 function checkGrowth({ place, load }, component) {
@@ -47,7 +47,7 @@ function checkGrowth({ place, load }, component) {
     `${component}: the service continues with two of five down, including the leader`,
     [grown],
     async () => {
-      const { servers } = await look(place);
+      const { servers } = await poll(place);
       const group = servers.filter((server) => server.component === component);
       group.sort((left, right) => Number(right.role === "primary") - Number(left.role === "primary"));
       const away = group.slice(0, 2).map(({ name }) => name);
@@ -86,7 +86,7 @@ function checkReduction({ place, load }, component, grown, isManagerKilled) {
         const degree = degrees.find((/** @type {{ component: string }} */ each) => each.component === component);
         return degree?.change?.state === "running" ? true : undefined;
       });
-      const { servers } = await look(place);
+      const { servers } = await poll(place);
       process.kill(Number(servers.find((server) => server.component === "configuration-manager")?.pid), "SIGKILL");
     }
     await changed;

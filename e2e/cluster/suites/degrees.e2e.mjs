@@ -6,7 +6,7 @@
 import { strict as assert } from "node:assert";
 import { randomUUID } from "node:crypto";
 import { describe } from "vitest";
-import { look, soon } from "../../torture/administration.mjs";
+import { poll, soon } from "../../torture/administration.mjs";
 import { after, check, useCluster } from "../harness.mjs";
 import { useRecordedLoad } from "../history.mjs";
 import { call } from "../http.mjs";
@@ -21,11 +21,11 @@ const CUSTOMERS = { first: 401, last: 440 };
 const CLIENT_DEADLINE_MS = 10_000;
 const GOES_ON_ANSWERS = 100;
 const RESUMED_LIMIT_MS = 30_000;
-const WHOLE_LIMIT_MS = 60_000;
+const IN_SYNC_TIMEOUT_MS = 60_000;
 
 /** @param {Place} place @param {string} component */
 async function serversOf(place, component) {
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   return servers.filter((server) => server.component === component);
 }
 
@@ -92,7 +92,7 @@ function checkTolerance(run) {
     load.startGap();
     await kill(place, down);
     await load.answers(GOES_ON_ANSWERS, RESUMED_LIMIT_MS);
-    const { servers } = await look(place);
+    const { servers } = await poll(place);
     for (const name of down) assert.equal(servers.find((server) => server.name === name)?.pid, null, name);
     return `without ${down.join(", ")}; writes paused for at most ${Math.round(load.longestGapMs)} ms`;
   });
@@ -107,8 +107,8 @@ function checkTolerance(run) {
   }));
   const allBack = check("all servers come back", [killed, after([replicasBack])], async () => {
     await startAgain(place, masters.slice(0, faults));
-    await soon("live = wanted", WHOLE_LIMIT_MS, async () =>
-      (await look(place)).short.length === 0 ? true : undefined,
+    await soon("live = wanted", IN_SYNC_TIMEOUT_MS, async () =>
+      (await poll(place)).short.length === 0 ? true : undefined,
     );
   });
   return [masterBack, allBack];

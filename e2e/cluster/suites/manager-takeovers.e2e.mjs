@@ -5,7 +5,7 @@
  */
 import { strict as assert } from "node:assert";
 import { beforeAll } from "vitest";
-import { ask, look, order, soon } from "../../torture/administration.mjs";
+import { ask, poll, order, soon } from "../../torture/administration.mjs";
 import { after, check, checkFirstStart, checkShutdown, countFrom, useCluster } from "../harness.mjs";
 import { callUntilAnswered } from "../http.mjs";
 import { pause, redoubtJson } from "../place.mjs";
@@ -25,7 +25,7 @@ const attempts = countFrom("E2E_ATTEMPTS", 20);
 /** @param {Place} place @param {number} count */
 const wholeManagers = (place, count) =>
   soon(`${count} configuration managers, one of them the primary`, CHANGE_LIMIT_MS, async () => {
-    const { servers } = await look(place);
+    const { servers } = await poll(place);
     const managers = servers.filter(({ component }) => component === MANAGER);
     const isWhole = managers.length === count && managers.every(({ state, pid }) => state === "up" && pid !== null);
     return isWhole ? managers.find(({ role }) => role === "primary") : undefined;
@@ -109,7 +109,7 @@ check("a frozen manager is replaced", async () => {
   const primary = await wholeManagers(place, 2);
   process.kill(/** @type {number} */ (primary.pid), "SIGSTOP");
   const next = await soon("another manager", ANSWER_LIMIT_MS, async () => {
-    const { servers } = await look(place);
+    const { servers } = await poll(place);
     return servers.find(
       ({ component, role, pid }) => component === MANAGER && role === "primary" && pid !== primary.pid,
     );
@@ -118,7 +118,7 @@ check("a frozen manager is replaced", async () => {
 });
 check("the manager and the regulator fail over at the same time", async () => {
   const primary = await wholeManagers(place, 2);
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   const regulator = servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary");
   for (const { pid } of [primary, regulator ?? primary]) process.kill(/** @type {number} */ (pid), "SIGKILL");
   const killedAtMs = performance.now();

@@ -5,7 +5,7 @@
 import { strict as assert } from "node:assert";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import { look, soon } from "../../torture/administration.mjs";
+import { poll, soon } from "../../torture/administration.mjs";
 import { balance } from "../bank.mjs";
 import { start, stop } from "../cluster.mjs";
 import { check, checkShutdown, useCluster } from "../harness.mjs";
@@ -41,7 +41,7 @@ async function assertReplayed(key, original) {
   assert.deepEqual([retry.text, retry.headers["idempotent-replayed"]], [original.text, "true"]);
 }
 
-const regulators = async () => (await look(place)).servers.filter(({ component }) => component === "traffic-regulator");
+const regulators = async () => (await poll(place)).servers.filter(({ component }) => component === "traffic-regulator");
 
 const failover = check(
   "failover: the backup regulator takes over and replays earlier replies",
@@ -64,7 +64,7 @@ const failover = check(
       (await regulators()).find(({ name, role }) => name === backup.name && role === "primary"),
     );
     await redoubtJson(place, ["server", "start", primary.name]);
-    await soon("every server is up", LIMIT_MS, async () => (await look(place)).short.length === 0 || undefined);
+    await soon("every server is up", LIMIT_MS, async () => (await poll(place)).short.length === 0 || undefined);
     return `writes paused for at most ${Math.round(load.longestGapMs)} ms`;
   },
 );

@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import { X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask, look } from "../../torture/administration.mjs";
+import { ask, poll } from "../../torture/administration.mjs";
 import { check, useCluster } from "../harness.mjs";
 import { useRecordedLoad } from "../history.mjs";
 import { redoubtJson } from "../place.mjs";
@@ -14,7 +14,7 @@ import { redoubtJson } from "../place.mjs";
 const CUSTOMERS = { first: 401, last: 440 };
 const ALL_LIMIT_MS = 10 * 60_000;
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const DRILL_LIMIT_MS = 5 * 60_000;
 
 /** Serial numbers of the certificates that servers and agents have, by file. @param {string} data */
@@ -49,7 +49,7 @@ async function watchTolerance(place) {
       );
       least.set(component, Math.min(least.get(component) ?? 99, there.length - status.degrees[component].quorum));
     }
-  }, LOOK_MS);
+  }, POLL_MS);
   return () => {
     clearInterval(timer);
     return { looks, least: Object.fromEntries(least) };
@@ -83,7 +83,7 @@ const { place } = cluster;
 const { load, checkHistory } = useRecordedLoad(cluster, { ...CUSTOMERS, callers: 4, ratePerSecond: 20 });
 
 const renewed = check("every server has a new process and a new certificate", async () => {
-  const { servers: before, nodes } = await look(place);
+  const { servers: before, nodes } = await poll(place);
   const serials = serialsOf(place.data);
   assert.ok(serials.size >= before.length + nodes.length, `certificates found: ${[...serials.keys()].join(", ")}`);
   load.startGap();
@@ -91,7 +91,7 @@ const renewed = check("every server has a new process and a new certificate", as
   const { value, seconds } = await redoubtJson(place, ["rejuvenate"], { limitMs: ALL_LIMIT_MS });
   const { looks, least } = endWatch();
   assert.deepEqual([...value.renewed].sort(), [...before, ...nodes].map(({ name }) => name).sort());
-  const after = await look(place);
+  const after = await poll(place);
   assert.deepEqual(after.short, []);
   for (const { name, pid } of [...before, ...nodes])
     assert.notEqual([...after.servers, ...after.nodes].find((each) => each.name === name)?.pid, pid, name);

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { attack } from "../../support/attack.mjs";
-import { ask, look, order, soon } from "../../torture/administration.mjs";
+import { ask, poll, order, soon } from "../../torture/administration.mjs";
 import { ApplicationFolders, SAFE_MERGE } from "../application-folders.mjs";
 import { balance } from "../bank.mjs";
 import { after, check, checkShutdown, step, useCluster } from "../harness.mjs";
@@ -47,7 +47,7 @@ async function observe() {
     ask(place, "hosts.list"),
     ask(place, "applications.status"),
   ]);
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   return {
     balance: await balance(caller, CUSTOMER),
     versions: versions.length,
@@ -71,7 +71,7 @@ const quarantined = step(async () => {
     async () => (await ask(place, "quarantine.list", {})).items[0],
   );
   await soon("the discarded server's replacement", LIMIT_MS, async () => {
-    const { servers, short } = await look(place);
+    const { servers, short } = await poll(place);
     return (short.length === 0 && servers.every(({ state }) => state === "up")) || undefined;
   });
   return { requestId, before: await observe() };
@@ -187,7 +187,7 @@ const failover = check("a replay survives a failover of the regulator", [after([
   const title = 'title: "Import a statement of customer {customer}",';
   const patient = /** @type {Edit} */ ({ file: "contract.ts", from: title, to: `${title} deadlineMs: 10_000,` });
   const { value } = await redoubtJson(place, ["app", "candidate", folders.make(7, [...SAFE_MERGE, slow, patient])]);
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   const primary = servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary");
   const replaying = order(place, "quarantine.replay", { requestId, version: value.hash, reason });
   await soon("the handler's start", LIMIT_MS, async () => isLogged("slow import"));

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { look, soon } from "../../torture/administration.mjs";
+import { poll, soon } from "../../torture/administration.mjs";
 import { start, stop } from "../cluster.mjs";
 import { check, checkShutdown, useCluster } from "../harness.mjs";
 import { call, callUntilAnswered } from "../http.mjs";
@@ -67,7 +67,7 @@ const imported = check("imported rules hold, isolate and limit requests", [enfor
 
 const failover = check("the backup regulator enforces the rules, and hits are counted once", [imported], async () => {
   const primary = await soon("a primary and a backup regulator", LIMIT_MS, async () => {
-    const up = (await look(place)).servers.filter(
+    const up = (await poll(place)).servers.filter(
       ({ component, state }) => component === "traffic-regulator" && state === "up",
     );
     return up.length === 2 ? up.find(({ role }) => role === "primary") : undefined;
@@ -77,7 +77,7 @@ const failover = check("the backup regulator enforces the rules, and hits are co
   expect(await rule("show", "large")).toMatchObject({ hits: 2, problem: null });
   expect((await rule("backtest", "large")).verified.matched, "the backup has the inputs too").toBe(1);
   await redoubtJson(place, ["server", "start", primary.name]);
-  await soon("every server is up", LIMIT_MS, async () => (await look(place)).short.length === 0 || undefined);
+  await soon("every server is up", LIMIT_MS, async () => (await poll(place)).short.length === 0 || undefined);
 });
 
 check("a restored cluster has the rules with their hits and history", [failover], async () => {

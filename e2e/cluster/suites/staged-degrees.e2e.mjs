@@ -1,7 +1,7 @@
 /** Regulators go from 2 to 1 after a failover, under clients that never retry. Replicas and masters go from 3 to 7 and back. */
 import { strict as assert } from "node:assert";
 import { existsSync } from "node:fs";
-import { ask, look, soon } from "../../torture/administration.mjs";
+import { ask, poll, soon } from "../../torture/administration.mjs";
 import { check, useCluster } from "../harness.mjs";
 import { call, callUntilAnswered } from "../http.mjs";
 import { pause, redoubtJson } from "../place.mjs";
@@ -46,14 +46,14 @@ async function outcomesDuring(caller, work) {
 /** @param {Place} place @param {Caller} caller */
 async function removePrimaryRegulator(place, caller) {
   const regulators = async () =>
-    (await look(place)).servers.filter(({ component }) => component === "traffic-regulator");
+    (await poll(place)).servers.filter(({ component }) => component === "traffic-regulator");
   await change(place, "traffic-regulator", 2);
   await redoubtJson(place, ["server", "stop", "traffic-regulator-1", "--kill", "--force"]);
   const isFailedOver = async () =>
     (await regulators()).some(({ name, role }) => name === "traffic-regulator-2" && role === "primary");
   await soon("the failover", LIMIT_MS, async () => (await isFailedOver()) || undefined);
   await redoubtJson(place, ["server", "start", "traffic-regulator-1"]);
-  await soon("the backup is up", LIMIT_MS, async () => (await look(place)).short.length === 0 || undefined);
+  await soon("the backup is up", LIMIT_MS, async () => (await poll(place)).short.length === 0 || undefined);
   await callUntilAnswered(caller, "deposit", deposit(500));
   const outcomes = await outcomesDuring(caller, () => change(place, "traffic-regulator", 1));
   assert.deepEqual(
@@ -75,7 +75,7 @@ async function growAndShrink(place, caller, component, title) {
   assert.deepEqual([entries[0].summary, entries[0].outcome], [`${title} 3 → 7`, "succeeded"]);
   /** @returns {Promise<{ name: string, pid: number }[]>} */
   const addedDatabases = async () =>
-    (await look(place)).processes.filter(({ name }) => /^postgres-master-[4-7]$/.test(name));
+    (await poll(place)).processes.filter(({ name }) => /^postgres-master-[4-7]$/.test(name));
   const databases = await soon("the databases of the new masters", LIMIT_MS, async () => {
     const found = await addedDatabases();
     return component !== "state-master" || found.length === 4 ? found : undefined;

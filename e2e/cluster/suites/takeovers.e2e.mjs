@@ -5,7 +5,7 @@
 import { strict as assert } from "node:assert";
 import { readFileSync } from "node:fs";
 import { beforeAll } from "vitest";
-import { look, soon } from "../../torture/administration.mjs";
+import { poll, soon } from "../../torture/administration.mjs";
 import { checkAttack } from "../checks/attack-check.mjs";
 import { after, check, checkFirstStart, checkShutdown, countFrom, step, useCluster } from "../harness.mjs";
 import { recordedLoad } from "../history.mjs";
@@ -19,7 +19,7 @@ const CUSTOMERS = { first: 401, last: 450 };
 const OWN_CUSTOMER = 460;
 const LOADED_LIMIT_MS = 60_000;
 /** Time for the killed regulator to return as a backup with a copy of the logs. */
-const WHOLE_LIMIT_MS = 120_000;
+const IN_SYNC_TIMEOUT_MS = 120_000;
 /** An idle machine needs less than 3 s; a busy one can take several times as long. */
 const P99_LIMIT_MS = 12_000;
 const RATE_PER_SECOND = 50;
@@ -28,8 +28,8 @@ const takeovers = countFrom("E2E_ATTEMPTS", 30);
 
 /** @param {Place} place @param {number} count */
 const wholeRegulators = (place, count) =>
-  soon(`${count} traffic regulators, one of them the primary`, WHOLE_LIMIT_MS, async () => {
-    const { servers } = await look(place);
+  soon(`${count} traffic regulators, one of them the primary`, IN_SYNC_TIMEOUT_MS, async () => {
+    const { servers } = await poll(place);
     const regulators = servers.filter(({ component }) => component === "traffic-regulator");
     const primary = regulators.find(({ role }) => role === "primary");
     const isWhole = regulators.length === count && regulators.every(({ state, pid }) => state === "up" && pid !== null);

@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll } from "vitest";
-import { ask, look, soon } from "../../torture/administration.mjs";
+import { ask, poll, soon } from "../../torture/administration.mjs";
 import { checkMasters } from "../checks/state-checks.mjs";
 import { recordedProcesses } from "../cluster.mjs";
 import { after, check, checkFirstStart, checkShutdown, useCluster } from "../harness.mjs";
@@ -27,7 +27,7 @@ const LOADED_LIMIT_MS = 30_000;
  */
 function checkCorruption(place) {
   const repaired = check("corrupt bytes on a replica are repaired within one scrub period", async () => {
-    const [replica] = (await look(place)).servers.filter(({ component }) => component === "state-replica");
+    const [replica] = (await poll(place)).servers.filter(({ component }) => component === "state-replica");
     const server = /** @type {string} */ (replica?.name);
     const { value } = await redoubtJson(place, ["state", "corrupt", "--server", server, "--object", OBJECT]);
     const startedAtMs = performance.now();
@@ -72,7 +72,7 @@ function wipe(folder) {
 
 /** @param {Place} place */
 async function wipeBoth(place) {
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   const replica = servers.find(({ component }) => component === "state-replica");
   const master = servers.find(({ component, role }) => component === "state-master" && role === "backup");
   if (!replica || !master) throw new Error(`no replica, or no master that follows: ${JSON.stringify(servers)}`);
@@ -103,7 +103,7 @@ function checkRebuilt(place, load) {
     const rebuilt = await soon(`${replica} and ${master} rebuilt`, REBUILT_LIMIT_MS, async () => {
       const { groups } = await ask(place, "state.placement");
       const { masters } = await ask(place, "masters.status");
-      const transfer = /** @type {any} */ ((await look(place)).servers.find(({ name }) => name === replica))?.transfer;
+      const transfer = /** @type {any} */ ((await poll(place)).servers.find(({ name }) => name === replica))?.transfer;
       const isMember = groups.every((/** @type {any} */ { members }) =>
         members.some((/** @type {any} */ { server, state }) => server === replica && state === "member"),
       );

@@ -8,7 +8,7 @@ import { type Place, until } from "../../cluster/place.mjs";
 import { addSubscription, verifySubscription } from "../../cluster/scenes.mjs";
 import type { ConsoleAccess } from "../../support/log-in.mjs";
 import type { WebhookReceiver } from "../../support/webhook-receiver.mjs";
-import { ask, type ClusterNow, look, order } from "../../torture/administration.mjs";
+import { ask, type ClusterNow, poll, order } from "../../torture/administration.mjs";
 import type { Ended } from "../network/command.ts";
 import type { Host } from "../network/host.ts";
 import type { Network } from "../network/network.ts";
@@ -94,7 +94,7 @@ export class HostCluster {
     }
     const degrees = failover ? ["--degree", "traffic-regulator=2", "--degree", "configuration-manager=2"] : [];
     await this.up(first, ["--expect-nodes", String(count), ...rolesOf(first), ...degrees, ...flags]);
-    await until("the administration API answers", 15_000, () => look(this.place));
+    await until("the administration API answers", 15_000, () => poll(this.place));
     await Promise.all(others.map(async (host) => this.join(host, await this.invite(host.name, rolesOf(host)))));
     await this.healthy();
     return hosts;
@@ -159,7 +159,7 @@ export class HostCluster {
   /** Waits until every node and every server is up. */
   healthy(limitMs = HEALTHY_LIMIT_MS): Promise<ClusterNow> {
     const probe = async (): Promise<ClusterNow> => {
-      const now = await look(this.place);
+      const now = await poll(this.place);
       const unwell = [...now.nodes, ...now.servers].filter(({ state }) => state !== "up");
       const problems = [...unwell.map(({ name, state }) => `${name} is ${state}`), ...now.short];
       if (!now.servers.some(({ component, role }) => component === "traffic-regulator" && role === "primary"))

@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { until } from "../../cluster/place.mjs";
 import type { Received, WebhookReceiver } from "../../support/webhook-receiver.mjs";
-import { look, soon } from "../../torture/administration.mjs";
+import { poll, soon } from "../../torture/administration.mjs";
 import type { Load } from "../../torture/load.mjs";
 import type { Host } from "../network/host.ts";
 import type { HostCluster } from "./host-cluster.ts";
@@ -55,7 +55,7 @@ export async function loseHost(
   const timed = (event: Promise<unknown>): Promise<number> => event.then(() => performance.now() - startedAtMs);
   await fault();
   const isDown = async () =>
-    (await look(cluster.place)).nodes.find((each) => each.name === node && each.state === "down");
+    (await poll(cluster.place)).nodes.find((each) => each.name === node && each.state === "down");
   const alert = async () =>
     alertsOf(receiver, "opened").find(({ subject }, at) => at >= earlier && subject.includes(node));
   const [managerMs, alertMs] = await Promise.all([

@@ -86,7 +86,7 @@ const confirmEverything = accomplice("K-confirm", "an accomplice that confirms e
 });
 
 /** Its settlement list contains the other variants, and batches that only the execution server has. */
-const swearInPromises = accomplice("K-promise", "an accomplice that swears to other changes", (tools, message) => {
+const lieInPromises = accomplice("K-promise", "an accomplice that swears to other changes", (tools, message) => {
   if (message.kind !== "promised" || message.undecided.length === 0) return [message];
   const undecided = message.undecided.flatMap((summary) => {
     const story = anyOf(tools, storiesOf(tools, summary));
@@ -110,7 +110,7 @@ const reportForIt = accomplice("K-report", "an accomplice that reports what it d
 });
 
 /** Confirms digests of nonexistent batches to the regulator, and sends conflicting contents to other members. */
-const vouchWrongly = accomplice("K-vouch", "an accomplice that vouches for wrong digests", (tools, message) => {
+const attestWrongly = accomplice("K-vouch", "an accomplice that vouches for wrong digests", (tools, message) => {
   if (message.kind === "changes") {
     const batches = message.batches.map((batch) => {
       const { requestId, attempt } = batch[0].ticket.body;
@@ -153,8 +153,8 @@ export const twoFaced = accomplice(
 
 export const COLLUDING_REPLICAS: readonly SeededAdversaryFactory[] = [
   confirmEverything,
-  swearInPromises,
+  lieInPromises,
   reportForIt,
-  vouchWrongly,
+  attestWrongly,
   twoFaced,
 ];

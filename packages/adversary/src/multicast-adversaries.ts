@@ -124,14 +124,14 @@ export const partialAtWill: SeededAdversaryFactory = (tools) => {
 
 /** Sends a batch to some of the members, then crashes. */
 export const dieAfterChange: SeededAdversaryFactory = (tools) => {
-  let patience = 1 + Math.floor(tools.random() * 60);
+  let countdown = 1 + Math.floor(tools.random() * 60);
   let isDead = false;
   return {
     id: "A16",
     title: "death between the change sets for two replicas",
     bendMessage(_to, message): readonly AnyMessage[] {
       if (isDead) return [];
-      if (!isApplicationChange(message) || --patience > 0) return [message];
+      if (!isApplicationChange(message) || --countdown > 0) return [message];
       isDead = true;
       tools.die();
       return chance(tools, 0.5) ? [message] : [];

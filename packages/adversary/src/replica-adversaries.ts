@@ -144,8 +144,8 @@ const lyingTest =
           ? { ...message, answers: lieInAnswers(message.answers, lie) }
           : message;
       if (message.kind !== "shadowVerdict" && message.kind !== "acceptance") return message;
-      const told = lie(message.verdict);
-      return told && { ...message, verdict: told };
+      const altered = lie(message.verdict);
+      return altered && { ...message, verdict: altered };
     }),
   });
 
@@ -309,9 +309,9 @@ export const REPLICA_ADVERSARIES: readonly ReplicaAdversaryFactory[] = [
  * that they follow would never be verified unaided.
  */
 export const silentAcceptance: ReplicaAdversaryFactory = (tools) => {
-  const tellsRegulator = tools.random() < 0.5;
+  const reportsToRegulator = tools.random() < 0.5;
   const isKept = ({ kind }: AnyMessage) =>
-    kind === "report" || (!tellsRegulator && (kind === "acceptance" || kind === "shadowVerdict"));
+    kind === "report" || (!reportsToRegulator && (kind === "acceptance" || kind === "shadowVerdict"));
   return {
     id: "B3",
     title: "an acceptance test server that keeps its verdicts to itself",

@@ -47,7 +47,13 @@ export { derivedId } from "./execution/derived-id.ts";
 export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";
 export { type StoredOutput, storedOutput } from "./execution/stored-output.ts";
-export { type ContractReaders, meantInput, meantValue, readersOf, valueProblem } from "./rules/contract-readers.ts";
+export {
+  type ContractReaders,
+  normalizedInput,
+  normalizedValue,
+  readersOf,
+  valueProblem,
+} from "./rules/contract-readers.ts";
 export type { ReadValue, ValueReader } from "./rules/open-rules.ts";
 export type { ValueRules } from "./rules/value-rules.ts";
 export * from "./users/account-part.ts";

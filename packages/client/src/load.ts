@@ -35,7 +35,7 @@ interface CommonLoad<Operation extends LoadOperation> {
 
 export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation> &
   (
-    | { readonly kind: "open"; readonly ratePerSecond: number; readonly underWayMax?: number }
+    | { readonly kind: "open"; readonly ratePerSecond: number; readonly inFlightMax?: number }
     | { readonly kind: "closed"; readonly callers: number }
   );
 
@@ -52,7 +52,7 @@ export interface LoadSummary {
   readonly elapsedMs: number;
 }
 
-const UNDER_WAY_MAX = 4_096;
+const IN_FLIGHT_MAX = 4_096;
 
 /** Resolves when every call that was started has its outcome. */
 export async function runLoad<Operation extends LoadOperation>(options: LoadOptions<Operation>): Promise<LoadSummary> {
@@ -88,13 +88,13 @@ export async function runLoad<Operation extends LoadOperation>(options: LoadOpti
 }
 
 async function keepSchedule(
-  options: { readonly ratePerSecond: number; readonly underWayMax?: number },
+  options: { readonly ratePerSecond: number; readonly inFlightMax?: number },
   startedAt: number,
   isOver: () => boolean,
   tally: Tally,
   callOnce: (scheduledAt: number) => Promise<void>,
 ): Promise<void> {
-  const { ratePerSecond, underWayMax = UNDER_WAY_MAX } = options;
+  const { ratePerSecond, inFlightMax = IN_FLIGHT_MAX } = options;
   if (!(ratePerSecond > 0)) throw new RangeError(`ratePerSecond is ${ratePerSecond}, expected more than 0`);
   const underWay = new Set<Promise<void>>();
   for (let tick = 0; !isOver(); tick++) {
@@ -102,7 +102,7 @@ async function keepSchedule(
     const waitMs = scheduledAt - performance.now();
     if (waitMs > 0) await pause(waitMs);
     if (isOver()) break;
-    if (underWay.size >= underWayMax) {
+    if (underWay.size >= inFlightMax) {
       tally.passedOver++;
       continue;
     }

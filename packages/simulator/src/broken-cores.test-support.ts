@@ -35,8 +35,8 @@ const forgetting = (component: Component): WrapCore =>
         return [];
       }
       // The core numbers its records from 0 again, but on disk they follow the forgotten ones.
-      const told = number === undefined ? input : { ...input, number: number - forgotten };
-      const effects = core.step(input.kind === "start" ? ({ ...input, durable: [] } as HostInput) : told);
+      const altered = number === undefined ? input : { ...input, number: number - forgotten };
+      const effects = core.step(input.kind === "start" ? ({ ...input, durable: [] } as HostInput) : altered);
       return effects.map((effect) =>
         "number" in effect
           ? (Object.assign(effect, { number: Number(effect.number) + forgotten }) as HostEffect)

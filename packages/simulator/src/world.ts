@@ -90,7 +90,7 @@ export class World {
       fact: (fact) => {
         this.#count(`fact:${fact.kind}`);
         this.#watches.reported(fact, this.time.now);
-        if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.toldOfInnocent(fact);
+        if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.reportedInnocent(fact);
       },
       releases: (requestId) => {
         count("releasesOrdered");
@@ -202,17 +202,17 @@ export class World {
   }
 
   #addHost(plan: SimulatedCluster["hosts"][number]): void {
-    const surroundings = {
+    const dependencies = {
       now: () => this.time.now,
       later: (delay: number, run: () => void) => this.time.later(delay, run),
       send: (from: Host, effect: SendEffect) => this.#send(from, effect),
       perform: (from: Host, effect: HostEffect) => this.#perform(from, effect),
     };
-    this.#hosts.set(plan.server, new Host(plan, surroundings, this.#random.fork(plan.server)));
+    this.#hosts.set(plan.server, new Host(plan, dependencies, this.#random.fork(plan.server)));
   }
 
   #startHost(host: Host): void {
-    if (this.#failover.standsBy(host)) return;
+    if (this.#failover.isStandby(host)) return;
     if (host.life > 0) this.#count("restarts");
     // If startup would read a corrupt record, the replica discards what follows and continues under a new identity.
     if (host.disk.isUnreadable) this.#count("disksGivenUp");
@@ -276,7 +276,7 @@ export class World {
           this.#retention?.receive(message);
           if (from === this.#failover.primary || component !== "traffic-regulator") this.#manager.receive(message);
         } else {
-          for (const heard of this.#intruders.hear(to, from, message))
+          for (const heard of this.#intruders.observe(to, from, message))
             this.#deliver(to, { kind: "message", from: { component, server: from }, message: heard });
         }
       });
@@ -315,8 +315,8 @@ export class World {
       }
       case "lookAt": {
         const probe = effect as CpuProbeEffect;
-        const looked = probeCpu(this.#plan, this.time.now, this.host(probe.server), probe);
-        if (looked) reply(CPU_PROBE_MS, looked);
+        const probed = probeCpu(this.#plan, this.time.now, this.host(probe.server), probe);
+        if (probed) reply(CPU_PROBE_MS, probed);
         return;
       }
       case "publish":

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */
 
-const endings = ["", ".ts", ".tsx", "/index.ts", "/index.tsx"];
+const suffixes = ["", ".ts", ".tsx", "/index.ts", "/index.tsx"];
 
 /**
  * @param {Map<string, SourceFile>} files by path
@@ -17,7 +17,7 @@ function resolve(files, path, from) {
   else if (from.startsWith("@/")) target = `apps/console/src/${from.slice(2)}`;
   else return undefined;
   const bare = target.replace(/\.js$/, "");
-  return endings.map((ending) => files.get(bare + ending)).find(Boolean) ?? files.get(target);
+  return suffixes.map((ending) => files.get(bare + ending)).find(Boolean) ?? files.get(target);
 }
 
 /** @type {import("../project.mjs").Rule} */

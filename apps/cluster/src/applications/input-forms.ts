@@ -1,5 +1,5 @@
 /** The forms of an input that screening, backtests and probes use. The regulator and the manager share this code. */
-import { type ContractJson, meantInput, operationOf, readersOf, withDummySecrets } from "@redoubt/application";
+import { type ContractJson, normalizedInput, operationOf, readersOf, withDummySecrets } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { canonicalJson } from "@redoubt/shared";
 import { parseInput } from "./parsed-inputs.ts";
@@ -13,7 +13,11 @@ export function inputFormsOf(contract: ContractJson): InputForms {
     normaliseInput(operation, inputText) {
       if (!readersOf(contract).input(operation)?.alters) return inputText;
       if (last.operation !== operation || last.inputText !== inputText)
-        last = { operation, inputText, normal: rewrite(inputText, (input) => meantInput(contract, operation, input)) };
+        last = {
+          operation,
+          inputText,
+          normal: rewrite(inputText, (input) => normalizedInput(contract, operation, input)),
+        };
       return last.normal;
     },
     withDummySecrets(name, inputText) {

@@ -35,7 +35,7 @@ export interface BackupRequest {
   readonly scheduled?: { readonly id: string; readonly keep: number };
 }
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 
 const keyOf = ({ keyFile }: BackupRequest): BackupKey | undefined =>
   keyFile === undefined ? undefined : readKeyFile(keyFile);
@@ -59,7 +59,7 @@ const newRecord = (action: RunRecord["action"], { file = "", keyFile, scheduled 
   process: ownProcessIdentity(),
 });
 
-export async function backup(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Backup> {
+export async function backup(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Backup> {
   dropPostgresEnvironment();
   const { keyFile, allowsDegraded = false, scheduled } = request;
   const data = resolve(request.data);
@@ -79,7 +79,7 @@ export async function backup(request: BackupRequest, say: Say, interrupted: Abor
       if (spansHosts(data) && (await handOver(data, finished))) rmSync(runFile(data, record.id), { force: true });
       if (!scheduled && !interrupted.aborted) await untilAudited(data, record.id);
     } catch (error) {
-      say(`warning: the outcome could not be recorded: ${messageOf(error)}`);
+      print(`warning: the outcome could not be recorded: ${messageOf(error)}`);
     }
   };
   try {
@@ -88,7 +88,7 @@ export async function backup(request: BackupRequest, say: Say, interrupted: Abor
     if (scheduled) recordOwnProcess(layout.run, "scheduled-backup");
     const order = { id: record.id, data, file, keyFile, allowsDegraded };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
-    const saved = await withProgress(say, (progress) => takeBackup(order, progress, interrupted));
+    const saved = await withProgress(print, (progress) => takeBackup(order, progress, interrupted));
     const pruned = prune(earlier, file, scheduled?.keep ?? 0);
     const warnings = [...saved.warnings, ...pruned.warnings];
     await finish({ error: null, moment: saved.moment, bytes: saved.bytes, warnings }, pruned.forgotten);
@@ -107,12 +107,12 @@ async function untilAudited(data: string, id: string): Promise<void> {
   while (existsSync(runFile(data, id)) && performance.now() < deadline) await setTimeout(AUDIT_POLL_MS);
 }
 
-export function verify(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Verified> {
+export function verify(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Verified> {
   const key = keyOf(request);
-  return withProgress(say, (progress) => verifyBackup(resolve(request.file ?? ""), { key, progress, interrupted }));
+  return withProgress(print, (progress) => verifyBackup(resolve(request.file ?? ""), { key, progress, interrupted }));
 }
 
-export function restore(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Restored> {
+export function restore(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Restored> {
   const record = newRecord("backup.restore", request);
   const key = keyOf(request);
   const place = {
@@ -122,5 +122,5 @@ export function restore(request: BackupRequest, say: Say, interrupted: AbortSign
   };
   // Only now, because the variables complete the URLs of external databases.
   dropPostgresEnvironment();
-  return withProgress(say, (progress) => restoreBackup(record, place, { key, progress, interrupted }));
+  return withProgress(print, (progress) => restoreBackup(record, place, { key, progress, interrupted }));
 }

@@ -6,7 +6,7 @@ export const megabytes = (bytes: number): string => (bytes / 1_000_000).toFixed(
 
 export class Progress {
   /** Prints a line at once. */
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   readonly #timer: NodeJS.Timeout;
   #step: string;
   #startedAt = performance.now();
@@ -14,9 +14,9 @@ export class Progress {
   #totalBytes: number | undefined;
 
   /** @param firstStep printed only if it takes long */
-  constructor(say: (line: string) => void, firstStep = "starting") {
+  constructor(print: (line: string) => void, firstStep = "starting") {
     this.#step = firstStep;
-    this.say = say;
+    this.print = print;
     this.#timer = setInterval(() => this.#report(), PERIOD_MS).unref();
   }
 
@@ -26,7 +26,7 @@ export class Progress {
     this.#doneBytes = 0;
     this.#totalBytes = totalBytes;
     this.#timer.refresh();
-    this.say(text);
+    this.print(text);
   }
 
   add(bytes: number): void {
@@ -40,16 +40,16 @@ export class Progress {
   #report(): void {
     const total = this.#totalBytes === undefined ? "" : ` of ${megabytes(this.#totalBytes)}`;
     const amount = this.#doneBytes === 0 ? "" : `${megabytes(this.#doneBytes)}${total} MB, `;
-    this.say(`${this.#step}: ${amount}${Math.round((performance.now() - this.#startedAt) / 1_000)} s`);
+    this.print(`${this.#step}: ${amount}${Math.round((performance.now() - this.#startedAt) / 1_000)} s`);
   }
 }
 
 export async function withProgress<Value>(
-  say: (line: string) => void,
+  print: (line: string) => void,
   work: (progress: Progress) => Promise<Value>,
   firstStep?: string,
 ): Promise<Value> {
-  const progress = new Progress(say, firstStep);
+  const progress = new Progress(print, firstStep);
   try {
     return await work(progress);
   } finally {

@@ -52,7 +52,7 @@ export async function restoreBackup(record: RunRecord, place: Place, reading: Re
     checkTarget(place.data);
     const inspection = await inspectBackup(record.file, reading);
     const { about, inventory } = inspection;
-    reading.progress.say(`the backup is of the cluster ${about.cluster} at ${about.moment}`);
+    reading.progress.print(`the backup is of the cluster ${about.cluster} at ${about.moment}`);
     checkNames(
       place.databases,
       databasesOf(inventory.cluster).map(({ name }) => name),
@@ -75,7 +75,7 @@ async function restoreInto(
   const { data } = place;
   const { about, inventory, gaps, bytes } = inspection;
   const { progress, interrupted } = reading;
-  const databases = new RestoredDatabases(data, about.databases, place.databases, progress.say);
+  const databases = new RestoredDatabases(data, about.databases, place.databases, progress.print);
   try {
     const portBase = place.portBase ?? inventory.cluster.portBase;
     const { host, nodes: savedNodes } = inventory.cluster;
@@ -99,7 +99,7 @@ async function restoreInto(
   } catch (error) {
     const cause = fileError(error, "write", data);
     progress.step("removing what was restored");
-    const report = (failure: unknown): void => progress.say(`warning: the clean-up failed: ${messageOf(failure)}`);
+    const report = (failure: unknown): void => progress.print(`warning: the clean-up failed: ${messageOf(failure)}`);
     await databases.undo().catch(report);
     try {
       target.undo();

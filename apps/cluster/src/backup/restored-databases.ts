@@ -21,15 +21,15 @@ export class RestoredDatabases {
   readonly #data: string;
   readonly #saved: About["databases"];
   readonly #external: ExternalDatabases;
-  readonly #say: (line: string) => void;
+  readonly #print: (line: string) => void;
   readonly #begun = new Set<string>();
   #current: Current | undefined;
 
-  constructor(data: string, saved: About["databases"], external: ExternalDatabases, say: (line: string) => void) {
+  constructor(data: string, saved: About["databases"], external: ExternalDatabases, print: (line: string) => void) {
     this.#data = data;
     this.#saved = saved;
     this.#external = external;
-    this.#say = say;
+    this.#print = print;
   }
 
   /** The folders of the embedded instances. */
@@ -77,7 +77,7 @@ export class RestoredDatabases {
     const saved = this.#saved[name];
     if (!saved || this.#begun.has(name)) throw new RefusedError(`the rows of the database ${name} are out of order`);
     this.#begun.add(name);
-    this.#say(`restoring the database ${name}`);
+    this.#print(`restoring the database ${name}`);
     const current: Current = { name };
     this.#current = current;
     let url = this.#external[name];

@@ -41,7 +41,7 @@ export async function snapshotOfMachine({
 }: SnapshotTask): Promise<Snapshot> {
   const { run } = dataLayout(data);
   // A stopped cluster must not start during the backup.
-  if (keepers(run).length === 0) cleanUps.push(await lockFolder(data, "backup", progress.say));
+  if (keepers(run).length === 0) cleanUps.push(await lockFolder(data, "backup", progress.print));
   const isRunning = keepers(run).length > 0;
   // A first pass finds errors early and fills the page cache, which shortens the pause.
   let held = new HeldFiles(data);
@@ -68,6 +68,6 @@ export async function snapshotOfMachine({
         moment = new Date().toISOString();
         return hold();
       });
-  if (isRunning) progress.say(`the servers were paused for ${Math.ceil(stillMs)} ms`);
+  if (isRunning) progress.print(`the servers were paused for ${Math.ceil(stillMs)} ms`);
   return { held, databases, moment, stillMs: Math.ceil(stillMs) };
 }

@@ -9,7 +9,7 @@ import type { ServerEnvironment } from "../env.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { Beginning } from "./beginning.ts";
 
-const ATTEMPT_PATIENCE_MS = 300;
+const ATTEMPT_TIMEOUT_MS = 300;
 
 /** What runs inside the worker, as source text; `ports` are those of the cluster on this machine. */
 const BEHAVIOURS: Readonly<Record<string, (ports: { readonly base: number }) => string>> = {
@@ -22,7 +22,7 @@ const BEHAVIOURS: Readonly<Record<string, (ports: { readonly base: number }) => 
 };
 
 const connect = (port: number): string =>
-  `const { connect } = await load("node:net"); await new Promise((over) => { const end = () => over(); setTimeout(end, ${ATTEMPT_PATIENCE_MS}); try { connect(${port}, "127.0.0.1").on("error", end).on("connect", end); } catch { end(); } });`;
+  `const { connect } = await load("node:net"); await new Promise((over) => { const end = () => over(); setTimeout(end, ${ATTEMPT_TIMEOUT_MS}); try { connect(${port}, "127.0.0.1").on("error", end).on("connect", end); } catch { end(); } });`;
 
 export const isWorkerBehaviour = (name: string): boolean => Object.hasOwn(BEHAVIOURS, name);
 

@@ -18,11 +18,11 @@ export const pause = (durationMs: number): Promise<void> => new Promise((resume)
 /** Polls until there is a value; undefined after the timeout (ms). */
 export async function until<Value>(
   limitMs: number,
-  look: () => Value | undefined | Promise<Value | undefined>,
+  poll: () => Value | undefined | Promise<Value | undefined>,
 ): Promise<Value | undefined> {
   const limit = performance.now() + limitMs;
   for (;;) {
-    const found = await look();
+    const found = await poll();
     if (found !== undefined) return found;
     if (performance.now() > limit) return undefined;
     await pause(POLL_MS);
@@ -107,7 +107,7 @@ export class ManagerChannel {
     const id = ++this.#orders;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
-      this.#say({ kind: "order", id, order });
+      this.#send({ kind: "order", id, order });
     });
   }
 
@@ -131,7 +131,7 @@ export class ManagerChannel {
     });
   }
 
-  #say(message: FromDrill): void {
+  #send(message: FromDrill): void {
     if (!process.send) throw new Error("a drill is started by the configuration manager, not by hand");
     if (!this.hasManager) throw new Error("the configuration manager has exited");
     process.send(message);

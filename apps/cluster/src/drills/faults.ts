@@ -17,7 +17,7 @@ import type { NamedProcess } from "./hosts/actions.ts";
 import type { OrderedFault } from "./ordered-fault.ts";
 import type { Stage } from "./stage.ts";
 import { surround } from "./surroundings.ts";
-import { upheaval } from "./upheaval.ts";
+import { simultaneousChanges } from "./simultaneous-changes.ts";
 
 /** A fault that has begun. */
 export interface Fault {
@@ -203,5 +203,5 @@ export const FAULTS: Readonly<Record<string, readonly FaultScene[]>> = {
   ],
   F12: [databaseKilled, databaseFromOldCopy],
   F13: [everything],
-  F14: [upheaval],
+  F14: [simultaneousChanges],
 };

@@ -67,10 +67,10 @@ function wrapLinks(): void {
     else if (!strikes("links mute") && !strikes("links cut")) pass();
   };
   ServerProcess.prototype.open = function (this: ServerProcess, handlers: ServerProcessHandlers) {
-    const hear: ServerProcessHandlers["onMessage"] = (from, message) => {
+    const receive: ServerProcessHandlers["onMessage"] = (from, message) => {
       if (isWatched(from.server) || !strikes("links cut")) handlers.onMessage(from, message);
     };
-    return open.call(this, { ...handlers, onMessage: hear });
+    return open.call(this, { ...handlers, onMessage: receive });
   };
 }
 

@@ -25,11 +25,11 @@ test("identical attempts are counted in one entry and reported once", () => {
 
 test("the next report is expedited once, not by every attempt", () => {
   vi.useFakeTimers();
-  const hasten = vi.fn();
-  const reports = new AttemptReports(hasten);
+  const expedite = vi.fn();
+  const reports = new AttemptReports(expedite);
   for (let index = 0; index < 1_000; index++) reports.note(attempt("a:1"));
   vi.advanceTimersByTime(1_000);
-  expect(hasten).toHaveBeenCalledTimes(1);
+  expect(expedite).toHaveBeenCalledTimes(1);
   reports.close();
 });
 

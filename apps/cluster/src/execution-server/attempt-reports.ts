@@ -6,17 +6,17 @@ import { ATTEMPTS_PER_REPORT_MAX, type AttemptReport } from "@redoubt/shared";
 import type { WorkerAttempt } from "../workers/index.ts";
 
 /** The minimum interval between reports that are sent early because of a violation. */
-const HASTE_MS = 200;
+const EXPEDITE_MS = 200;
 const COUNT_MAX = 1_000_000;
 
 export class AttemptReports {
-  readonly #hasten: () => void;
+  readonly #expedite: () => void;
   #waiting = new Map<string, AttemptReport>();
   #timer: NodeJS.Timeout | undefined;
 
   /** @param hasten makes the next report come now */
-  constructor(hasten: () => void) {
-    this.#hasten = hasten;
+  constructor(expedite: () => void) {
+    this.#expedite = expedite;
   }
 
   note(attempt: WorkerAttempt): void {
@@ -27,8 +27,8 @@ export class AttemptReports {
     this.#waiting.set(key, { ...attempt, at: Date.now(), count });
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      if (this.#waiting.size > 0) this.#hasten();
-    }, HASTE_MS);
+      if (this.#waiting.size > 0) this.#expedite();
+    }, EXPEDITE_MS);
   }
 
   /** The violations since the last call. */

@@ -1,5 +1,5 @@
 /** Converts between the stored bytes that the core handles and the schema-versioned values that workers handle. */
-import { type ContractJson, meantInput, objectContractOf, storedOutput } from "@redoubt/application";
+import { type ContractJson, normalizedInput, objectContractOf, storedOutput } from "@redoubt/application";
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
 import { FIRST_SCHEMA_VERSION, parseStored } from "@redoubt/shared";
 import type { ExecutionOutput } from "../workers/index.ts";
@@ -34,7 +34,7 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
   const start = {
     execution: effect.execution,
     operation: effect.operation,
-    input: meantInput(contract, effect.operation, parseInput(effect.input)),
+    input: normalizedInput(contract, effect.operation, parseInput(effect.input)),
     context: { principal: effect.principal, now: effect.now, seed: effect.seed, requestId: effect.requestId },
     provided,
     deadlineMs: effect.deadlineMs,

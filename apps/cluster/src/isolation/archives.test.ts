@@ -3,7 +3,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { ARCHIVES_MAX, keepAbout, listArchives, makeRoom, surplus } from "./archives.ts";
+import { ARCHIVES_MAX, keepAbout, listArchives, freeSpace, surplus } from "./archives.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 
 let folder: TemporaryDirectory;
@@ -61,8 +61,8 @@ it("lists archives newest first, and skips other files", async () => {
 
 it("frees space for another archive, and reports when the disk has none", async () => {
   for (let number = 1; number <= ARCHIVES_MAX; number++) await keepAbout(folder.path, archiveOf(number));
-  expect(await makeRoom(folder.path, 1)).toBe(1);
+  expect(await freeSpace(folder.path, 1)).toBe(1);
   expect(listArchives(folder.path).at(-1)).toEqual(archiveOf(2));
-  expect(await makeRoom(folder.path, 2 ** 60)).toBeLessThan(2 ** 60);
+  expect(await freeSpace(folder.path, 2 ** 60)).toBeLessThan(2 ** 60);
   expect(listArchives(folder.path)).toEqual([]);
 });

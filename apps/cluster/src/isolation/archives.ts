@@ -74,16 +74,16 @@ export function removeArchive(folder: string, archiveId: string): void {
 }
 
 /** Removes old archives until another of this size fits. @returns the bytes available for it */
-export async function makeRoom(folder: string, bytes: number): Promise<number> {
+export async function freeSpace(folder: string, bytes: number): Promise<number> {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const { archiveId, by } of listArchives(folder)) if (by === BY_DRILL) removeArchive(folder, archiveId);
   const archives = listArchives(folder);
   for (const { archiveId } of surplus(archives, bytes)) removeArchive(folder, archiveId);
   for (;;) {
     const { bavail, bsize } = await statfs(folder);
-    const room = bavail * bsize - FREE_BYTES_MIN;
+    const capacity = bavail * bsize - FREE_BYTES_MIN;
     const oldest = listArchives(folder).at(-1);
-    if (room >= bytes || !oldest) return Math.max(0, Math.min(bytes, room));
+    if (capacity >= bytes || !oldest) return Math.max(0, Math.min(bytes, capacity));
     removeArchive(folder, oldest.archiveId);
   }
 }

@@ -6,7 +6,7 @@ import { rmSync } from "node:fs";
 import type { ServerName } from "@redoubt/shared";
 import { processFamily } from "../adapters/supervisor/index.ts";
 import { type ReadContent, writeArchive } from "../archive/archive-writer.ts";
-import { archiveFile, hashOf, keepAbout, makeRoom } from "./archives.ts";
+import { archiveFile, hashOf, keepAbout, freeSpace } from "./archives.ts";
 import { type CapturedFiles, capturedFiles } from "./captured-files.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 import { memoryImage } from "./memory-image.ts";
@@ -77,9 +77,9 @@ async function planOf(order: CaptureOrder, about: object, places: CapturePlaces)
   const pids = processFamily(pid);
   const processes = pids.map(processFacts);
   let memory = await memoryOf(pids, MEMORY_BYTES_MAX);
-  const room = await makeRoom(places.archives, filesBytes + memory.bytes);
-  if (room < filesBytes) throw new Error("there is not enough disk space");
-  if (room < filesBytes + memory.bytes) memory = await memoryOf(pids, room - filesBytes);
+  const capacity = await freeSpace(places.archives, filesBytes + memory.bytes);
+  if (capacity < filesBytes) throw new Error("there is not enough disk space");
+  if (capacity < filesBytes + memory.bytes) memory = await memoryOf(pids, capacity - filesBytes);
   const leftOut = [...memory.leftOut, ...beyondLimits(files)];
   const described = { kind: "redoubt-isolated-server", format: 1, ...about, incarnation, leftOut };
   const texts: ReadContent[] = [

@@ -33,9 +33,9 @@ export function withoutSecrets(words: readonly string[]): string[] {
   });
 }
 
-const attempt = <Value>(look: () => Value): Value | undefined => {
+const attempt = <Value>(read: () => Value): Value | undefined => {
   try {
-    return look();
+    return read();
   } catch {
     return undefined;
   }

@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import type { NodeFile } from "../runtime/configuration/node-file.ts";
-import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
+import { listenerAddresses } from "../runtime/configuration/listener-settings.ts";
 import { PORT_BLOCK, portsOf } from "../runtime/ports.ts";
 
 /** Offsets in the block. */
@@ -38,7 +38,7 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
   const bind = cluster.host?.bind;
   if (bind !== undefined) await checkOwnAddress(bind);
   const wanted: Wanted[] = [
-    ...doorAddresses(cluster.door?.address ?? "127.0.0.1").map((address) => ({
+    ...listenerAddresses(cluster.door?.address ?? "127.0.0.1").map((address) => ({
       port: ports.clientApi,
       address,
       what: "client API",

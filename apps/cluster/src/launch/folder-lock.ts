@@ -18,14 +18,14 @@ const DOING: Readonly<Record<Purpose, readonly [string, string]>> = {
   backup: ["saves", "is saving"],
 };
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** Longer than any stop, since each process is killed after its grace period. */
 const STOP_LIMIT_MS = 180_000;
 /** A start that has not ended this long after its interruption is killed. The stop cleans up in its place. */
 const INTERRUPT_LIMIT_MS = 30_000;
 
 /** Creates the folder if needed. Returns the function that releases the lock. */
-export async function lockFolder(data: string, command: Purpose, say: (line: string) => void): Promise<() => void> {
+export async function lockFolder(data: string, command: Purpose, print: (line: string) => void): Promise<() => void> {
   const { run } = dataLayout(data);
   try {
     mkdirSync(run, { recursive: true });
@@ -35,7 +35,7 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
     throw new UsageError(`--data: a folder expected, but ${data} or one of its parents is a file`);
   }
   const limit = performance.now() + STOP_LIMIT_MS;
-  let told: number | undefined;
+  let reported: number | undefined;
   let killAt = Number.POSITIVE_INFINITY;
   for (;;) {
     const attempt = attemptLock(join(run, "launch.lock"), command);
@@ -51,17 +51,17 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
       throw new RefusedError(
         `process ${holder.pid}, which ${does} the cluster, has not exited within ${STOP_LIMIT_MS / 1000} s`,
       );
-    if (told !== holder.pid) {
-      told = holder.pid;
-      say(`waiting for process ${holder.pid}, which ${isDoing} the cluster`);
+    if (reported !== holder.pid) {
+      reported = holder.pid;
+      print(`waiting for process ${holder.pid}, which ${isDoing} the cluster`);
       if (isStart) signal(holder, "SIGTERM");
       killAt = isStart ? performance.now() + INTERRUPT_LIMIT_MS : Number.POSITIVE_INFINITY;
     } else if (performance.now() > killAt) {
       killAt = Number.POSITIVE_INFINITY;
-      say(`killing process ${holder.pid}, which has not exited within ${INTERRUPT_LIMIT_MS / 1000} s`);
+      print(`killing process ${holder.pid}, which has not exited within ${INTERRUPT_LIMIT_MS / 1000} s`);
       signal(holder, "SIGKILL");
     }
-    await new Promise((resume) => setTimeout(resume, LOOK_MS));
+    await new Promise((resume) => setTimeout(resume, POLL_MS));
   }
 }
 

@@ -1,38 +1,38 @@
 import { describe, expect, test } from "vitest";
 import { UsageError } from "../runtime/command-errors.ts";
-import type { DoorOptions } from "../runtime/configuration/listener-file.ts";
-import { doorAddresses, doorSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
+import type { ListenerOptions } from "../runtime/configuration/listener-file.ts";
+import { listenerAddresses, doorSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
 import { writeCertificate } from "../traffic-regulator/http/certificate.test-support.ts";
-import { doorOf } from "./listener-options.ts";
+import { listenerOf } from "./listener-options.ts";
 
-const given = (options: Partial<DoorOptions>): DoorOptions => ({ trustProxy: [], ...options });
+const given = (options: Partial<ListenerOptions>): ListenerOptions => ({ trustProxy: [], ...options });
 
 describe("the listener for remote clients", () => {
   test("is disabled by default", () => {
-    expect(doorOf(undefined, given({}))).toBeUndefined();
-    expect(doorOf(undefined, given({ clientAddress: "127.0.0.1" }))).toBeUndefined();
+    expect(listenerOf(undefined, given({}))).toBeUndefined();
+    expect(listenerOf(undefined, given({ clientAddress: "127.0.0.1" }))).toBeUndefined();
   });
 
   test("keeps its saved options, and replaces those that are given again", async () => {
     const files = await writeCertificate("service.example");
     const tls = { tlsCert: files.certificate, tlsKey: files.key };
-    const first = doorOf(undefined, given({ ...tls, clientAddress: "0.0.0.0", trustProxy: ["10.0.0.0/8"] }));
+    const first = listenerOf(undefined, given({ ...tls, clientAddress: "0.0.0.0", trustProxy: ["10.0.0.0/8"] }));
     expect(first).toEqual({ address: "0.0.0.0", tls: files, trustedProxies: ["10.0.0.0/8"] });
     expect(publicUrl(first, 7400)).toBe("https://service.example:7400");
-    expect(doorOf(first, given({}))).toEqual(first);
-    expect(doorOf(first, given({ trustProxy: ["none"] }))).toEqual({ ...first, trustedProxies: [] });
+    expect(listenerOf(first, given({}))).toEqual(first);
+    expect(listenerOf(first, given({ trustProxy: ["none"] }))).toEqual({ ...first, trustedProxies: [] });
     const proxied = { address: "0.0.0.0", trustedProxies: ["10.0.0.0/8"] };
-    expect(doorOf(first, given({ tlsCert: "none" }))).toEqual(proxied);
+    expect(listenerOf(first, given({ tlsCert: "none" }))).toEqual(proxied);
     expect(publicUrl(proxied, 7400)).toBeUndefined();
     const back = given({ tlsCert: "none", trustProxy: ["none"], clientAddress: "127.0.0.1" });
-    expect(doorOf(first, back)).toBeUndefined();
+    expect(listenerOf(first, back)).toBeUndefined();
   });
 
   test("keeps the public URL without a trailing slash until it is cleared", () => {
-    const door = doorOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
-    expect(doorSettings(doorOf(door, given({}))).publicUrl).toBe("https://api.example.com/todos");
-    expect(publicUrl(door, 7400)).toBe("https://api.example.com/todos");
-    expect(doorOf(door, given({ publicUrl: "none" }))).toBeUndefined();
+    const listener = listenerOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
+    expect(doorSettings(listenerOf(listener, given({}))).publicUrl).toBe("https://api.example.com/todos");
+    expect(publicUrl(listener, 7400)).toBe("https://api.example.com/todos");
+    expect(listenerOf(listener, given({ publicUrl: "none" }))).toBeUndefined();
   });
 
   test.each([
@@ -45,14 +45,14 @@ describe("the listener for remote clients", () => {
     [{ tlsCert: "/nowhere", tlsKey: "/nowhere" }, "--tls-cert: /nowhere: cannot be read (ENOENT)"],
     [{ trustProxy: ["10.0.0.0/33"] }, "--trust-proxy: 10.0.0.0/33: an address or a network expected"],
   ])("%j is refused by name", (options, message) => {
-    const open = () => doorOf(undefined, given(options));
+    const open = () => listenerOf(undefined, given(options));
     expect(open).toThrow(UsageError);
     expect(open).toThrow(message);
   });
 
   test("always listens on loopback too", () => {
-    expect(doorAddresses("0.0.0.0")).toEqual(["0.0.0.0"]);
-    expect(doorAddresses("192.0.2.1")).toEqual(["127.0.0.1", "192.0.2.1"]);
-    expect(doorAddresses("127.0.0.1")).toEqual(["127.0.0.1"]);
+    expect(listenerAddresses("0.0.0.0")).toEqual(["0.0.0.0"]);
+    expect(listenerAddresses("192.0.2.1")).toEqual(["127.0.0.1", "192.0.2.1"]);
+    expect(listenerAddresses("127.0.0.1")).toEqual(["127.0.0.1"]);
   });
 });

@@ -7,7 +7,7 @@ import { isIP } from "node:net";
 import { PUBLIC_URL_LENGTH_MAX } from "@redoubt/application";
 import { readCertificate } from "../adapters/certificates/certificate-files.ts";
 import { UsageError } from "../runtime/command-errors.ts";
-import type { Door, DoorOptions } from "../runtime/configuration/listener-file.ts";
+import type { ListenerSettings, ListenerOptions } from "../runtime/configuration/listener-file.ts";
 import { CLOSED, LOCAL } from "../runtime/configuration/listener-settings.ts";
 import { parseUserIssuers } from "../runtime/configuration/user-issuers.ts";
 import { TrustedProxies } from "../traffic-regulator/http/client-address.ts";
@@ -18,28 +18,31 @@ export const NONE = "none";
 const isLocal = (address: string): boolean => address.startsWith("127.") || address === "::1";
 
 /** Each given flag replaces its saved value. Throws UsageError naming the flag. */
-export function doorOf(recorded: Door | undefined, given: DoorOptions): Door | undefined {
+export function listenerOf(
+  recorded: ListenerSettings | undefined,
+  given: ListenerOptions,
+): ListenerSettings | undefined {
   const { clientAddress, tlsCert, tlsKey, trustProxy } = given;
   const before = recorded ?? CLOSED;
   if (clientAddress !== undefined && isIP(clientAddress) === 0)
     throw new UsageError(`--client-address ${clientAddress}: an address of this machine expected, or 0.0.0.0 for all`);
-  const door: Door = {
+  const listener: ListenerSettings = {
     address: clientAddress ?? before.address,
     trustedProxies: trustProxy.length > 0 ? trustProxy.filter((range) => range !== NONE) : before.trustedProxies,
   };
   const tls = tlsOf(before.tls, tlsCert, tlsKey);
-  if (tls) door.tls = tls;
+  if (tls) listener.tls = tls;
   const url = given.publicUrl ?? before.publicUrl;
-  if (url !== undefined && url !== NONE) door.publicUrl = checkPublicUrl(url);
+  if (url !== undefined && url !== NONE) listener.publicUrl = checkPublicUrl(url);
   const userIssuers = issuersOf(before.userIssuers, given.userIssuer);
-  if (userIssuers.length > 0) door.userIssuers = userIssuers;
-  named("--trust-proxy", () => new TrustedProxies(door.trustedProxies));
-  if (!isLocal(door.address) && !door.tls && door.trustedProxies.length === 0)
+  if (userIssuers.length > 0) listener.userIssuers = userIssuers;
+  named("--trust-proxy", () => new TrustedProxies(listener.trustedProxies));
+  if (!isLocal(listener.address) && !listener.tls && listener.trustedProxies.length === 0)
     throw new UsageError(
-      `--client-address ${door.address}: --tls-cert and --tls-key expected too, or --trust-proxy for a proxy that terminates TLS; client keys must not cross a network unencrypted`,
+      `--client-address ${listener.address}: --tls-cert and --tls-key expected too, or --trust-proxy for a proxy that terminates TLS; client keys must not cross a network unencrypted`,
     );
-  const isClosed = isLocal(door.address) && !door.tls && door.trustedProxies.length === 0;
-  return isClosed && door.address === LOCAL && !door.publicUrl && !door.userIssuers ? undefined : door;
+  const isClosed = isLocal(listener.address) && !listener.tls && listener.trustedProxies.length === 0;
+  return isClosed && listener.address === LOCAL && !listener.publicUrl && !listener.userIssuers ? undefined : listener;
 }
 
 /** Returns it without a trailing slash, so that applications can append paths. */
@@ -54,18 +57,21 @@ function checkPublicUrl(text: string): string {
   return url.href.replace(/\/+$/, "");
 }
 
-function issuersOf(before: Door["userIssuers"], flags: readonly string[] = []): NonNullable<Door["userIssuers"]> {
+function issuersOf(
+  before: ListenerSettings["userIssuers"],
+  flags: readonly string[] = [],
+): NonNullable<ListenerSettings["userIssuers"]> {
   if (flags.length === 0) return before ?? [];
   return named("--user-issuer", () => parseUserIssuers(flags.filter((flag) => flag !== NONE)));
 }
 
 /** @param flag what the names of the two flags begin with */
 export function tlsOf(
-  before: Door["tls"],
+  before: ListenerSettings["tls"],
   certificate: string | undefined,
   key: string | undefined,
   flag = "--tls",
-): Door["tls"] {
+): ListenerSettings["tls"] {
   if (certificate === NONE && (key === undefined || key === NONE)) return undefined;
   if ((certificate === undefined) !== (key === undefined))
     throw new UsageError(

@@ -7,7 +7,7 @@ import { LIMITS, SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared
 import { z } from "zod";
 import { UsageError } from "../runtime/command-errors.ts";
 import { idempotencyWindowOf, WINDOW_MS_MIN } from "../runtime/configuration/idempotency-window.ts";
-import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
+import { listenerOptionsSchema } from "../runtime/configuration/listener-file.ts";
 import { remoteOptionsSchema } from "../runtime/configuration/remote-file.ts";
 import { serversMax } from "../runtime/ports.ts";
 import { hostOptionsSchema } from "./join/host-options.ts";
@@ -60,7 +60,7 @@ const optionsSchema = z.object({
     .optional(),
   settings: z.record(z.string(), z.string().regex(/^\d{1,12}$/, "--setting: a whole number expected")).default({}),
   degrees: z.record(z.string(), z.number().int("--degree: a whole number expected")).default({}),
-  door: doorOptionsSchema.default({ trustProxy: [] }),
+  door: listenerOptionsSchema.default({ trustProxy: [] }),
   host: hostOptionsSchema.default({}),
   remote: remoteOptionsSchema.optional(),
 });

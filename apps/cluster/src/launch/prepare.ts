@@ -36,7 +36,7 @@ import { signMembership, writeMembership } from "../runtime/membership-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { DATA_FORMAT } from "./data-format.ts";
 import { withHost } from "./join/host-options.ts";
-import { doorOf } from "./listener-options.ts";
+import { listenerOf } from "./listener-options.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
 import { remoteOf } from "./remote/remote-options.ts";
@@ -55,7 +55,7 @@ export async function prepareCluster(
 ): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
-  const door = doorOf(previous?.door, given.door);
+  const door = listenerOf(previous?.door, given.door);
   const remote = remoteOf(previous?.remote, given.remote);
   const {
     door: _door,

@@ -31,13 +31,13 @@ export async function startAgain(previous: ClusterFile, given: LaunchOptions): P
     const serving = orders.applications?.choice?.current ?? previous.application;
     await checkApplication(given.application, layout.applications, [previous.application, serving]);
   }
-  const said = Object.entries(given.settings).filter(([name]) => MAY_BE_SAID_AGAIN.has(name));
-  const settings = { ...previous.settings, ...Object.fromEntries(said) };
+  const specified = Object.entries(given.settings).filter(([name]) => RECONFIGURABLE.has(name));
+  const settings = { ...previous.settings, ...Object.fromEntries(specified) };
   return { ...previous, dataFormat: DATA_FORMAT, settings, startedAt: Date.now() };
 }
 
 /** Settings that no stored data depends on. */
-const MAY_BE_SAID_AGAIN: ReadonlySet<string> = new Set(["metadataRetentionMs", "rejuvenationMs"]);
+const RECONFIGURABLE: ReadonlySet<string> = new Set(["metadataRetentionMs", "rejuvenationMs"]);
 
 const ordersOf = (data: string, { nodes }: ClusterFile) =>
   lastOrders(dataLayout(data).managerMemory(nodes[0]?.name ?? "node-1"));
@@ -64,7 +64,7 @@ function contradictions(previous: ClusterFile, given: LaunchOptions): string[] {
   if (given.production && previous.development) wrong.push("--production: this data folder was created without it");
   for (const [name, value] of Object.entries(given.settings)) {
     const is = previous.settings[name];
-    if (MAY_BE_SAID_AGAIN.has(name) || Number(value) === Number(is ?? Number.NaN)) continue;
+    if (RECONFIGURABLE.has(name) || Number(value) === Number(is ?? Number.NaN)) continue;
     wrong.push(`--setting ${name}=${value}: ${is === undefined ? "its default" : is} expected, ${MADE_WITH}`);
   }
   return wrong;

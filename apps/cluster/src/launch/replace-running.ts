@@ -21,10 +21,10 @@ import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { recordBuild, speaksThisProtocol } from "./build.ts";
 import { RunningCluster } from "./running-cluster.ts";
-import { agentStarts, sayEnding } from "./start.ts";
-import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
+import { agentStarts, printExitReason } from "./start.ts";
+import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const GRACE_MS = 15_000;
 /** The timeout per server, excluding time in which the machine was overloaded. */
 const SERVER_LIMIT_MS = 180_000;
@@ -41,31 +41,31 @@ export interface Replacement {
   readonly data: string;
   readonly cluster: ClusterFile;
   readonly logLevel: "info" | "debug";
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   readonly interrupted: AbortSignal;
 }
 
 /** Polls until nothing is missing. On timeout, rejects with what is still missing. */
-async function until({ say, interrupted }: Replacement, missing: () => Promise<string | undefined>): Promise<void> {
+async function until({ print, interrupted }: Replacement, missing: () => Promise<string | undefined>): Promise<void> {
   const startedAt = performance.now();
-  let toldAt = startedAt;
-  let lookedAt = startedAt;
+  let reportedAt = startedAt;
+  let polledAt = startedAt;
   for (let used = 0; ; ) {
     interrupted.throwIfAborted();
     const lack = await missing();
     if (lack === undefined) return;
     const now = performance.now();
-    used += patienceUsed(now - lookedAt, processorPressure());
-    lookedAt = now;
+    used += timeoutUsed(now - polledAt, processorPressure());
+    polledAt = now;
     if (used > SERVER_LIMIT_MS)
       throw new RefusedError(
         `${lack} after ${Math.round((now - startedAt) / 1000)} s. The cluster is still running, partly on the previous version. Repeat the command when redoubt status shows every server up`,
       );
-    if (now - toldAt > TELL_PERIOD_MS) {
-      toldAt = now;
-      say(stillAt(`waiting: ${lack}`, startedAt));
+    if (now - reportedAt > PROGRESS_PERIOD_MS) {
+      reportedAt = now;
+      print(stillAt(`waiting: ${lack}`, startedAt));
     }
-    await new Promise((resume) => setTimeout(resume, LOOK_MS));
+    await new Promise((resume) => setTimeout(resume, POLL_MS));
   }
 }
 
@@ -77,7 +77,7 @@ async function replaceAgents({ data, cluster, logLevel }: Replacement): Promise<
     onEnd: () => undefined,
   });
   // Agents restart each other; this keeps them from doing so with the old build.
-  sayEnding(data);
+  printExitReason(data);
   const keeper = agentStarts(data, cluster, logLevel).find(({ name }) => name === NODE_KEEPER);
   try {
     const oldKeeper = readProcessRecord(layout.run, NODE_KEEPER);
@@ -126,7 +126,7 @@ async function serversHere({ cluster }: Replacement, running: RunningCluster): P
 }
 
 async function replaceServers(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
-  const { say } = replacement;
+  const { print } = replacement;
   const isHere = await serversHere(replacement, running);
   for (const component of ORDER) {
     const ofComponent = async () => (await running.ages()).filter((age) => age.component === component && isHere(age));
@@ -142,7 +142,7 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
         const isWhole = ages.every(({ name, state }) => state === "up" || !before.includes(name));
         return left.length < before.length && isWhole ? undefined : `${before.join(", ")}: no new process`;
       });
-      say(`replaced ${before.filter((name) => !left.includes(name)).join(", ")}`);
+      print(`replaced ${before.filter((name) => !left.includes(name)).join(", ")}`);
     }
   }
 }
@@ -170,22 +170,22 @@ async function restartTogether(replacement: Replacement, running: RunningCluster
     ];
     return missing.length > 0 ? `${[...new Set(missing)].join(", ")}: no new process` : undefined;
   });
-  replacement.say(`replaced ${old.join(", ")}`);
+  replacement.print(`replaced ${old.join(", ")}`);
 }
 
 export async function replaceRunning(replacement: Replacement): Promise<void> {
-  const { data, cluster, say } = replacement;
+  const { data, cluster, print } = replacement;
   const since = Date.now();
   const running = new RunningCluster(data, cluster);
   const isRolling = speaksThisProtocol(data);
-  say(
+  print(
     `this cluster runs another version of Redoubt: starting ${isRolling ? "a rolling upgrade" : "an upgrade that pauses replies for a few seconds"}`,
   );
   await replaceAgents(replacement);
-  say(`replaced the agents of ${cluster.nodes.length} nodes`);
+  print(`replaced the agents of ${cluster.nodes.length} nodes`);
   await replaceAdministration(replacement, running);
-  say("replaced the configuration manager and the console");
+  print("replaced the configuration manager and the console");
   await (isRolling ? replaceServers : restartTogether)(replacement, running, since);
   recordBuild(data);
-  say("all processes now run this version");
+  print("all processes now run this version");
 }

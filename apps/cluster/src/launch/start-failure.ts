@@ -8,14 +8,14 @@ import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 /** Below this, databases and journals cannot grow any more. */
-const ROOM_BYTES_MIN = 16 * 1024 * 1024;
+const FREE_BYTES_MIN = 16 * 1024 * 1024;
 /** Five databases and the first journals of the default cluster. */
 const FIRST_START_BYTES = 400 * 1024 * 1024;
 const TAIL_BYTES = 64 * 1024;
 const CAUSE_CHARACTERS_MAX = 400;
 /** Matches the output of a process that exited before its logger was set up. */
 const UNCAUGHT = /^(\w*Error\b.*|.*\bcannot execute\b.*|.*: not found)$/;
-const NO_ROOM = /ENOSPC|EDQUOT|No space left on device|Disk quota exceeded/i;
+const NO_SPACE = /ENOSPC|EDQUOT|No space left on device|Disk quota exceeded/i;
 
 /** The space available to this user on the folder's file system. */
 function freeBytes(folder: string): number {
@@ -25,8 +25,8 @@ function freeBytes(folder: string): number {
 }
 
 /** Refuses to start without enough free disk space; a new cluster needs more, for its databases. */
-export function checkRoom(data: string, isNew: boolean): void {
-  if (freeBytes(data) < ROOM_BYTES_MIN) throw new RefusedError(fullDiskText(data));
+export function checkFreeSpace(data: string, isNew: boolean): void {
+  if (freeBytes(data) < FREE_BYTES_MIN) throw new RefusedError(fullDiskText(data));
   if (isNew && freeBytes(data) < FIRST_START_BYTES)
     throw new RefusedError(
       `the disk of ${data} has ${megabytes(freeBytes(data))} MB free, and a new cluster needs ${megabytes(FIRST_START_BYTES)}: free some space`,
@@ -56,11 +56,11 @@ export function systemFailure(error: unknown, data: string): string | undefined 
 
 /** The first fatal log entry since the start, else the first error; undefined if there is neither. */
 export function startFailureCause(data: string, since: number): string | undefined {
-  if (freeBytes(data) < ROOM_BYTES_MIN) return fullDiskText(data);
+  if (freeBytes(data) < FREE_BYTES_MIN) return fullDiskText(data);
   const { logs } = dataLayout(data);
   const files = existsSync(logs) ? readdirSync(logs).filter((file) => file.endsWith(".log")) : [];
   const complaints = files.flatMap((file) => complaintsIn(join(logs, file), since)).sort((a, b) => a.at - b.at);
-  if (complaints.some(({ text }) => NO_ROOM.test(text))) return fullDiskText(data);
+  if (complaints.some(({ text }) => NO_SPACE.test(text))) return fullDiskText(data);
   const worst = complaints.find(({ isFatal }) => isFatal) ?? complaints[0];
   return worst?.text;
 }

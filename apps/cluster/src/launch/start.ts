@@ -23,7 +23,7 @@ import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { buildFile, recordBuild } from "./build.ts";
 import { probe } from "./readiness/probe.ts";
-import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
+import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 /** The recorded agents of a data folder, and their keeper. */
 function agentRecords(data: string): ProcessRecord[] {
@@ -41,15 +41,15 @@ function agentRecords(data: string): ProcessRecord[] {
 export const runningAgents = (data: string): ProcessRecord[] => agentRecords(data).filter(isAlive);
 
 /** Marks the cluster as shutting down, so that no manager restarts an agent. */
-export function sayEnding(data: string): void {
+export function printExitReason(data: string): void {
   const { run, ending } = dataLayout(data);
   if (existsSync(run)) writeFileSync(ending, "");
 }
 
-export async function endDeadCluster(data: string, say: (line: string) => void): Promise<void> {
-  sayEnding(data);
+export async function endDeadCluster(data: string, print: (line: string) => void): Promise<void> {
+  printExitReason(data);
   const { ended, surviving } = await endLeftovers(dataLayout(data).run, { graceMs: 3_000 });
-  if (ended.length > 0) say(`killed ${ended.length} processes left over from a crashed cluster`);
+  if (ended.length > 0) print(`killed ${ended.length} processes left over from a crashed cluster`);
   if (surviving.length > 0)
     throw new RefusedError(`these processes of the previous cluster cannot be stopped: ${namesOf(surviving)}`);
 }
@@ -100,16 +100,16 @@ export interface Readiness {
   readonly url: string;
 }
 
-/** Time in which the machine was overloaded counts for less; see patienceUsed. */
+/** Time in which the machine was overloaded counts for less; see timeoutUsed. */
 const READY_LIMIT_MS = 240_000;
 const POLL_MS = 150;
-const ENDING_ROUNDS_MAX = 5;
+const KILL_ROUNDS_MAX = 5;
 
 /** Waits until clients, administrators and the console's users would be served. Rejects naming what is missing. */
 export async function awaitReady(
   cluster: ClusterFile,
   data: string,
-  say: (line: string) => void,
+  print: (line: string) => void,
   interrupted: AbortSignal,
   only?: readonly string[],
 ): Promise<void> {
@@ -123,8 +123,8 @@ export async function awaitReady(
   for (const { what, url } of waiting.filter((each) => only?.includes(each.what) ?? true)) {
     // A monotonic clock, because the wall clock may be changed during the wait.
     const startedAt = performance.now();
-    let lookedAt = startedAt;
-    let toldAt = startedAt;
+    let polledAt = startedAt;
+    let reportedAt = startedAt;
     for (let answer = await probe(url, interrupted); answer !== 200; answer = await probe(url, interrupted)) {
       interrupted.throwIfAborted();
       if (runningAgents(data).length === 0) throw new RefusedError("all node agents exited");
@@ -132,16 +132,16 @@ export async function awaitReady(
       const now = performance.now();
       const pressure = processorPressure();
       // A process that answers with an internal error is not merely slow.
-      used += patienceUsed(now - lookedAt, answer === 500 ? 0 : pressure);
-      lookedAt = now;
+      used += timeoutUsed(now - polledAt, answer === 500 ? 0 : pressure);
+      polledAt = now;
       const last = `${url} gave ${typeof answer === "number" ? `status ${answer}` : answer}`;
       if (used > READY_LIMIT_MS)
         throw new RefusedError(`the ${what} was not ready within ${Math.round((now - startedAt) / 1000)} s (${last})`);
-      if (now - toldAt < TELL_PERIOD_MS) continue;
-      toldAt = now;
-      say(`${stillAt(`waiting for the ${what}`, startedAt, pressure)}; ${last}`);
+      if (now - reportedAt < PROGRESS_PERIOD_MS) continue;
+      reportedAt = now;
+      print(`${stillAt(`waiting for the ${what}`, startedAt, pressure)}; ${last}`);
     }
-    say(`${what} ready (${((performance.now() - startedAt) / 1000).toFixed(1)} s)`);
+    print(`${what} ready (${((performance.now() - startedAt) / 1000).toFixed(1)} s)`);
   }
 }
 
@@ -150,13 +150,13 @@ export async function stopCluster(data: string): Promise<number> {
   const layout = dataLayout(data);
   if (!existsSync(layout.run)) return 0;
   // Without a free inode, a file that only a running cluster needs becomes the marker.
-  if (!tryWrite(() => sayEnding(data)) && existsSync(buildFile(data)))
+  if (!tryWrite(() => printExitReason(data)) && existsSync(buildFile(data)))
     tryWrite(() => renameSync(buildFile(data), layout.ending));
   const agents = agentRecords(data);
   await Promise.all(agents.map((record) => stop(record, { graceMs: 3_000 })));
   let count = agents.length;
   // A process that was starting while the others were stopped is caught in the next round.
-  for (let round = 1; round <= ENDING_ROUNDS_MAX; round++) {
+  for (let round = 1; round <= KILL_ROUNDS_MAX; round++) {
     const { ended, surviving } = await endLeftovers(layout.run, { graceMs: 15_000 });
     count += ended.length;
     if (ended.length === 0 && surviving.length > 0)

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { patienceUsed, stillAt, telling } from "./timeouts.ts";
+import { timeoutUsed, stillAt, whileReporting } from "./timeouts.ts";
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -9,9 +9,9 @@ afterEach(() => {
 });
 
 test("time in which the machine was overloaded counts for a tenth", () => {
-  expect(patienceUsed(1_000, 0)).toBe(1_000);
-  expect(patienceUsed(1_000, 75)).toBe(250);
-  expect(patienceUsed(1_000, 100)).toBe(100);
+  expect(timeoutUsed(1_000, 0)).toBe(1_000);
+  expect(timeoutUsed(1_000, 75)).toBe(250);
+  expect(timeoutUsed(1_000, 100)).toBe(100);
 });
 
 test("a slow start reports its progress every 30 seconds, and the cause on a busy machine", async () => {
@@ -20,7 +20,7 @@ test("a slow start reports its progress every 30 seconds, and the cause on a bus
   const prepared = new Promise<string>((resolve) => {
     prepare = resolve;
   });
-  const work = telling(
+  const work = whileReporting(
     "preparing the cluster",
     (line) => said.push(line),
     () => prepared,

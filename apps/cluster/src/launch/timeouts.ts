@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
 
 /** Even on a permanently overloaded machine the timeout expires, after ten times as long. */
-const ROOM_SHARE_MIN = 0.1;
-export const TELL_PERIOD_MS = 30_000;
+const CPU_SHARE_MIN = 0.1;
+export const PROGRESS_PERIOD_MS = 30_000;
 /** CPU pressure: the percentage of time in which processes waited for a CPU. */
 const BUSY = 60;
 
@@ -12,8 +12,8 @@ const BUSY = 60;
  * Slow is not failed: of a time in which processes had to wait for a processor, only what they did not wait counts.
  * @param pressure percentage of the time in which somebody waited
  */
-export const patienceUsed = (passedMs: number, pressure: number): number =>
-  passedMs * Math.max(ROOM_SHARE_MIN, 1 - pressure / 100);
+export const timeoutUsed = (passedMs: number, pressure: number): number =>
+  passedMs * Math.max(CPU_SHARE_MIN, 1 - pressure / 100);
 
 /** CPU pressure over the last ten seconds; 0 if the system does not report it. */
 export function processorPressure(): number {
@@ -31,13 +31,13 @@ export function stillAt(what: string, sinceMs: number, pressure = processorPress
 }
 
 /** Reports progress every 30 seconds while the work runs. */
-export async function telling<Value>(
+export async function whileReporting<Value>(
   what: string,
-  say: (line: string) => void,
+  print: (line: string) => void,
   work: () => Promise<Value>,
 ): Promise<Value> {
   const startedAt = performance.now();
-  const timer = setInterval(() => say(stillAt(what, startedAt)), TELL_PERIOD_MS);
+  const timer = setInterval(() => print(stillAt(what, startedAt)), PROGRESS_PERIOD_MS);
   try {
     return await work();
   } finally {

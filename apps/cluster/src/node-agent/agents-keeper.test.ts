@@ -60,7 +60,7 @@ beforeEach(() => {
     node: "node-1",
     nodes: NODES,
     runDirectory: run(),
-    endingFile: join(scratch.path, "ending"),
+    exitFile: join(scratch.path, "ending"),
     lifeLine: (node) => join(scratch.path, `${node}.alive`),
     start: (node) => (refuses ? Promise.reject(unwilling) : startAgent(node)),
     onRestart: () => undefined,

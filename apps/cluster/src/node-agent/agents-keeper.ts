@@ -11,9 +11,9 @@ import { isAlive, type ProcessRecord, readProcessRecord } from "../adapters/supe
 import { untilStep } from "../runtime/in-step.ts";
 import { LifeLine } from "./life-line.ts";
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** The polling interval while the life line would signal the nearest live agent's exit immediately. */
-const HELD_LOOK_MS = 2_000;
+const HELD_POLL_MS = 2_000;
 /** For this long after a start, the launcher may still be starting agents, so only those that exited are restarted. */
 const LAUNCH_MS = 20_000;
 const PAUSE_FIRST_MS = 250;
@@ -29,7 +29,7 @@ export interface AgentsKeeperParts {
   readonly nodes: readonly string[];
   readonly runDirectory: string;
   /** The file that signals a cluster shutdown. */
-  readonly endingFile: string;
+  readonly exitFile: string;
   /** The path of a node agent's socket (life-line.ts). */
   readonly lifeLine: (node: string) => string;
   readonly start: (node: string) => Promise<ProcessRecord>;
@@ -58,7 +58,7 @@ function othersAfter(node: string, nodes: readonly string[]): readonly string[] 
 
 export class AgentsKeeper {
   readonly #parts: AgentsKeeperParts;
-  readonly #lifeLine = new LifeLine(() => this.#lookIn(LOOK_MS));
+  readonly #lifeLine = new LifeLine(() => this.#lookIn(POLL_MS));
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
   readonly #starts = new Map<string, { readonly at: number; readonly pauseMs: number }>();
@@ -69,7 +69,7 @@ export class AgentsKeeper {
 
   constructor(parts: AgentsKeeperParts) {
     this.#parts = parts;
-    this.#lookIn(LOOK_MS);
+    this.#lookIn(POLL_MS);
   }
 
   close(): void {
@@ -83,14 +83,14 @@ export class AgentsKeeper {
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => {
       void this.look();
-      this.#lookIn(this.#lifeLine.isHeld ? untilStep(HELD_LOOK_MS) : LOOK_MS);
+      this.#lookIn(this.#lifeLine.isHeld ? untilStep(HELD_POLL_MS) : POLL_MS);
     }, pauseMs);
   }
 
   /** Restarts every exited agent that this one is responsible for. */
   async look(): Promise<void> {
-    const { node, nodes, endingFile } = this.#parts;
-    if (this.#isBusy || existsSync(endingFile)) return;
+    const { node, nodes, exitFile } = this.#parts;
+    if (this.#isBusy || existsSync(exitFile)) return;
     this.#isBusy = true;
     try {
       const inCare = agentsInCare(node, nodes, (each) => this.#isGone(each));

@@ -40,7 +40,7 @@ import { ServerStarts } from "./server-starts.ts";
 import { Supplies } from "./supplies.ts";
 
 const SUPPLIES_REFRESH_MS = 15_000;
-const LOGS_LOOK_MS = 30_000;
+const LOGS_POLL_MS = 30_000;
 const CONSOLE_PROCESSES: readonly string[] = ["console", "console-web", "postgres-auth"];
 
 export async function runNodeAgent(environment: ServerEnvironment): Promise<void> {
@@ -99,7 +99,7 @@ class NodeAgent {
     await this.#server.open({
       onMessage: () => undefined,
       onControl: (from, message) => {
-        if (message.kind === "askProcessor") this.#tellProcessor(from.server, message);
+        if (message.kind === "askProcessor") this.#reportCpu(from.server, message);
         else if (message.kind !== "call" && message.kind !== "callReply") this.#receive(message);
         else if (from.component === "configuration-manager") this.#calls.take(from.server, message);
       },
@@ -115,7 +115,7 @@ class NodeAgent {
       this.#report();
     }, reportPeriod());
     this.#server.regularly(() => this.#renewIdentities(), IDENTITY_LOOK_MS);
-    this.#server.regularly(() => this.#limitLogs(), LOGS_LOOK_MS);
+    this.#server.regularly(() => this.#limitLogs(), LOGS_POLL_MS);
     if (this.#host.hasOthers) this.#server.regularly(() => void this.#supplies.refresh(), SUPPLIES_REFRESH_MS);
     const keeper = this.#keepAgents();
     this.#server.onStop(async () => {
@@ -137,7 +137,7 @@ class NodeAgent {
       node: environment.node,
       nodes: [...nodes.keys()],
       runDirectory: layout.run,
-      endingFile: layout.ending,
+      exitFile: layout.ending,
       lifeLine: layout.lifeLine,
       start: (name) => {
         const node = nodes.get(name);
@@ -178,7 +178,7 @@ class NodeAgent {
   }
 
   /** Reports a late server's CPU usage to the server that judges it. Measured here, not self-reported. */
-  #tellProcessor(to: string, { server, incarnation }: AskProcessorMessage): void {
+  #reportCpu(to: string, { server, incarnation }: AskProcessorMessage): void {
     const report = this.#runners.get(server)?.report;
     if (report?.incarnation !== incarnation || report.pid === null) return;
     const reading = this.#processors.read(report.pid);

@@ -31,7 +31,7 @@ const PAUSE_MAX_MS = 5_000;
 /** A process that lived this long is restarted without back-off. */
 const SETTLED_AFTER_MS = 10_000;
 
-export interface RunnerSurroundings {
+export interface RunnerDependencies {
   readonly supervisor: ProcessSupervisor;
   readonly tlsFolder: (server: string) => string;
   readonly authorityPem: string;
@@ -54,7 +54,7 @@ export interface RunnerSurroundings {
 
 export class ServerRunner {
   order: ServerOrder;
-  readonly #surroundings: RunnerSurroundings;
+  readonly #dependencies: RunnerDependencies;
   #report: ServerReport;
   #record: ProcessRecord | undefined;
   #starting = false;
@@ -69,9 +69,9 @@ export class ServerRunner {
   /** Incarnation of the order whose entry has been started. */
   #entryUsedBy = "";
 
-  constructor(order: ServerOrder, surroundings: RunnerSurroundings) {
+  constructor(order: ServerOrder, dependencies: RunnerDependencies) {
     this.order = order;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#report = {
       server: order.server,
       component: order.component,
@@ -90,7 +90,7 @@ export class ServerRunner {
 
   /** Adopts a process that survived the previous agent. One that was being isolated is killed: its capture is lost. */
   adopt(previous: ServerReport | undefined): void {
-    const record = this.#surroundings.supervisor.adopt(this.order.server);
+    const record = this.#dependencies.supervisor.adopt(this.order.server);
     // A process that is still waiting for its certificate would never get it from the previous agent.
     const isWhole = previous?.pid === record?.pid && (previous?.serial !== "" || isSelfCertified(this.order));
     if (!record || !previous || !isWhole || previous.state === "isolated") {
@@ -132,13 +132,13 @@ export class ServerRunner {
     this.#startedAt = performance.now();
     try {
       this.#update({ incarnation, state: "starting", pid: null });
-      await this.#surroundings.prepare?.(order);
-      const separated = await this.#surroundings.separate(order);
+      await this.#dependencies.prepare?.(order);
+      const separated = await this.#dependencies.separate(order);
       const certified = this.#layDownIdentity(order, incarnation);
       // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
       const { rebuild } = order;
-      if (rebuild !== undefined && (await this.#surroundings.emptyJournal?.(rebuild)))
+      if (rebuild !== undefined && (await this.#dependencies.emptyJournal?.(rebuild)))
         this.#update({ rebuilt: rebuild });
       await this.#startProcess(order, incarnation, separated);
       const { serial, evidenceKeyPem } = await certified;
@@ -154,12 +154,12 @@ export class ServerRunner {
   }
 
   async #startProcess(order: ServerOrder, incarnation: string, separated: Separated | undefined): Promise<void> {
-    const [command, ...rest] = this.#surroundings.command(order);
-    this.#record = await this.#surroundings.supervisor.start({
+    const [command, ...rest] = this.#dependencies.command(order);
+    this.#record = await this.#dependencies.supervisor.start({
       name: order.server,
       command: command as string,
       arguments: rest,
-      environment: this.#surroundings.environment(order, incarnation),
+      environment: this.#dependencies.environment(order, incarnation),
       ...(separated?.enclosure && { enclosure: separated.enclosure, workingDirectory: "/" }),
     });
     this.#isShutDown = false;
@@ -224,12 +224,12 @@ export class ServerRunner {
   async renewIdentity(): Promise<void> {
     const { incarnation, state } = this.#report;
     if (this.#starting || !this.#record || state !== "running" || isSelfCertified(this.order)) return;
-    const folder = this.#surroundings.tlsFolder(this.order.server);
+    const folder = this.#dependencies.tlsFolder(this.order.server);
     if (this.#renewing === incarnation || !isIdentityOld(folder)) return;
     this.#renewing = incarnation;
     try {
       const keys = await generateLinkKeyPair();
-      const { certificatePem, serial } = await this.#surroundings.certify(this.order, incarnation, keys.publicKeyPem);
+      const { certificatePem, serial } = await this.#dependencies.certify(this.order, incarnation, keys.publicKeyPem);
       if (this.#report.incarnation !== incarnation) return;
       layDownKeys(folder, keys.privateKeyPem, certificatePem);
       this.#update({ serial });
@@ -261,17 +261,17 @@ export class ServerRunner {
   /** The manager issues its own certificate: it holds the CA, and nothing else is running at a cold start. */
   async #layDownIdentity(order: ServerOrder, incarnation: string): Promise<{ serial: string; evidenceKeyPem: string }> {
     if (isSelfCertified(order)) return { serial: "", evidenceKeyPem: "" };
-    const folder = this.#surroundings.tlsFolder(order.server);
+    const folder = this.#dependencies.tlsFolder(order.server);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     // Remove the previous process's certificate, so that this one waits for its own.
     rmSync(join(folder, TLS_FILES.certificate), { force: true });
     const keys = await generateLinkKeyPair();
     const evidence = order.component === "execution-server" ? await generateEvidenceKeyPair() : undefined;
-    const { certificatePem, serial } = await this.#surroundings.certify(order, incarnation, keys.publicKeyPem);
+    const { certificatePem, serial } = await this.#dependencies.certify(order, incarnation, keys.publicKeyPem);
     // The server has a newer incarnation by now, so this certificate is unused.
     if (this.#report.incarnation !== incarnation) return { serial: "", evidenceKeyPem: "" };
     const write = (file: string, text: string): void => writeForServer(join(folder, file), text);
-    write(TLS_FILES.authority, this.#surroundings.authorityPem);
+    write(TLS_FILES.authority, this.#dependencies.authorityPem);
     if (evidence) write(TLS_FILES.evidenceKey, evidence.privateKeyPem);
     layDownKeys(folder, keys.privateKeyPem, certificatePem);
     return { serial, evidenceKeyPem: evidence?.publicKeyPem ?? "" };
@@ -279,7 +279,7 @@ export class ServerRunner {
 
   #update(change: Partial<ServerReport>): void {
     this.#report = { ...this.#report, ...change, since: Date.now() };
-    this.#surroundings.changed();
+    this.#dependencies.changed();
   }
 }
 

@@ -43,7 +43,7 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly send: (effect: SendEffect) => void;
   readonly perform: (effect: OwnEffect<Effect>) => void;
   /** True for work that is visible outside only through later effects. It runs while the disk is writing. */
-  readonly isInward?: (effect: Effect) => boolean;
+  readonly isInternal?: (effect: Effect) => boolean;
   /** Backpressure: called with true when the disk falls behind, to pause the links until it catches up. */
   readonly onPressure?: (isHigh: boolean) => void;
   /** Called after every input that the core has processed. */
@@ -196,7 +196,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       if (effect.kind === "append") this.#append(effect as AppendEffect);
       else if (effect.kind === "readRecord") void this.#read(effect as ReadEffect);
       else if (effect.kind === "repairRecord") void this.#repair(effect as RepairEffect);
-      else if (this.#parts.isInward?.(effect)) this.#parts.perform(effect as unknown as OwnEffect<Effect>);
+      else if (this.#parts.isInternal?.(effect)) this.#parts.perform(effect as unknown as OwnEffect<Effect>);
       else this.#outbox.push({ effect, synced: this.#syncedAppended, written: this.#writtenAppended });
     }
     this.#drain();

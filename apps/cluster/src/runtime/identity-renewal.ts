@@ -15,15 +15,15 @@ import { TLS_FILES } from "./data-layout.ts";
 const RENEW_AFTER_MS = 8 * 3_600_000;
 /** How often owners check the certificate, and servers check the file. */
 export const IDENTITY_LOOK_MS = 4_000;
-const LAID_DOWN_LOOK_MS = 10;
+const IDENTITY_FILE_POLL_MS = 10;
 
 /** When the certificate in this folder was written (ms since 1970); undefined if there is none. */
 export const identityTime = (folder: string): number | undefined =>
   statSync(join(folder, TLS_FILES.certificate), { throwIfNoEntry: false })?.mtimeMs;
 
 /** Waits for the certificate, the last file written: a process starts while its agent is still requesting it. */
-export async function identityLaidDown(folder: string): Promise<void> {
-  while (identityTime(folder) === undefined) await new Promise((resume) => setTimeout(resume, LAID_DOWN_LOOK_MS));
+export async function identityWritten(folder: string): Promise<void> {
+  while (identityTime(folder) === undefined) await new Promise((resume) => setTimeout(resume, IDENTITY_FILE_POLL_MS));
 }
 
 /** `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */

@@ -27,7 +27,7 @@ import { type LinkIdentity, type LinkServer, listenForLinks, PeerLinks, Revocati
 import { createLogger } from "../adapters/logging/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
-import { IDENTITY_LOOK_MS, identityLaidDown, identityTime } from "./identity-renewal.ts";
+import { IDENTITY_LOOK_MS, identityWritten, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
 import { ManagerFence } from "./manager-fence.ts";
 import { isWildcard } from "./joining/addresses.ts";
@@ -35,7 +35,7 @@ import { reportPeriod } from "./report-period.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "./wire.ts";
 
 const VIOLATIONS_MAX = 64;
-const VIOLATIONS_TOLD_AFTER_MS = 100;
+const VIOLATIONS_REPORT_DELAY_MS = 100;
 
 export interface ServerProcessHandlers {
   readonly onMessage: (from: { component: Component; server: ServerName }, message: AnyMessage) => void;
@@ -85,7 +85,7 @@ export class ServerProcess {
   #violations: { at: number; peer: string; reason: string }[] = [];
   #violationsTimer: NodeJS.Timeout | undefined;
   #reportNow: (() => void) | undefined;
-  #lookAtIdentity: (() => void) | undefined;
+  #checkIdentity: (() => void) | undefined;
   #stopping: (() => Promise<void>)[] = [];
   readonly #heldBack = new Set<string>();
   #condition: ServerCondition | undefined;
@@ -114,7 +114,7 @@ export class ServerProcess {
   /** Opens the links. The directory comes from the file the agent keeps, then from the manager. */
   async open(handlers: ServerProcessHandlers): Promise<void> {
     const { cluster, node, server, address, port } = this.environment;
-    await identityLaidDown(this.layout.tls(node, server));
+    await identityWritten(this.layout.tls(node, server));
     const identity = readLinkIdentity(this.layout.tls(node, server));
     const needsProtocol = (peer: string): boolean =>
       isOnRequestPath(this.environment.component) && isOnRequestPath(peer);
@@ -217,7 +217,7 @@ export class ServerProcess {
   takeDirectory(directory: DirectoryMessage): void {
     if (!this.#fence.takeDirectory(directory)) return;
     this.#peers = directory.peers;
-    this.#tellServers();
+    this.#notifyServers();
     this.#takeApplications(directory.applications);
     this.#revocations.replace(directory.revokedSerials);
     const addresses = directory.peers
@@ -229,10 +229,10 @@ export class ServerProcess {
   /** Calls the listener with a component's server names whenever they change, and at once if they are known. */
   onServersOf(component: Component, listener: (names: ServerName[]) => void): void {
     this.#serverListeners.push({ component, names: "", listener });
-    this.#tellServers();
+    this.#notifyServers();
   }
 
-  #tellServers(): void {
+  #notifyServers(): void {
     for (const entry of this.#serverListeners) {
       const servers = this.#peers.filter(({ component }) => component === entry.component).map(({ server }) => server);
       const names = servers.join();
@@ -309,13 +309,13 @@ export class ServerProcess {
 
   /** Reloads the certificate now, instead of at the next poll a few seconds later. */
   identityChanged(): void {
-    this.#lookAtIdentity?.();
+    this.#checkIdentity?.();
   }
 
   /** Reloads the certificate when it is renewed. */
   #watchIdentity(folder: string): void {
     let knownTime = identityTime(folder);
-    const look = (): void => {
+    const poll = (): void => {
       const time = identityTime(folder);
       if (time === undefined || time === knownTime) return;
       try {
@@ -328,8 +328,8 @@ export class ServerProcess {
         this.log.warn({ error: error instanceof Error ? error.message : error }, "a new certificate is not usable yet");
       }
     };
-    this.#lookAtIdentity = look;
-    this.regularly(look, IDENTITY_LOOK_MS);
+    this.#checkIdentity = poll;
+    this.regularly(poll, IDENTITY_LOOK_MS);
   }
 
   #violation(peer: string, reason: string): void {
@@ -339,7 +339,7 @@ export class ServerProcess {
     this.#violationsTimer ??= setTimeout(() => {
       this.#violationsTimer = undefined;
       this.healthChanged();
-    }, VIOLATIONS_TOLD_AFTER_MS);
+    }, VIOLATIONS_REPORT_DELAY_MS);
   }
 
   /** The peers' link protocol violations since the last call. */

@@ -1,7 +1,7 @@
 /** Runs the server program that the build bundled into `file`. Settings come from the environment. */
 import type { ServerEnvironment } from "../env.ts";
 import { loadBundle, mapStacks } from "./load-bundle.ts";
-import { tidyWhenResting } from "./tidy.ts";
+import { collectWhenIdle } from "./tidy.ts";
 
 /** What each program exports. */
 interface Program {
@@ -13,5 +13,5 @@ export function runProgram(file: string): void {
   mapStacks(file);
   const { readServerEnvironment, run } = loadBundle(file).exports as Program;
   void run(readServerEnvironment());
-  tidyWhenResting();
+  collectWhenIdle();
 }

@@ -5,10 +5,10 @@
 import { busyShareSinceLast } from "../runtime/busy-share.ts";
 import { inStep } from "../runtime/in-step.ts";
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** The process counts as idle below this fraction of busy time. */
 const BUSY_SHARE = 0.03;
-const RESTING_LOOKS = 15;
+const IDLE_POLLS = 15;
 /** Smaller growth is not worth a collection. */
 const GROWN_BYTES = 4 * 1024 * 1024;
 
@@ -26,20 +26,20 @@ const ofThisProcess = (): TidyParts => ({
 });
 
 /** Runs until the returned function is called. */
-export function tidyWhenResting({ busyShare, residentBytes, collect }: TidyParts = ofThisProcess()): () => void {
+export function collectWhenIdle({ busyShare, residentBytes, collect }: TidyParts = ofThisProcess()): () => void {
   let tidyBytes = 0;
-  let quietLooks = 0;
-  let looks = 0;
+  let idlePolls = 0;
+  let polls = 0;
   return inStep(() => {
-    quietLooks = busyShare() > BUSY_SHARE ? 0 : quietLooks + 1;
-    const isStarting = ++looks <= RESTING_LOOKS;
-    if (quietLooks < (isStarting ? 1 : RESTING_LOOKS)) return;
-    quietLooks = 0;
+    idlePolls = busyShare() > BUSY_SHARE ? 0 : idlePolls + 1;
+    const isStarting = ++polls <= IDLE_POLLS;
+    if (idlePolls < (isStarting ? 1 : IDLE_POLLS)) return;
+    idlePolls = 0;
     if (residentBytes() < tidyBytes + GROWN_BYTES) return;
     void collect().then(() => {
       tidyBytes = residentBytes();
     });
-  }, LOOK_MS);
+  }, POLL_MS);
 }
 
 /** The only collection that also shrinks the heap is the inspector's. A session within the process opens no port. */

@@ -113,7 +113,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     codec: recordCodec,
     send: (effect) => server.deliver(effect),
     onPressure: (isHigh) => server.holdBack(isHigh),
-    onStepped: roleTeller(core, basis),
+    onStepped: roleReporter(core, basis),
     perform: (effect) => {
       if (effect.kind === "apply") metadata.apply(effect);
       else if (effect.kind === "cutJournal") cutter.allow(effect.before);
@@ -213,7 +213,7 @@ function keepRetention(
 }
 
 /** Reports a change of leader immediately. */
-function roleTeller(core: StateMaster, { server }: ComponentBasis): () => void {
+function roleReporter(core: StateMaster, { server }: ComponentBasis): () => void {
   let wasPrimary = false;
   return () => {
     if (core.isPrimary === wasPrimary) return;

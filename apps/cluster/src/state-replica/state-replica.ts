@@ -180,7 +180,7 @@ export async function runStateReplica(
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
     },
-    isInward: (effect) => effect.kind === "test",
+    isInternal: (effect) => effect.kind === "test",
     checkpoints: checkpointOptions(confidentialDigest(applications), testing, server.log),
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {

@@ -13,11 +13,11 @@ import {
 } from "@redoubt/protocol";
 import type { AnyMessage, ControlMessage, Epoch, ServerName } from "@redoubt/shared";
 import type { HealthPart, ServerProcess } from "../runtime/server-process.ts";
-import type { ClientDoor } from "./client-listener.ts";
+import type { ClientListener } from "./client-listener.ts";
 import { CopiedLogs, type CopiedState } from "./copied-logs.ts";
 import type { OwnStatus, RegulatorPeers } from "./regulator-peers.ts";
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** Heartbeats come four times a second. A primary that is only slow still holds the client address, so trying to bind it is harmless. */
 const SILENT_MS = 1_000;
 const ASK_AGAIN_MS = 500;
@@ -26,13 +26,13 @@ const HANDOVER_MS = 5_000;
 
 export interface BackupParts {
   readonly server: ServerProcess;
-  readonly door: Pick<ClientDoor, "isOpen" | "tryOpen" | "close">;
+  readonly listener: Pick<ClientListener, "isOpen" | "tryOpen" | "close">;
   readonly peers: Pick<RegulatorPeers, "isAcrossHosts" | "newestEpoch" | "decide">;
   /** Returns an empty core. */
   readonly createCore: () => TrafficRegulator;
 }
 
-export interface Turn {
+export interface Takeover {
   /** The lease that this regulator replaces; undefined if its own is the newest. */
   readonly replaces: Epoch | undefined;
   /** The core and journal replicated from the former primary; undefined if nothing was received. */
@@ -52,10 +52,10 @@ export class RegulatorBackup {
   #isGone = false;
   #askedAt = Number.NEGATIVE_INFINITY;
   #askedMastersAt = Number.NEGATIVE_INFINITY;
-  #isLooking = false;
+  #isPolling = false;
   #handoverEndsAt = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
-  #onTurn: ((turn: Turn) => void) | undefined;
+  #onTakeover: ((takeover: Takeover) => void) | undefined;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
@@ -63,10 +63,10 @@ export class RegulatorBackup {
   }
 
   /** Resolves when this regulator has bound the client address and should become the primary. */
-  awaitTurn(): Promise<Turn> {
+  awaitTakeover(): Promise<Takeover> {
     return new Promise((resolve, reject) => {
-      this.#onTurn = resolve;
-      this.#timer = setInterval(() => void this.#look().catch(reject), LOOK_MS);
+      this.#onTakeover = resolve;
+      this.#timer = setInterval(() => void this.#poll().catch(reject), POLL_MS);
       this.#ask();
     });
   }
@@ -121,7 +121,7 @@ export class RegulatorBackup {
   onPeerGone(server: ServerName): void {
     if (server !== this.#lease?.server) return;
     this.#isGone = true;
-    void this.#look();
+    void this.#poll();
   }
 
   /** Records may refer to the new application version, so replication restarts from a snapshot. */
@@ -162,7 +162,7 @@ export class RegulatorBackup {
   }
 
   get #succession(): FailoverDecision {
-    const { server, door } = this.#parts;
+    const { server, listener } = this.#parts;
     const now = performance.now();
     const silentMs = now - (this.#heardAt > 0 ? this.#heardAt : this.#leaseAt);
     return decideFailover({
@@ -172,31 +172,31 @@ export class RegulatorBackup {
       copied: this.#copied,
       isPrimaryHeard: !this.#isGone && now - this.#heardAt < SILENT_MS,
       silentMs,
-      hasListener: door.isOpen,
+      hasListener: listener.isOpen,
     });
   }
 
-  async #look(): Promise<void> {
-    if (this.#isLooking || this.#isBeginning || !this.#onTurn) return;
-    this.#isLooking = true;
+  async #poll(): Promise<void> {
+    if (this.#isPolling || this.#isBeginning || !this.#onTakeover) return;
+    this.#isPolling = true;
     try {
       const now = performance.now();
       if (now - Math.max(this.#askedAt, this.#heardAt) >= ASK_AGAIN_MS) this.#ask();
       this.#askMasters(now);
-      const { door, peers } = this.#parts;
+      const { listener, peers } = this.#parts;
       if (peers.isAcrossHosts) {
         const decided = peers.decide(this.#copied);
         if (decided.kind === "lead") this.#lead(decided);
         return;
       }
       // Connections are refused between the primary's close and this open, so there is hardly a pause between tries.
-      while (this.#isHandover && !this.#isGone && !door.isOpen && !(await door.tryOpen())) await sleep(1);
-      if (this.#succession.kind === "takeDoor") await door.tryOpen();
+      while (this.#isHandover && !this.#isGone && !listener.isOpen && !(await listener.tryOpen())) await sleep(1);
+      if (this.#succession.kind === "takeDoor") await listener.tryOpen();
       const decided = this.#succession;
-      if (decided.kind === "wait" && door.isOpen && !this.#isHandover) await door.close();
+      if (decided.kind === "wait" && listener.isOpen && !this.#isHandover) await listener.close();
       else if (decided.kind === "lead") this.#lead(decided);
     } finally {
-      this.#isLooking = false;
+      this.#isPolling = false;
     }
   }
 
@@ -210,15 +210,15 @@ export class RegulatorBackup {
   }
 
   #lead({ logs, replaces }: Extract<FailoverDecision, { kind: "lead" }>): void {
-    const onTurn = this.#onTurn;
+    const onTakeover = this.#onTakeover;
     this.#stop();
     this.#parts.server.log.info({ logs, replaces, lag: this.#copy.lag }, "taking over as primary");
-    onTurn?.({ replaces, copy: this.#logs });
+    onTakeover?.({ replaces, copy: this.#logs });
   }
 
   #stop(): void {
     clearInterval(this.#timer);
-    this.#onTurn = undefined;
+    this.#onTakeover = undefined;
     this.#handoverEndsAt = Number.NEGATIVE_INFINITY;
   }
 }

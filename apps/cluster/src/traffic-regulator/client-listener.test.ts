@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { freePort } from "../adapters/testing/free-port.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import type { CommonSettings } from "../server-base/component.ts";
-import { ClientDoor, type Primary } from "./client-listener.ts";
+import { ClientListener, type Primary } from "./client-listener.ts";
 import { deriveUserKeys } from "./end-users/user-keys.ts";
 
 const CONTRACT = {
@@ -14,14 +14,14 @@ const CONTRACT = {
   regulated: { version: "1" },
 };
 
-const doors: ClientDoor[] = [];
-afterEach(() => Promise.all(doors.splice(0).map((door) => door.close())));
+const listeners: ClientListener[] = [];
+afterEach(() => Promise.all(listeners.splice(0).map((listener) => listener.close())));
 
-function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
+function listenerAt(clientPort: number, clientAddress = "127.0.0.1"): ClientListener {
   const settings = { clientAddress, clientPort, trustedProxies: [], clientTls: undefined } as unknown as CommonSettings;
   const current = (): ServedContract => CONTRACT as unknown as ServedContract;
   const server = { log: undefined as never, onStop: () => undefined };
-  const door = new ClientDoor({
+  const listener = new ClientListener({
     server,
     settings,
     current,
@@ -29,23 +29,23 @@ function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
     readUserKeys: () => deriveUserKeys("test"),
     userIssuers: [],
   });
-  doors.push(door);
-  return door;
+  listeners.push(listener);
+  return listener;
 }
 
-function deskOf(door: ClientDoor, seen: string[]): Primary & { isOpen: boolean } {
-  const desk = {
+function primaryOf(listener: ClientListener, seen: string[]): Primary & { isOpen: boolean } {
+  const primary = {
     isOpen: false,
     admit: (request: { readonly exchange: string; readonly operation: string }) => {
       seen.push(request.operation);
-      door.respond(request.exchange, problemResponse("not-found"));
+      listener.respond(request.exchange, problemResponse("not-found"));
     },
     lookUp: () => undefined,
     abandon: () => undefined,
     clientOf: () => undefined,
-    isReady: () => desk.isOpen,
+    isReady: () => primary.isOpen,
   };
-  return desk;
+  return primary;
 }
 
 const ask = (port: number, operation: string) =>
@@ -58,7 +58,7 @@ const ask = (port: number, operation: string) =>
 describe("the clients' address", () => {
   test("is held by one regulator at a time, and passes to the next when it closes", async () => {
     const port = await freePort();
-    const [first, second] = [doorAt(port), doorAt(port)];
+    const [first, second] = [listenerAt(port), listenerAt(port)];
     expect(await first.tryOpen()).toBe(true);
     expect(await second.tryOpen()).toBe(false);
     expect(second.isOpen).toBe(false);
@@ -70,25 +70,25 @@ describe("the clients' address", () => {
     const port = await freePort();
     const stranger = createServer();
     await new Promise<void>((resolve) => stranger.listen(port, "127.0.0.3", resolve));
-    expect(await doorAt(port, "127.0.0.3").tryOpen()).toBe(false);
-    expect(await doorAt(port).tryOpen()).toBe(true);
+    expect(await listenerAt(port, "127.0.0.3").tryOpen()).toBe(false);
+    expect(await listenerAt(port).tryOpen()).toBe(true);
     await new Promise((resolve) => stranger.close(resolve));
   });
 
   test("queues early requests until the new primary is ready", async () => {
     const port = await freePort();
-    const door = doorAt(port);
-    await door.tryOpen();
+    const listener = listenerAt(port);
+    await listener.tryOpen();
     const seen: string[] = [];
-    const desk = deskOf(door, seen);
+    const primary = primaryOf(listener, seen);
     const early = ask(port, "early");
-    door.serve(desk);
+    listener.serve(primary);
     const ready = async (): Promise<unknown> =>
       (await (await fetch(`http://127.0.0.1:${port}/readyz`)).json()) as unknown;
     expect(await ready()).toEqual({ status: "starting" });
     expect(seen).toEqual([]);
-    desk.isOpen = true;
-    door.letIn();
+    primary.isOpen = true;
+    listener.flushIfReady();
     expect((await early).status).toBe(404);
     expect((await ask(port, "later")).status).toBe(404);
     expect(seen).toEqual(["early", "later"]);

@@ -7,7 +7,7 @@ import type { AdmitRequest } from "@redoubt/protocol";
 import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
 import { isLoopback } from "../adapters/link/index.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
-import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
+import { listenerAddresses } from "../runtime/configuration/listener-settings.ts";
 import type { UserIssuer } from "../runtime/configuration/user-issuers.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import type { CommonSettings } from "../server-base/component.ts";
@@ -25,7 +25,7 @@ const EARLY_MAX = 4_096;
 /** Time for a backup to learn that the primary is stopping, and to start binding its address. */
 const HANDOVER_NOTICE_MS = 300;
 
-export interface DoorParts {
+export interface ClientListenerParts {
   readonly server: Pick<ServerProcess, "log" | "onStop">;
   readonly settings: CommonSettings;
   /** The application version that admits requests. */
@@ -43,11 +43,11 @@ export interface DoorParts {
 export type Primary = Pick<PrimaryRegulator, "admit" | "lookUp" | "abandon" | "isReady" | "clientOf">;
 
 /** A request passes from `http/client-api.ts` to {@link admit}, {@link EndUserGate.admit} and {@link PrimaryRegulator.admit}. */
-export class ClientDoor implements ClientApiPorts {
+export class ClientListener implements ClientApiPorts {
   readonly responses = new ResponseCounts();
   /** Set while a primary is cut off from the cluster or has been replaced. */
   isSuspended = false;
-  readonly #parts: DoorParts;
+  readonly #parts: ClientListenerParts;
   #relay: RelayClient | undefined;
   #relayed: RelayServer | undefined;
   readonly #gate: EndUserGate;
@@ -57,7 +57,7 @@ export class ClientDoor implements ClientApiPorts {
   #early: AdmitRequest[] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(parts: DoorParts) {
+  constructor(parts: ClientListenerParts) {
     this.#parts = parts;
     this.#gate = new EndUserGate({
       current: () => {
@@ -93,14 +93,14 @@ export class ClientDoor implements ClientApiPorts {
     this.#primary = primary;
     // Time spent waiting for the former primary to finish does not count.
     if (this.#early) this.#timer?.refresh();
-    this.letIn();
+    this.flushIfReady();
   }
 
   /** False while another process has the address; rejects on any other error. */
   async tryOpen(): Promise<boolean> {
     this.hold();
     if (await this.openIfFree()) return true;
-    this.#letAllIn();
+    this.#flushQueue();
     return false;
   }
 
@@ -119,7 +119,7 @@ export class ClientDoor implements ClientApiPorts {
   hold(): void {
     if (this.#early) return;
     this.#early = [];
-    this.#timer = setTimeout(() => this.#letAllIn(), EARLY_MS);
+    this.#timer = setTimeout(() => this.#flushQueue(), EARLY_MS);
   }
 
   async open(): Promise<void> {
@@ -133,7 +133,7 @@ export class ClientDoor implements ClientApiPorts {
   async #listen(clientAddress: string): Promise<void> {
     const { settings, current, server } = this.#parts;
     const { clientTls, trustedProxies, clientPort } = settings;
-    const [host = clientAddress, ...otherHosts] = doorAddresses(clientAddress);
+    const [host = clientAddress, ...otherHosts] = listenerAddresses(clientAddress);
     const certificate = clientTls && readCertificateOrLastGood(clientTls);
     this.#api = await openClientApi(
       {
@@ -160,8 +160,8 @@ export class ClientDoor implements ClientApiPorts {
   }
 
   /** To be called when the core may have become ready. */
-  letIn(): void {
-    if (this.#early && this.isReady()) this.#letAllIn();
+  flushIfReady(): void {
+    if (this.#early && this.isReady()) this.#flushQueue();
   }
 
   async close(): Promise<void> {
@@ -211,7 +211,8 @@ export class ClientDoor implements ClientApiPorts {
   readonly validateInput = (operation: string, input: unknown): ValidatedInput => {
     const current = this.#parts.current();
     const problems = current.validateValue(operation, input);
-    const other = problems.length > 0 && this.#parts.versions().find((each) => each.validateValue(operation, input).length === 0);
+    const other =
+      problems.length > 0 && this.#parts.versions().find((each) => each.validateValue(operation, input).length === 0);
     return other
       ? { problems: [], validatedBy: other.regulated.version }
       : { problems, validatedBy: current.regulated.version };
@@ -226,7 +227,7 @@ export class ClientDoor implements ClientApiPorts {
     return this.isSuspended ? undefined : this.#gate;
   }
 
-  #letAllIn(): void {
+  #flushQueue(): void {
     clearTimeout(this.#timer);
     const early = this.#early ?? [];
     this.#early = undefined;
@@ -234,7 +235,7 @@ export class ClientDoor implements ClientApiPorts {
   }
 }
 
-function renewCertificate(api: ClientApi, { clientTls }: CommonSettings, server: DoorParts["server"]): void {
+function renewCertificate(api: ClientApi, { clientTls }: CommonSettings, server: ClientListenerParts["server"]): void {
   if (!clientTls) return;
   const stop = watchCertificate(clientTls, {
     onRenewed: (certificate) => {

@@ -29,12 +29,12 @@ export class LogServer {
   ask(from: ServerName, question: FollowLogsMessage): void {
     const answer = this.#feed.answer(from, question, performance.now());
     if (answer) this.#send(from, answer);
-    this.#beat ??= setInterval(() => this.#tell(), SIGN_OF_LIFE_MS);
+    this.#beat ??= setInterval(() => this.#notify(), SIGN_OF_LIFE_MS);
   }
 
   /** To be called after every step of the core. */
   stepped(): void {
-    if (this.#timer === undefined && this.#feed.hasNews) this.#timer = setTimeout(() => this.#tell(), TOGETHER_MS);
+    if (this.#timer === undefined && this.#feed.hasUpdates) this.#timer = setTimeout(() => this.#notify(), TOGETHER_MS);
   }
 
   /** Records that each backup lacks, as counters of a health report. */
@@ -45,7 +45,7 @@ export class LogServer {
     );
   }
 
-  #tell(): void {
+  #notify(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     for (const { to, message } of this.#feed.answerWaiting()) this.#send(to, message);
@@ -54,7 +54,7 @@ export class LogServer {
   /** Announces to the backups that this primary stops. False when none of them has a complete copy. */
   announceLeaving(): boolean {
     this.#isLeaving = true;
-    this.#tell();
+    this.#notify();
     return Object.keys(this.lags).length > 0;
   }
 

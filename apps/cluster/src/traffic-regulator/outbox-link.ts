@@ -36,7 +36,10 @@ export class OutboxLink {
     return this.#notifications === 0 ? {} : { effectNotifications: this.#notifications };
   }
 
-  admit({ query, principal, operation, key, inputText }: SystemRequestMessage, primary: Pick<PrimaryRegulator, "admit">): void {
+  admit(
+    { query, principal, operation, key, inputText }: SystemRequestMessage,
+    primary: Pick<PrimaryRegulator, "admit">,
+  ): void {
     if (!isSystemPrincipal(principal)) return;
     const request = { exchange: EXCHANGE_PREFIX + query, clientId: principal, address: ADDRESS, operation, inputText };
     primary.admit(key === undefined ? request : { ...request, key });

@@ -14,9 +14,9 @@ import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";
-import type { Turn } from "./backup.ts";
+import type { Takeover } from "./backup.ts";
 import { checkpointOptions } from "./checkpoint-options.ts";
-import type { ClientDoor } from "./client-listener.ts";
+import type { ClientListener } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
 import { LogServer } from "./log-server.ts";
@@ -30,13 +30,13 @@ type RegulatorDriver = Driver<TrafficRegulatorInput, TrafficRegulatorEffect>;
 
 export interface PrimaryParts {
   readonly server: ServerProcess;
-  readonly door: ClientDoor;
+  readonly listener: ClientListener;
   readonly createCore: () => TrafficRegulator;
   /** Names of the effects that an operation may emit. */
   readonly effectsOf: (operation: string) => readonly string[];
   readonly onReady: () => void;
   /** Set when a backup takes over. */
-  readonly turn: Turn | undefined;
+  readonly takeover: Takeover | undefined;
 }
 
 /** True if the configuration lists other regulators. */
@@ -52,23 +52,23 @@ export class PrimaryRegulator {
   readonly #driver: RegulatorDriver;
   readonly #logs: LogServer;
   readonly #outbox: OutboxLink;
-  readonly #door: ClientDoor;
+  readonly #listener: ClientListener;
 
   private constructor(
-    { server, door, turn, effectsOf, onReady }: PrimaryParts,
+    { server, listener, takeover, effectsOf, onReady }: PrimaryParts,
     core: TrafficRegulator,
     journal: Journal,
   ) {
     this.#server = server;
     this.#core = core;
     this.#journal = journal;
-    this.#door = door;
+    this.#listener = listener;
     this.#logs = new LogServer(server, core);
     this.#outbox = new OutboxLink(server, core, effectsOf);
     const cutter = new JournalCutter(journal, server.log);
     // Checkpoints hold the whole state, so records before the older one are never read again.
     cutter.allow(Number.MAX_SAFE_INTEGER);
-    const tellReadiness = readinessTeller(core, server);
+    const reportReadiness = readinessReporter(core, server);
     this.#driver = new Driver({
       core,
       journal,
@@ -77,17 +77,17 @@ export class PrimaryRegulator {
       onPressure: (isHigh) => server.holdBack(isHigh),
       onStepped: () => {
         this.#logs.stepped();
-        if (tellReadiness()) onReady();
+        if (reportReadiness()) onReady();
       },
       checkpoints: checkpointOptions(server, cutter),
-      isCurrent: turn?.copy !== undefined,
+      isCurrent: takeover?.copy !== undefined,
       perform: (effect) => this.#perform(effect),
     });
   }
 
   static async start(parts: PrimaryParts): Promise<PrimaryRegulator> {
-    const { server, turn, createCore } = parts;
-    const { copy, replaces } = turn ?? {};
+    const { server, takeover, createCore } = parts;
+    const { copy, replaces } = takeover ?? {};
     const core = copy?.core ?? createCore();
     const journal = copy?.journal ?? (await openServerJournal(server, { mayBeCut: true }));
     const primary = new PrimaryRegulator(parts, core, journal);
@@ -125,8 +125,13 @@ export class PrimaryRegulator {
   }
 
   admit(request: AdmitRequest): void {
-    // A request that cannot be journalled is neither started (docs/PROTOCOL.md §3) nor queued in memory.
-    if (this.#journal.shortage) this.#perform({ kind: "respond", exchange: request.exchange, ...problemResponse("not-ready", { retryAfterSeconds: 1 }) });
+    // A request that cannot be journalled is neither started (docs/internals/protocol.md §3) nor queued in memory.
+    if (this.#journal.shortage)
+      this.#perform({
+        kind: "respond",
+        exchange: request.exchange,
+        ...problemResponse("not-ready", { retryAfterSeconds: 1 }),
+      });
     else this.#driver.input({ kind: "admit", ...request });
   }
 
@@ -162,14 +167,14 @@ export class PrimaryRegulator {
         firstRecord: this.#journal.statistics.firstRecord,
         ...this.#logs.lags,
         ...this.#outbox.counters,
-        ...this.#door.responses.totals,
+        ...this.#listener.responses.totals,
       },
     };
   }
 
   #perform(effect: OwnEffect<TrafficRegulatorEffect>): void {
     if (this.#outbox.perform(effect)) return;
-    if (effect.kind === "respond") this.#door.respond(effect.exchange, effect);
+    if (effect.kind === "respond") this.#listener.respond(effect.exchange, effect);
     else if (effect.kind === "lookAt") askAgents(this.#server, effect);
     else if (effect.kind === "passedOver") this.#passedOver(effect);
     else this.#server.log.debug({ fact: effect.fact }, "fact");
@@ -198,7 +203,7 @@ function askAgents(server: ServerProcess, process: { readonly server: string; re
 }
 
 /** Reports changes of readiness at once; returns true when the core has just become ready. */
-function readinessTeller(core: TrafficRegulator, server: ServerProcess): () => boolean {
+function readinessReporter(core: TrafficRegulator, server: ServerProcess): () => boolean {
   let wasReady = core.ready;
   return () => {
     if (core.ready === wasReady) return false;

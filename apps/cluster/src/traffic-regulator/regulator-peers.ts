@@ -7,7 +7,7 @@ import { type FailoverDecision, ObserverClock, REGULATOR_HEARTBEAT_MS, Regulator
 import type { ControlMessage, Epoch, PeerAddress, RegulatorStatusMessage, ServerName } from "@redoubt/shared";
 import { isLoopback } from "../adapters/link/index.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
-import type { ClientDoor } from "./client-listener.ts";
+import type { ClientListener } from "./client-listener.ts";
 import { RelayClient, RelayServer } from "./relay.ts";
 
 const ONE_HOST_POLL_MS = 1_000;
@@ -25,7 +25,7 @@ export interface PeersParts {
   readonly server: Pick<ServerProcess, "peers" | "send" | "log" | "regularly"> & {
     readonly environment: Pick<ServerProcess["environment"], "server">;
   };
-  readonly door: ClientDoor;
+  readonly listener: ClientListener;
   readonly status: () => OwnStatus;
 }
 
@@ -49,13 +49,13 @@ export class RegulatorPeers {
   #primaryVersion: string | undefined;
 
   constructor(parts: PeersParts) {
-    const { server, door } = parts;
+    const { server, listener } = parts;
     this.#parts = parts;
     this.#view = new RegulatorView(server.environment.server, this.#clock.beat(monotonicMs()));
     const send: ServerProcess["send"] = (to, message) => server.send(to, message);
-    this.#client = new RelayClient(send, (exchange, answer) => door.respond(exchange, answer));
-    this.#relayed = new RelayServer(send, door);
-    door.useRelay(this.#client, this.#relayed);
+    this.#client = new RelayClient(send, (exchange, answer) => listener.respond(exchange, answer));
+    this.#relayed = new RelayServer(send, listener);
+    listener.useRelay(this.#client, this.#relayed);
   }
 
   /** To be called once the links are open. */
@@ -118,7 +118,7 @@ export class RegulatorPeers {
 
   /** Sends the heartbeats. Also called early, when the role or the readiness has changed. */
   beat(): void {
-    const { server, door } = this.#parts;
+    const { server, listener } = this.#parts;
     const now = this.#clock.beat(monotonicMs());
     const { role, epoch, applicationVersion } = this.#parts.status();
     const isPrimary = role === "primary";
@@ -136,7 +136,7 @@ export class RegulatorPeers {
       role: isPrimary && (hasResigned || this.#stage === "leaving") ? "leaving" : role,
       epoch,
       reachesMasters: this.#view.reachesMasters(now),
-      isReady: isPrimary && door.isReady(),
+      isReady: isPrimary && listener.isReady(),
       applicationVersion,
     };
     for (const other of this.#view.regulators) if (other !== server.environment.server) server.send(other, status);
@@ -144,9 +144,9 @@ export class RegulatorPeers {
 
   /** A planned stop: finishes the requests in progress, and as the primary lets a backup take over without a timeout. */
   async leave(): Promise<void> {
-    const { door } = this.#parts;
+    const { listener } = this.#parts;
     this.#stage = "draining";
-    await door.drain();
+    await listener.drain();
     if (this.#parts.status().role === "primary") {
       this.#stage = "leaving";
       this.beat();
@@ -156,7 +156,7 @@ export class RegulatorPeers {
       this.#stage = "resigned";
       this.beat();
     }
-    await door.close();
+    await listener.close();
   }
 
   get #now(): number {
@@ -164,30 +164,30 @@ export class RegulatorPeers {
   }
 
   #followPrimary(): void {
-    const { door, status } = this.#parts;
+    const { listener, status } = this.#parts;
     const primary = status().role === "primary" ? undefined : this.#view.primary(this.#now);
     if (primary?.role === "leaving" && primary.epoch > this.#leavingEpoch) {
       this.#leavingEpoch = primary.epoch;
-      door.hold();
+      listener.hold();
     }
     this.#primaryVersion = primary?.applicationVersion ?? this.#primaryVersion;
     this.#client.follow(primary);
-    door.letIn();
+    listener.flushIfReady();
   }
 
   #suspend(isSuspended: boolean): void {
-    const { door, server } = this.#parts;
-    if (door.isSuspended === isSuspended) return;
-    door.isSuspended = isSuspended;
+    const { listener, server } = this.#parts;
+    if (listener.isSuspended === isSuspended) return;
+    listener.isSuspended = isSuspended;
     if (isSuspended) server.log.warn("cut off from the cluster or replaced; refusing requests");
     else server.log.info("back in contact and still the primary; serving requests");
   }
 
   async #openListener(): Promise<void> {
-    const { door } = this.#parts;
-    if (door.isOpen || this.#isOpening || this.#stage !== "running") return;
+    const { listener } = this.#parts;
+    if (listener.isOpen || this.#isOpening || this.#stage !== "running") return;
     this.#isOpening = true;
-    await door.openIfFree();
+    await listener.openIfFree();
     this.#isOpening = false;
   }
 }

@@ -5,7 +5,7 @@ import { freePort } from "../adapters/testing/free-port.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import { decodeMessage, encodeMessage } from "../runtime/wire.ts";
 import type { CommonSettings } from "../server-base/component.ts";
-import { ClientDoor } from "./client-listener.ts";
+import { ClientListener } from "./client-listener.ts";
 import { deriveUserKeys } from "./end-users/user-keys.ts";
 import { RelayClient, RelayServer } from "./relay.ts";
 
@@ -20,12 +20,12 @@ const PRIMARY: KnownRegulator = {
   heardAt: 0,
 };
 
-const doors: ClientDoor[] = [];
-afterEach(() => Promise.all(doors.splice(0).map((door) => door.close())));
+const listeners: ClientListener[] = [];
+afterEach(() => Promise.all(listeners.splice(0).map((listener) => listener.close())));
 
-function doorAt(clientPort: number, trustedProxies: string[]): ClientDoor {
+function listenerAt(clientPort: number, trustedProxies: string[]): ClientListener {
   const current = (): ServedContract => CONTRACT as unknown as ServedContract;
-  const door = new ClientDoor({
+  const listener = new ClientListener({
     server: { log: undefined as never, onStop: () => undefined },
     settings: { clientAddress: "127.0.0.1", clientPort, trustedProxies } as unknown as CommonSettings,
     current,
@@ -33,14 +33,14 @@ function doorAt(clientPort: number, trustedProxies: string[]): ClientDoor {
     readUserKeys: () => deriveUserKeys("test"),
     userIssuers: [],
   });
-  doors.push(door);
-  return door;
+  listeners.push(listener);
+  return listener;
 }
 
 /** A backup's listener in front of a primary whose core answers every operation except `hang`. */
 async function regulators(trustedProxies: string[] = []) {
   const port = await freePort();
-  const [backup, primary] = [doorAt(port, trustedProxies), doorAt(0, [])];
+  const [backup, primary] = [listenerAt(port, trustedProxies), listenerAt(0, [])];
   const admitted: AdmitRequest[] = [];
   const abandoned: string[] = [];
   const send = (_to: string, sent: RelayRequestMessage | RelayReplyMessage): void => {
@@ -52,7 +52,7 @@ async function regulators(trustedProxies: string[] = []) {
   };
   const client: RelayClient = new RelayClient(send, (exchange, answer) => backup.respond(exchange, answer));
   const server: RelayServer = new RelayServer(send, primary);
-  for (const door of [backup, primary]) door.useRelay(client, server);
+  for (const listener of [backup, primary]) listener.useRelay(client, server);
   primary.serve({
     admit(request) {
       admitted.push(request);
@@ -115,7 +115,7 @@ test("when the primary is lost, waiting clients get an unknown outcome and new o
 test("a primary that is cut off admits nothing", async () => {
   const { call, admitted, primary } = await regulators();
   primary.isSuspended = true;
-  expect([(await call("pay")).status, primary.isReady, admitted]).toEqual([503, false, []]);
+  expect([(await call("pay")).status, primary.isReady(), admitted]).toEqual([503, false, []]);
 });
 
 test("during a planned handover requests wait for the next primary", async () => {
@@ -125,7 +125,7 @@ test("during a planned handover requests wait for the next primary", async () =>
   const waiting = call("pay");
   expect([await readiness(), await readiness(), admitted]).toEqual([503, 503, []]);
   client.follow({ ...PRIMARY, epoch: 8 });
-  backup.letIn();
+  backup.flushIfReady();
   expect((await waiting).status).toBe(200);
 });
 

@@ -13,8 +13,8 @@ import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
-import { RegulatorBackup, type Turn } from "./backup.ts";
-import { ClientDoor } from "./client-listener.ts";
+import { RegulatorBackup, type Takeover } from "./backup.ts";
+import { ClientListener } from "./client-listener.ts";
 import { readUserKeys } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
 import { RegulatorPeers } from "./regulator-peers.ts";
@@ -29,7 +29,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const { server, settings } = basis;
   let role: Role | undefined;
   const versions = new ServedVersions(basis, (application) => role?.loaded(application));
-  const door: ClientDoor = new ClientDoor({
+  const listener: ClientListener = new ClientListener({
     server,
     settings,
     hostAddress: environment.address,
@@ -45,11 +45,12 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     const windowMs = idempotencyWindowOf(environment.settings);
     return createTrafficRegulator(dependencies, { self: environment.server, masters, windowMs, ...versions.forCore });
   };
-  let turn: Turn | undefined;
+  let takeover: Takeover | undefined;
   const peers = new RegulatorPeers({
     server,
-    door,
-    status: () => (role && !(turn && role instanceof RegulatorBackup) ? role.status : { role: "claiming", epoch: 0 }),
+    listener,
+    status: () =>
+      role && !(takeover && role instanceof RegulatorBackup) ? role.status : { role: "claiming", epoch: 0 },
   });
   const links = linkHandlers(peers, () => role);
   const reportHealth = () =>
@@ -60,35 +61,35 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     }));
 
   if (hasOthers(server)) {
-    const backup = new RegulatorBackup({ server, door, peers, createCore });
+    const backup = new RegulatorBackup({ server, listener, peers, createCore });
     role = backup;
     await server.open(links);
     peers.start();
     reportHealth();
     server.onStop(async () => (peers.isAcrossHosts && role === backup ? peers.leave() : undefined));
-    turn = await backup.awaitTurn();
-    door.hold();
+    takeover = await backup.awaitTakeover();
+    listener.hold();
     peers.beat();
   }
   const known = new Set(versions.all);
   const effectsOf = (operation: string) => versions.effectsOf(operation);
   const onReady = (): void => {
-    door.letIn();
+    listener.flushIfReady();
     peers.beat();
   };
-  const primary = await PrimaryRegulator.start({ server, door, createCore, effectsOf, onReady, turn });
+  const primary = await PrimaryRegulator.start({ server, listener, createCore, effectsOf, onReady, takeover });
   role = primary;
   for (const version of versions.all) if (!known.has(version)) role.loaded(version.regulated);
-  if (!turn) {
+  if (!takeover) {
     await server.open(links);
-    await door.open();
+    await listener.open();
   }
-  door.serve(primary);
+  listener.serve(primary);
   server.onStop(() => {
     if (peers.isAcrossHosts) return peers.leave();
-    return primary.announceLeaving() ? door.handOver() : door.close();
+    return primary.announceLeaving() ? listener.handOver() : listener.close();
   });
-  if (turn) return;
+  if (takeover) return;
   peers.start();
   reportHealth();
 }

@@ -43,7 +43,7 @@ const YOUNG_MEGABYTES = 3;
 /** Tests handed over at once. */
 const BATCH_MAX = 64;
 /** How many times progress is checked within one time limit. */
-const LOOKS_PER_LIMIT = 4;
+const POLLS_PER_LIMIT = 4;
 
 interface Test {
   readonly id: string;
@@ -149,16 +149,16 @@ class AcceptanceThread implements AcceptanceWorker {
    */
   #watchProgress(index: number, tookMs: number, waitedMs?: number): void {
     clearTimeout(this.#watch);
-    const lookMs = this.#timeLimitMs / LOOKS_PER_LIMIT;
+    const pollMs = this.#timeLimitMs / POLLS_PER_LIMIT;
     this.#watch = setTimeout(() => {
       const current = Atomics.load(this.#progress, 0);
       const waitedNowMs = threadWaitedMs(this.#threadFolder) ?? 0;
       // The first check only takes a baseline; most batches finish before it.
-      const ownMs = waitedMs === undefined ? 0 : Math.max(0, lookMs - (waitedNowMs - waitedMs));
+      const ownMs = waitedMs === undefined ? 0 : Math.max(0, pollMs - (waitedNowMs - waitedMs));
       const seenMs = current === index ? tookMs + ownMs : 0;
       if (seenMs < this.#timeLimitMs - 1) return this.#watchProgress(current, seenMs, waitedNowMs);
       if (this.#thread) this.#died(this.#thread, `the acceptance test did not finish within ${this.#timeLimitMs} ms`);
-    }, lookMs);
+    }, pollMs);
   }
 
   #report(outcomes: readonly AcceptanceOutcome[]): void {

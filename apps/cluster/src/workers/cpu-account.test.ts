@@ -19,37 +19,37 @@ describe("CPU time of the requests in one process", () => {
   test("a request that is alone is over its budget as soon as the process has used more", () => {
     const account = new CpuAccount(CORES);
     account.begin("a", 500, 0);
-    expect(account.look(1_000, 50)).toBeUndefined();
-    expect(account.look(1_500, 250)).toBeUndefined();
-    expect(account.look(1_540, 260)).toEqual({ execution: "a", usedMs: 540, budgetMs: 500 });
+    expect(account.sample(1_000, 50)).toBeUndefined();
+    expect(account.sample(1_500, 250)).toBeUndefined();
+    expect(account.sample(1_540, 260)).toEqual({ execution: "a", usedMs: 540, budgetMs: 500 });
   });
 
   test("usage from before its start is not charged to a request", () => {
     const account = new CpuAccount(CORES);
     account.begin("a", 500, 0);
-    expect(account.look(90_000, 50)).toBeUndefined();
-    expect(account.look(90_400, 500)).toBeUndefined();
+    expect(account.sample(90_000, 50)).toBeUndefined();
+    expect(account.sample(90_400, 500)).toBeUndefined();
   });
 
   test("a concurrent request is over budget when the others cannot have used the rest", () => {
     const account = new CpuAccount(CORES);
     for (const execution of ["a", "b"]) account.begin(execution, 500, 0);
-    expect(account.look(0, 50)).toBeUndefined();
-    expect(account.look(1_000, 500)).toBeUndefined();
-    expect(account.look(1_100, 600)).toMatchObject({ execution: "a" });
+    expect(account.sample(0, 50)).toBeUndefined();
+    expect(account.sample(1_000, 500)).toBeUndefined();
+    expect(account.sample(1_100, 600)).toMatchObject({ execution: "a" });
   });
 
   test("short concurrent requests account for no more than the time they ran", () => {
     const account = new CpuAccount(CORES);
     account.begin("a", 500, 0);
-    account.look(0, 0);
+    account.sample(0, 0);
     for (let at = 100; at < 400; at += 100) {
       account.begin("short", 500, at);
       account.end("short", at + 10);
     }
     // Three times ten milliseconds on four cores.
-    expect(account.look(640, 400)).toBeUndefined();
-    expect(account.look(660, 410)).toMatchObject({ execution: "a" });
+    expect(account.sample(640, 400)).toBeUndefined();
+    expect(account.sample(660, 410)).toMatchObject({ execution: "a" });
   });
 
   test.each(Array.from({ length: 100 }, (_, index) => index + 1))(
@@ -77,7 +77,7 @@ describe("CPU time of the requests in one process", () => {
           freeMs -= moreMs;
           totalMs += moreMs;
         }
-        if (now % (5 * STEP_MS) === 0) expect(account.look(totalMs, now + STEP_MS)).toBeUndefined();
+        if (now % (5 * STEP_MS) === 0) expect(account.sample(totalMs, now + STEP_MS)).toBeUndefined();
       }
       expect(totalMs).toBeGreaterThan(0);
     },

@@ -25,7 +25,7 @@ interface Base {
   /** The serial number of the last request that had started by then. */
   readonly serial: number;
   /** The total budget of the requests that were running then. */
-  readonly eldersMs: number;
+  readonly olderThreadsMs: number;
   /** An upper bound on the usage of requests that started later and have finished. */
   endedMs: number;
 }
@@ -65,20 +65,20 @@ export class CpuAccount {
   /**
    * `usedMs`: the process's total CPU time so far. If some request must be over budget, returns the oldest candidate.
    */
-  look(usedMs: number, atMs: number): OverBudget | undefined {
+  sample(usedMs: number, atMs: number): OverBudget | undefined {
     const entries = [...this.#entries];
     const budgetsMs = entries.reduce((sum, [, { budgetMs }]) => sum + budgetMs, 0);
     for (const [execution, entry] of entries) {
       const { base, budgetMs } = entry;
       if (!base) {
-        entry.base = { usedMs, serial: this.#serial, eldersMs: budgetsMs - budgetMs, endedMs: 0 };
+        entry.base = { usedMs, serial: this.#serial, olderThreadsMs: budgetsMs - budgetMs, endedMs: 0 };
         continue;
       }
       const laterMs = entries.reduce(
         (sum, [, other]) => (other.serial > base.serial ? sum + this.#most(other, atMs) : sum),
         base.endedMs,
       );
-      const certainMs = usedMs - base.usedMs - base.eldersMs - laterMs;
+      const certainMs = usedMs - base.usedMs - base.olderThreadsMs - laterMs;
       if (certainMs > budgetMs + ROUNDING_MS) return { execution, usedMs: certainMs, budgetMs };
     }
     return undefined;

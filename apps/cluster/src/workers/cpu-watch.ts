@@ -6,7 +6,7 @@
 import { availableParallelism } from "node:os";
 import { CpuAccount } from "./cpu-account.ts";
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 interface Watched {
   /** CPU time of its process with all threads so far. */
@@ -31,7 +31,7 @@ export class CpuWatch<Member extends Watched> {
     }
     account.begin(execution, budgetMs, performance.now());
     if (this.#timer) return;
-    this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#timer = setInterval(() => this.#sample(), POLL_MS);
     this.#timer.unref();
   }
 
@@ -50,14 +50,14 @@ export class CpuWatch<Member extends Watched> {
     this.#accounts.clear();
   }
 
-  #look(): void {
+  #sample(): void {
     for (const [member, account] of [...this.#accounts]) {
       if (account.isEmpty) {
         this.#accounts.delete(member);
         continue;
       }
       const usedMs = member.worker.cpuMs();
-      const over = usedMs === undefined ? undefined : account.look(usedMs, performance.now());
+      const over = usedMs === undefined ? undefined : account.sample(usedMs, performance.now());
       if (!over) continue;
       this.#accounts.delete(member);
       const detail = `${Math.round(over.usedMs)} ms of CPU time, ${over.budgetMs} ms are allowed`;

@@ -47,9 +47,9 @@ const SHELL_DESCRIPTOR = 3;
 /** Allowance for the field names and quotes that a line holds besides the limited output. */
 const LINE_OVERHEAD_BYTES = 4096;
 /** How long to wait for a worker's exit event after its socket closes. */
-const END_PATIENCE_MS = 200;
+const EXIT_TIMEOUT_MS = 200;
 /** How long to wait for a worker to exit after its sandbox has exited. */
-const CLOSE_PATIENCE_MS = 2_000;
+const CLOSE_TIMEOUT_MS = 2_000;
 /** How much of the error output of a starting worker is searched for the cause of its failure. */
 const ERROR_OUTPUT_LENGTH_MAX = 8_192;
 
@@ -115,12 +115,12 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   // The socket closes once no process holds its other end.
   const closed = new Promise<void>((resolve) => socket.once("close", () => resolve()));
   void Promise.all([exited, closed]).then(() => group?.remove());
-  void exited.then(() => setTimeout(() => socket.destroy(), CLOSE_PATIENCE_MS).unref());
+  void exited.then(() => setTimeout(() => socket.destroy(), CLOSE_TIMEOUT_MS).unref());
 
   const lines = lineReader(options.outputBytesMax + LINE_OVERHEAD_BYTES);
   socket.setEncoding("utf8");
   // Either the worker has exited and its exit event follows shortly, or it only closed its socket and is killed.
-  socket.on("error", () => setTimeout(() => gone("crash", "the worker process closed its socket"), END_PATIENCE_MS));
+  socket.on("error", () => setTimeout(() => gone("crash", "the worker process closed its socket"), EXIT_TIMEOUT_MS));
   socket.on("data", (chunk: string) => {
     if (!live) return;
     const read = lines(chunk);
@@ -200,7 +200,7 @@ function endInnermost(child: ChildProcess): void {
     // It has already exited.
   }
   if (pid === child.pid) return;
-  const timer = setTimeout(() => child.kill("SIGKILL"), CLOSE_PATIENCE_MS);
+  const timer = setTimeout(() => child.kill("SIGKILL"), CLOSE_TIMEOUT_MS);
   child.once("exit", () => clearTimeout(timer));
 }
 

@@ -24,14 +24,14 @@ export class AwaitedTime {
 }
 
 /** The minimum interval between checks. */
-const LOOK_MIN_MS = 20;
+const POLL_MIN_MS = 20;
 
 export class FairDeadline {
   readonly #readWaitedMs: () => number | undefined;
   readonly #onOver: () => void;
   /** The remaining run time before the deadline. */
   #leftMs: number;
-  #lookedAt = 0;
+  #polledAt = 0;
   #waitedMs = 0;
   #timer: NodeJS.Timeout | undefined;
   #isOver = false;
@@ -50,23 +50,23 @@ export class FairDeadline {
   }
 
   #begin(): void {
-    this.#lookedAt = performance.now();
+    this.#polledAt = performance.now();
     this.#waitedMs = this.#readWaitedMs() ?? 0;
     this.#wait();
   }
 
   #wait(): void {
-    const delayMs = Math.max(LOOK_MIN_MS, this.#leftMs);
+    const delayMs = Math.max(POLL_MIN_MS, this.#leftMs);
     const dueAt = performance.now() + delayMs;
-    this.#timer = setTimeout(() => this.#look(performance.now() - dueAt), delayMs);
+    this.#timer = setTimeout(() => this.#poll(performance.now() - dueAt), delayMs);
   }
 
-  #look(lateMs: number): void {
+  #poll(lateMs: number): void {
     const now = performance.now();
     const waitedMs = this.#readWaitedMs() ?? this.#waitedMs;
-    const spanMs = now - this.#lookedAt;
+    const spanMs = now - this.#polledAt;
     this.#leftMs -= Math.max(0, spanMs - Math.max(0, waitedMs - this.#waitedMs, lateMs));
-    this.#lookedAt = now;
+    this.#polledAt = now;
     this.#waitedMs = waitedMs;
     if (this.#leftMs >= 1) this.#wait();
     // A reply may already be waiting in the socket, which is read before setImmediate runs.

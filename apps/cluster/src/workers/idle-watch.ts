@@ -6,7 +6,7 @@
 import { availableParallelism } from "node:os";
 import { inStep } from "../runtime/in-step.ts";
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** The limit: this share of one core in consecutive intervals. On a busy machine, a spinning worker gets no more. */
 const SHARE_MAX = 0.05;
 const INTERVALS_MAX = 4;
@@ -20,7 +20,7 @@ interface Watched {
   readonly ready: boolean;
 }
 
-interface Look {
+interface Sample {
   readonly atMs: number;
   /** CPU time, minus the most that requests can have used. */
   readonly usedMs: number;
@@ -32,20 +32,20 @@ export class IdleWatch<Member extends Watched> {
   readonly #onBusy: (member: Member, detail: string) => void;
   readonly #rest: () => void;
   readonly #cores = availableParallelism();
-  #looks = new Map<Member, Look>();
+  #samples = new Map<Member, Sample>();
 
   constructor(members: () => readonly Member[], onBusy: (member: Member, detail: string) => void) {
     this.#members = members;
     this.#onBusy = onBusy;
-    this.#rest = inStep(() => this.#look(performance.now()), LOOK_MS);
+    this.#rest = inStep(() => this.#poll(performance.now()), POLL_MS);
   }
 
   close(): void {
     this.#rest();
   }
 
-  #look(atMs: number): void {
-    const looks = new Map<Member, Look>();
+  #poll(atMs: number): void {
+    const samples = new Map<Member, Sample>();
     const busy: Member[] = [];
     for (const member of this.#members()) {
       const cpuMs = member.ready ? member.worker.cpuMs() : undefined;
@@ -53,13 +53,13 @@ export class IdleWatch<Member extends Watched> {
       if (cpuMs === undefined || member.running.size > 0) continue;
       // Short requests may start and finish between two checks.
       const usedMs = cpuMs - this.#cores * member.occupiedMs;
-      const last = this.#looks.get(member);
+      const last = this.#samples.get(member);
       const isBusy = last !== undefined && usedMs - last.usedMs > SHARE_MAX * (atMs - last.atMs);
       const busyIntervals = isBusy ? last.busyIntervals + 1 : 0;
       if (busyIntervals >= INTERVALS_MAX) busy.push(member);
-      else looks.set(member, { atMs, usedMs, busyIntervals });
+      else samples.set(member, { atMs, usedMs, busyIntervals });
     }
-    this.#looks = looks;
+    this.#samples = samples;
     for (const member of busy) this.#onBusy(member, "the worker uses CPU while it has no request");
   }
 }

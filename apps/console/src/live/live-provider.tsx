@@ -13,7 +13,7 @@ import { wireFormat } from "./wire-format";
 const Live = createContext<LiveConnection | null>(null);
 
 /** Events come in bursts; one refetch per burst is enough. */
-const gatherMs = 120;
+const batchMs = 120;
 const urlLengthMax = 4000;
 
 export interface LiveProviderProps {
@@ -38,7 +38,7 @@ function wire(initial: LiveProviderProps["initial"]) {
   const trpcClient = createTRPCClient<AdministrationRouter>({
     links: [httpBatchLink({ url: "/api/trpc", transformer: wireFormat, maxURLLength: urlLengthMax })],
   });
-  const refresh = gatheredInvalidation(queryClient);
+  const refresh = batchedInvalidation(queryClient);
   const connection = new LiveConnection(initial, {
     onEvents: (events) => refresh(events.flatMap((event) => touchedBy[event.kind])),
     onProgress: () => refresh(touchedByTraffic),
@@ -47,7 +47,7 @@ function wire(initial: LiveProviderProps["initial"]) {
   return { queryClient, trpcClient, connection };
 }
 
-function gatheredInvalidation(queryClient: QueryClient): (subjects: readonly Subject[]) => void {
+function batchedInvalidation(queryClient: QueryClient): (subjects: readonly Subject[]) => void {
   const waiting = new Set<Subject>();
   let timer: ReturnType<typeof setTimeout> | null = null;
   const flush = () => {
@@ -60,7 +60,7 @@ function gatheredInvalidation(queryClient: QueryClient): (subjects: readonly Sub
   };
   return (subjects) => {
     for (const subject of subjects) waiting.add(subject);
-    if (waiting.size > 0 && timer === null) timer = setTimeout(flush, gatherMs);
+    if (waiting.size > 0 && timer === null) timer = setTimeout(flush, batchMs);
   };
 }
 

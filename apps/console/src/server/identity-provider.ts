@@ -111,12 +111,12 @@ export const isUnknownScope = (error: unknown): boolean =>
 
 /** Why it failed, down to the cause: an administrator reads it in the audit log. */
 export function causesOf(error: unknown): string {
-  const said: string[] = [];
-  for (let each = error; each instanceof Error && said.length < 5; each = each.cause) {
+  const messages: string[] = [];
+  for (let each = error; each instanceof Error && messages.length < 5; each = each.cause) {
     const code = "error" in each ? ` (${each.error})` : "";
-    said.push(`${each.message}${code}`);
+    messages.push(`${each.message}${code}`);
   }
-  return said.length === 0 ? String(error) : [...new Set(said)].join(": ");
+  return messages.length === 0 ? String(error) : [...new Set(messages)].join(": ");
 }
 
 async function describe(client: SingleSignOnSettings): Promise<openId.Configuration> {

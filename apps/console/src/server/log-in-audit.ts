@@ -20,7 +20,7 @@ interface Done {
 }
 
 /** The login endpoints, which are called without a session. */
-const entrances: Readonly<Record<string, string>> = {
+const logInRoutes: Readonly<Record<string, string>> = {
   "/sign-in/email": "by password",
   "/two-factor/verify-totp": "by password and code",
   "/two-factor/verify-backup-code": "by password and recovery code",
@@ -43,7 +43,7 @@ const changes: Readonly<Record<string, Done>> = {
 };
 
 const isAudited = ({ path }: { path?: string }): boolean =>
-  path !== undefined && (Object.hasOwn(entrances, path) || Object.hasOwn(changes, path));
+  path !== undefined && (Object.hasOwn(logInRoutes, path) || Object.hasOwn(changes, path));
 
 /** Must be the last plugin, so that it records the outcome after all others have run. */
 export function logInAudit(records: LogInRecords) {
@@ -57,14 +57,14 @@ export function logInAudit(records: LogInRecords) {
     const { path, request } = context;
     const { returned, newSession } = context.context;
     const caller = request && callers.get(request);
-    const from = whence(context.headers);
+    const from = originOf(context.headers);
     const change = caller && changes[path];
     if (returned instanceof APIError && returned.status !== "FOUND") {
-      if (!change && Object.hasOwn(entrances, path))
+      if (!change && Object.hasOwn(logInRoutes, path))
         await records.refuse({ ...from, sentence: await refusal(context, returned.body?.code) });
       return;
     }
-    const done = change ?? (newSession && { verb: "accept", sentence: entrances[path] ?? "" });
+    const done = change ?? (newSession && { verb: "accept", sentence: logInRoutes[path] ?? "" });
     const person = change ? caller : newSession?.user;
     if (!done || !person) return;
     await records.add({ ...from, ...whoIs(person), action: `login.${done.verb}`, sentence: done.sentence });
@@ -76,7 +76,7 @@ export function logInAudit(records: LogInRecords) {
 }
 
 /** The client's address and browser, as the console saw them. */
-export const whence = (headers: Headers | undefined) => ({
+export const originOf = (headers: Headers | undefined) => ({
   at: new Date(),
   address: (headers && getIP(headers, {})) || "unknown",
   browser: headers?.get("user-agent") ?? "",
@@ -85,7 +85,7 @@ export const whence = (headers: Headers | undefined) => ({
 /** Records a password set through an administrator's link. */
 export async function recordChosenPassword(records: LogInRecords, person: User, request?: Request): Promise<void> {
   const sentence = "chose a password by a link, which ended all their sessions";
-  await records.add({ ...whence(request?.headers), ...whoIs(person), action: "login.setPassword", sentence });
+  await records.add({ ...originOf(request?.headers), ...whoIs(person), action: "login.setPassword", sentence });
 }
 
 /** Records that a user's role has followed the identity provider's claim. */
@@ -96,7 +96,7 @@ export async function recordNewRole(
   formerRole: string,
 ): Promise<void> {
   const sentence = `the identity provider changed their role from ${formerRole} to ${person.role}, which ended their sessions`;
-  await records.add({ ...whence(headers), ...whoIs(person), action: "login.setRole", sentence });
+  await records.add({ ...originOf(headers), ...whoIs(person), action: "login.setRole", sentence });
 }
 
 const whoIs = (person: User & { role?: string | null }) => ({ person: person.email, role: person.role ?? "" });
@@ -107,13 +107,13 @@ export async function recordStopped(
   { url, headers }: Request,
   { status }: Response,
 ): Promise<void> {
-  if (status !== 429 || !Object.keys(entrances).some((path) => new URL(url).pathname.endsWith(path))) return;
-  await records.refuse({ ...whence(headers), sentence: "too many attempts" });
+  if (status !== 429 || !Object.keys(logInRoutes).some((path) => new URL(url).pathname.endsWith(path))) return;
+  await records.refuse({ ...originOf(headers), sentence: "too many attempts" });
 }
 
 /** The reason for a failed login. It names only users who exist. */
 async function refusal(context: Context, code: string | undefined): Promise<string> {
-  const person = await meant(context);
+  const person = await targetUser(context);
   if (code === "BANNED_USER") return `${person?.email ?? "somebody"} is disabled`;
   if (code === "INVALID_EMAIL_OR_PASSWORD" && person === undefined) return "nobody has that e-mail address";
   const whom = person === undefined ? "" : ` for ${person.email}`;
@@ -136,7 +136,7 @@ const causes: Readonly<Record<string, string>> = {
 /**
  * The user whose login was attempted, identified by the typed address, the passkey, or the earlier correct password.
  */
-async function meant(context: Context): Promise<User | undefined> {
+async function targetUser(context: Context): Promise<User | undefined> {
   const { internalAdapter } = context.context;
   const { email, response } = (context.body ?? {}) as { email?: unknown; response?: { id?: unknown } };
   if (typeof email === "string") return (await internalAdapter.findUserByEmail(email.trim().toLowerCase()))?.user;

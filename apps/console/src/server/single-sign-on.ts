@@ -17,13 +17,13 @@ import {
   isUnknownScope,
   newBeginning,
 } from "./identity-provider";
-import { type LogInRecords, recordNewRole, whence } from "./log-in-audit";
+import { type LogInRecords, recordNewRole, originOf } from "./log-in-audit";
 import { admit, isByClaim, Refused, type SignOnProblem } from "./sign-on-accounts";
 
 const COOKIE = "single_sign_on";
 const BEGIN = "/api/auth/single-sign-on/begin";
 /** The timeout for logging in at the provider. */
-const PATIENCE_SECONDS = 15 * 60;
+const TIMEOUT_SECONDS = 15 * 60;
 
 export interface SingleSignOnParts {
   readonly settings: () => Promise<SingleSignOnSettings | undefined>;
@@ -53,7 +53,7 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
   /** The redirect target for a user who is refused. */
   const refuse = async (headers: Headers | undefined, error: unknown): Promise<string> => {
     const { problem, sentence } = refusalOf(error);
-    await records.refuse({ ...whence(headers), sentence: `single sign-on: ${sentence}` });
+    await records.refuse({ ...originOf(headers), sentence: `single sign-on: ${sentence}` });
     return `/login?problem=${problem}`;
   };
 
@@ -71,9 +71,9 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
       await internalAdapter.createVerificationValue({
         identifier: beginning.state,
         value: JSON.stringify({ ...beginning, page: pageAfterLogIn(page), isPlain }),
-        expiresAt: new Date(Date.now() + PATIENCE_SECONDS * 1000),
+        expiresAt: new Date(Date.now() + TIMEOUT_SECONDS * 1000),
       });
-      const cookie = createAuthCookie(COOKIE, { maxAge: PATIENCE_SECONDS });
+      const cookie = createAuthCookie(COOKIE, { maxAge: TIMEOUT_SECONDS });
       await context.setSignedCookie(cookie.name, beginning.state, secret, cookie.attributes);
     } catch (error) {
       next = await refuse(context.headers, error);

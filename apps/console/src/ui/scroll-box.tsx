@@ -10,8 +10,8 @@ export function ScrollBox({ label, children, className }: { label: string; child
   useEffect(() => {
     const { current: outer } = box;
     if (outer === null || content.current === null) return;
-    const look = () => setScrolls(outer.scrollWidth > outer.clientWidth || outer.scrollHeight > outer.clientHeight);
-    const observer = new ResizeObserver(look);
+    const measure = () => setScrolls(outer.scrollWidth > outer.clientWidth || outer.scrollHeight > outer.clientHeight);
+    const observer = new ResizeObserver(measure);
     observer.observe(outer);
     observer.observe(content.current);
     return () => observer.disconnect();

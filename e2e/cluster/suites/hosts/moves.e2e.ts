@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { ask, look, order } from "../../../torture/administration.mjs";
+import { ask, poll, order } from "../../../torture/administration.mjs";
 import { recordedProcesses } from "../../cluster.mjs";
 import { check, useCluster, usePlace } from "../../harness.mjs";
 import { useRecordedLoad } from "../../history.mjs";
@@ -31,7 +31,7 @@ async function joinHost(name: Host): Promise<void> {
 }
 
 async function nodesOf(kind: string): Promise<string[]> {
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   return servers.flatMap(({ component, node }) => (component === kind ? [node] : [])).sort();
 }
 
@@ -49,7 +49,7 @@ const jobThat = (what: string, isIt: (job: { kind: string; state: string; moves:
 const spread = check("a rebalancing spreads every group, although the manager is killed meanwhile", async () => {
   await Promise.all([joinHost("second"), joinHost("third")]);
   const preview = await node("rebalance", "--dry-run");
-  const { servers } = await look(place);
+  const { servers } = await poll(place);
   const active = servers.find(({ component, role }) => component === "configuration-manager" && role === "primary");
   const rebalanced = node("rebalance");
   await jobThat("four servers have moved", ({ moves }) => moves[4]?.state === "starting");
@@ -89,7 +89,7 @@ const removed = check("a running host is emptied onto the first one, revoked and
   );
   expect(await node("remove", "second", "--to", "node-1")).toMatchObject({ state: "done" });
   expect(await nodesOf("state-replica")).toEqual(["node-1", "node-1", "spare"]);
-  expect((await look(place)).nodes.map(({ name }) => name)).toEqual(["node-1", "spare"]);
+  expect((await poll(place)).nodes.map(({ name }) => name)).toEqual(["node-1", "spare"]);
   await until("the removed host stops", 60_000, async () =>
     recordedProcesses(at("second")).length === 0 ? true : undefined,
   );

@@ -4,7 +4,7 @@
  */
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
 import { plainJson } from "../execution/plain-json.ts";
-import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
 
@@ -25,5 +25,5 @@ export function derivedReply(
 ): unknown {
   // A tester's view contains the server's reply. Hide it, so that the function cannot copy it.
   const body = routine?.reply?.({ ...view, reply: { status: 200, body: undefined } });
-  return meantValue(readersOf(contract).output(view.operation), plainJson(body, "the reply"));
+  return normalizedValue(readersOf(contract).output(view.operation), plainJson(body, "the reply"));
 }

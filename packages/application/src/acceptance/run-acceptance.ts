@@ -14,7 +14,7 @@ import { checkScope } from "../data/check-scope.ts";
 import { isIndexObject } from "../data/names.ts";
 import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
-import { meantInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
+import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { checkAccount } from "../users/credentials.ts";
 import { MissingEvidence, viewOf } from "./acceptance-view.ts";
@@ -58,7 +58,7 @@ function firstFailure(
   try {
     const written = schemaFailure(application, given);
     if (written) return written;
-    const record = meantRecord(application, given);
+    const record = normalizedRecord(application, given);
     const operation = operationOf(application.contract, record.operation);
     if (!operation) return { check: "operation", detail: `"${record.operation}" is not an operation of the contract` };
     const change = operation.scoped
@@ -99,14 +99,14 @@ function checkedScope(
   { contract }: AcceptanceApplication,
   operation: OperationContract,
   stored: AcceptanceRecord,
-  meant: AcceptanceRecord,
+  normalized: AcceptanceRecord,
 ): Change | CheckFailure {
-  const scope = checkScope({ contract, operation, input: meant.input }, stored);
+  const scope = checkScope({ contract, operation, input: normalized.input }, stored);
   if ("check" in scope) return scope;
   const isOwn = ({ object }: { readonly object: string }): boolean => !isIndexObject(object);
   // Rows that a query only compared are not the request's to see.
-  const reads = meant.reads.filter(({ object }) => scope.access.has(object));
-  const record = { ...meant, reads, writes: meant.writes.filter(isOwn) };
+  const reads = normalized.reads.filter(({ object }) => scope.access.has(object));
+  const record = { ...normalized, reads, writes: normalized.writes.filter(isOwn) };
   return { operation, access: [...scope.access.values()], record, results: scope.results };
 }
 
@@ -117,9 +117,9 @@ function dueRefusal({ routines }: AcceptanceApplication, { operation, record, re
 }
 
 /** The record with every value converted to this version's contract. */
-function meantRecord(application: AcceptanceApplication, given: AcceptanceRecord): AcceptanceRecord {
+function normalizedRecord(application: AcceptanceApplication, given: AcceptanceRecord): AcceptanceRecord {
   const record = inCurrentSchemas(application, given);
-  const input = meantInput(application.contract, record.operation, record.input);
+  const input = normalizedInput(application.contract, record.operation, record.input);
   return input === record.input ? record : { ...record, input };
 }
 

@@ -8,7 +8,7 @@ import { fail, LIMITS, ok } from "@redoubt/shared";
 import { isReserved, LINKED_CORRELATION } from "../data/names.ts";
 import type { RequestFacts } from "../data/request-facts.ts";
 import { staticScope } from "../data/scope.ts";
-import { meantInput } from "../rules/contract-readers.ts";
+import { normalizedInput } from "../rules/contract-readers.ts";
 import type { AccessMode, ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { objectContractOf, operationOf } from "./contract-json.ts";
 import type { FieldProblem, Template } from "./template.ts";
@@ -52,14 +52,14 @@ export function evaluateAccess(
   const access = accessOf(contract, operation);
   if (!access)
     return fail({ operation, field: "", expected: "an operation of the contract", got: "unknown operation" });
-  const meant = meantInput(contract, operation, input);
+  const normalized = normalizedInput(contract, operation, input);
   if (access.operation.scoped) {
-    const scope = staticScope({ contract, operation: access.operation, input: meant }, facts);
+    const scope = staticScope({ contract, operation: access.operation, input: normalized }, facts);
     return scope.ok ? scope : fail({ operation, ...scope.error });
   }
   const byObject = new Map<string, ObjectAccess>();
   for (const { template, mode, complete } of access.templates) {
-    const names = evaluateTemplate(template, meant, LIMITS.objectsPerRequestMax);
+    const names = evaluateTemplate(template, normalized, LIMITS.objectsPerRequestMax);
     if (!names.ok) return fail({ operation, ...names.error });
     for (const object of names.value) {
       const merged = merge(byObject.get(object), { object, mode, complete });
@@ -94,7 +94,7 @@ export function evaluateHome(
   if (!access)
     return fail({ operation, field: "", expected: "an operation of the contract", got: "unknown operation" });
   if (!access.home) return ok(undefined);
-  const names = evaluateTemplate(access.home, meantInput(contract, operation, input), 1);
+  const names = evaluateTemplate(access.home, normalizedInput(contract, operation, input), 1);
   return names.ok ? ok(names.value[0]) : fail({ operation, ...names.error });
 }
 

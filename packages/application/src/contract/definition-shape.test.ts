@@ -55,11 +55,11 @@ describe("a contract with a typo is refused with a suggestion:", () => {
       '"title"',
     ],
     ["a key of a route", operation({ route: { metod: "POST", method: "POST", path: "/a" } }), "route", '"method"'],
-  ])("%s", (_, change, field, meant) => {
+  ])("%s", (_, change, field, normalized) => {
     const [problem, ...others] = problemsAfter(change);
     expect(others).toEqual([]);
     expect(problem).toContain(`operation count | ${field} | `);
-    expect(problem).toContain(`did you mean ${meant}?`);
+    expect(problem).toContain(`did you mean ${normalized}?`);
   });
 
   test("a key of an object type, of a confidential field, and of the contract", () => {

@@ -76,7 +76,7 @@ interface Source {
   readonly isStored?: boolean;
 }
 
-interface Surroundings {
+interface ScopeInputs {
   readonly input: JsonSchema;
   readonly results: Map<string, Source>;
   readonly objects: Objects;
@@ -84,11 +84,11 @@ interface Surroundings {
 }
 
 class EntryCompiler {
-  readonly #around: Surroundings;
+  readonly #around: ScopeInputs;
   readonly #report: (message: string) => void;
   readonly #needs: string[] = [];
 
-  constructor(around: Surroundings) {
+  constructor(around: ScopeInputs) {
     this.#around = around;
     this.#report = around.report;
   }
@@ -259,7 +259,7 @@ class EntryCompiler {
 
 const listOf = (items: JsonSchema): JsonSchema => ({ type: "array", items });
 
-function sourceOf({ input, results }: Surroundings, steps: readonly PathStep[]): Result<Source, string> {
+function sourceOf({ input, results }: ScopeInputs, steps: readonly PathStep[]): Result<Source, string> {
   const root = steps[0]?.name ?? "";
   const fromTicket = root.startsWith("$") ? TICKET_SCHEMAS[root.replace(/\d+$/, "")] : undefined;
   if (fromTicket) return ok({ schema: fromTicket, needs: [] });

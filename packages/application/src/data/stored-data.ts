@@ -5,7 +5,7 @@
 import { canonicalJson, fail, LIMITS, ok, parseStored, type Result, trimOldest } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, objectContractOf, operationOf } from "../contract/contract-json.ts";
-import { meantInput } from "../rules/contract-readers.ts";
+import { normalizedInput } from "../rules/contract-readers.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./index-writes.ts";
 import { LimitExceeded, type ReadObject } from "./object-reader.ts";
 import { NOTHING_LINKED, planOf } from "./plan.ts";
@@ -62,7 +62,7 @@ export class StoredData {
     const contract = this.#contract;
     const operation = operationOf(contract, ticket.operation);
     if (!operation) return { kind: "failed", reason: "thrown", detail: "the contract has no such operation" };
-    const input = meantInput(contract, operation.name, JSON.parse(inputText));
+    const input = normalizedInput(contract, operation.name, JSON.parse(inputText));
     const scope = resolveScope({ contract, operation, input }, factsOfTicket(ticket), this.#reader(read));
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));

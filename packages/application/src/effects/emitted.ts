@@ -7,7 +7,7 @@ import type { ContractJson, OperationContract } from "../contract/contract-json.
 import type { JudgedChange } from "../data/built-ins.ts";
 import type { RequestFacts } from "../data/request-facts.ts";
 import { plainJson } from "../execution/plain-json.ts";
-import { meantValue, valueProblem } from "../rules/contract-readers.ts";
+import { normalizedValue, valueProblem } from "../rules/contract-readers.ts";
 import { openRules, type ValueReader } from "../rules/open-rules.ts";
 import { EFFECT_LIMITS, type EffectContract } from "./effect-contract.ts";
 import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE, jsonBytes } from "./outbox.ts";
@@ -69,7 +69,7 @@ export type Emit = (name: string, payload: unknown, options?: { readonly at?: nu
 export function emitterOf(request: Emitting, facts: Facts): Emit {
   const emitted: Effect[] = [];
   return (name, given, { at = facts.now } = {}) => {
-    const payload = meantValue(readerOf(request.contract, name), plainJson(given, `the payload of "${name}"`));
+    const payload = normalizedValue(readerOf(request.contract, name), plainJson(given, `the payload of "${name}"`));
     const effect = { name, payload, at };
     const problem = problemOf(request, effect, emitted);
     if (problem !== undefined) throw new TypeError(problem);

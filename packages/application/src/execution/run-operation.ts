@@ -17,7 +17,7 @@ import { userOf } from "../data/names.ts";
 import { newIdOf, newNumberOf } from "../data/request-facts.ts";
 import { resolveScope, type Scope } from "../data/scope.ts";
 import { emitterOf } from "../effects/emitted.ts";
-import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { withAccount } from "../users/credentials.ts";
 import type { ExecutionContext, Transaction } from "./define-execution.ts";
@@ -127,7 +127,7 @@ function viewOfRun(
   const { contract, operation, input, principal, now } = run;
   const stored = (object: string, value: unknown): unknown => {
     const reader = readersOf(contract).object(objectContractOf(contract, object)?.type ?? "");
-    return value === null ? null : inCanonicalOrder(meantValue(reader, value));
+    return value === null ? null : inCanonicalOrder(normalizedValue(reader, value));
   };
   const record = {
     operation,

@@ -5,7 +5,7 @@
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
-import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import { keepingAccountPart } from "../users/account-part.ts";
 import type { OperationResult } from "./run-operation.ts";
 
@@ -23,15 +23,15 @@ export function storedOutput(
   { reply, reads, writes }: OperationResult,
 ): StoredOutput {
   const readers = readersOf(contract);
-  const meantReply = (given: unknown): unknown => meantValue(readers.output(operation), given);
-  const body = reply.status === 200 ? keepingAccountPart(contract, operation, reply.body, meantReply) : reply.body;
+  const normalizedReply = (given: unknown): unknown => normalizedValue(readers.output(operation), given);
+  const body = reply.status === 200 ? keepingAccountPart(contract, operation, reply.body, normalizedReply) : reply.body;
   return {
     reply: { status: reply.status, body: canonicalJson(body) },
     reads,
     writes: writes.map(({ object, value }) => {
       const type = objectContractOf(contract, object);
-      const meant = value === null ? null : meantValue(type && readers.object(type.type), value);
-      return { object, value: composeStored(type?.version ?? FIRST_SCHEMA_VERSION, canonicalJson(meant)) };
+      const normalized = value === null ? null : normalizedValue(type && readers.object(type.type), value);
+      return { object, value: composeStored(type?.version ?? FIRST_SCHEMA_VERSION, canonicalJson(normalized)) };
     }),
   };
 }

@@ -73,7 +73,7 @@ function readerOf(rules: ValueRules | undefined, schema: JsonSchema): ValueReade
  * Parses an input by the contract, applying defaults and dropping stripped fields. Everything that inspects an input
  * uses this; hashing, storage and comparison use the string as sent.
  */
-export function meantInput(contract: ContractJson, operation: string, input: unknown): unknown {
+export function normalizedInput(contract: ContractJson, operation: string, input: unknown): unknown {
   const reader = readersOf(contract).input(operation);
   if (!reader?.alters) return input;
   const read = reader.read(input);
@@ -82,7 +82,7 @@ export function meantInput(contract: ContractJson, operation: string, input: unk
 }
 
 /** Parses a value that an operation produced. An invalid one is left for the acceptance test to reject. */
-export function meantValue(reader: ValueReader | undefined, value: unknown): unknown {
+export function normalizedValue(reader: ValueReader | undefined, value: unknown): unknown {
   if (!reader?.alters) return value;
   const read = reader.read(value);
   return read.ok ? read.value : value;

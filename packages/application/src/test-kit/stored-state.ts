@@ -11,7 +11,7 @@ import { objectContractOf } from "../contract/contract-json.ts";
 import { StoredData } from "../data/stored-data.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
 import { type StoredOutput, storedOutput } from "../execution/stored-output.ts";
-import { meantInput } from "../rules/contract-readers.ts";
+import { normalizedInput } from "../rules/contract-readers.ts";
 
 export const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
@@ -23,7 +23,7 @@ export const storedBytes = (contract: ContractJson, object: string, value: unkno
 
 /** The input as a handler receives it. */
 export const inputAsExecuted = (contract: ContractJson, operation: string, input: unknown): unknown =>
-  inCanonicalOrder(meantInput(contract, operation, input));
+  inCanonicalOrder(normalizedInput(contract, operation, input));
 
 /** Who asked for what, and when. */
 export interface RequestFacts {

@@ -86,7 +86,7 @@ export class LogInEvents {
     const { address, browser } = event;
     const shown = { address: brief(address), browser: brief(browser), sentences: { [brief(sentence)]: 1 } };
     await this.#client.logInEvent.create({ data: { ...event, ...shown, id: randomUUID(), readyAt: event.at } });
-    await this.#tell();
+    await this.#report();
   }
 
   /** Counts a failed login. */
@@ -108,10 +108,10 @@ export class LogInEvents {
       const readyAt = new Date(minute.getTime() + MINUTE_MS);
       await transaction.logInEvent.upsert({ where: { id }, create: { ...event, readyAt }, update: { sentences } });
     });
-    await this.#tell();
+    await this.#report();
   }
 
-  async #tell(): Promise<void> {
+  async #report(): Promise<void> {
     await this.#client.$executeRaw`SELECT pg_notify(${CHANNEL}, '')`;
   }
 

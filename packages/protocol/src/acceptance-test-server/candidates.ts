@@ -129,7 +129,7 @@ export class Candidates {
 export const entryOf = ({ summary }: Candidate): ManifestEntry => summary.manifest[0] as ManifestEntry;
 
 /** The accesses reported by enough voters that one of them is correct. */
-export function vouchedAccesses({ accesses }: Candidate, needed: number): readonly LoggedAccess[] {
+export function attestedAccesses({ accesses }: Candidate, needed: number): readonly LoggedAccess[] {
   const counts = new Map<string, { readonly access: LoggedAccess; count: number }>();
   for (const list of accesses.values()) {
     const once = new Map(list.map((access) => [`${access.granted} ${access.object}`, access]));

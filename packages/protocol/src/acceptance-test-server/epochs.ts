@@ -25,7 +25,7 @@ interface EpochDescription {
 }
 
 /** What a stream message means for changes under test. */
-export interface StreamNews {
+export interface StreamUpdate {
   readonly isProgress: boolean;
   /** Decided changes, which need no further work from this server. */
   readonly decided: readonly Digest[];
@@ -47,9 +47,9 @@ export class EpochTable {
     this.regulator = regulator;
   }
 
-  take({ after, through, slots, resume }: StreamMessage): StreamNews | "gap" {
+  take({ after, through, slots, resume }: StreamMessage): StreamUpdate | "gap" {
     const decided: Digest[] = [];
-    const settled: StreamNews["settled"][number][] = [];
+    const settled: StreamUpdate["settled"][number][] = [];
     if (after > this.through && !resume) return "gap";
     const isProgress = through > this.through;
     if (resume?.lease) this.#take({ kind: "primary", component: "traffic-regulator", ...resume.lease });
@@ -83,7 +83,7 @@ export class EpochTable {
    * True if the voters include t+1 members of every cluster. Membership comes from the masters, because a faulty
    * member's ticket could name anyone.
    */
-  isVouched(clusters: readonly TicketCluster[], voters: ReadonlySet<ServerName>): boolean {
+  isAttested(clusters: readonly TicketCluster[], voters: ReadonlySet<ServerName>): boolean {
     return clusters.every(({ cluster, epoch }) => {
       const known = this.#epochs.get(epoch);
       if (!known || !inRanges(known.clusters, cluster)) return false;
@@ -104,5 +104,5 @@ export class EpochTable {
 
 export const touchesEnded = (
   clusters: readonly { readonly cluster: ObjectClusterNumber; readonly epoch: Epoch }[],
-  { clusters: ranges, before }: StreamNews["settled"][number],
+  { clusters: ranges, before }: StreamUpdate["settled"][number],
 ): boolean => clusters.some(({ cluster, epoch }) => epoch < before && inRanges(ranges, cluster));

@@ -20,7 +20,7 @@ import { summarize } from "../digests.ts";
 import { weakQuorum } from "../quorum.ts";
 import { findRecordFlaw, hasRightInput, openSummary } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
-import { type Candidate, entryOf, type Stage, vouchedAccesses } from "./candidates.ts";
+import { type Candidate, entryOf, type Stage, attestedAccesses } from "./candidates.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const FETCH_RETRY_MS = 100;
@@ -67,7 +67,7 @@ const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
   typeof granted === "boolean";
 
 export function considerFetching(engine: Engine, step: Step, candidate: Candidate): void {
-  if (!engine.epochs.isVouched(candidate.summary.terms.clusters, candidate.voters)) return;
+  if (!engine.epochs.isAttested(candidate.summary.terms.clusters, candidate.voters)) return;
   const versions = new ProvenVersions(engine.dependencies.hasher);
   candidate.stage = { kind: "fetching", versions, asked: 0, againAt: step.now };
   engine.timed.add(candidate.digest);
@@ -93,7 +93,7 @@ export function receiveRecord(engine: Engine, step: Step, from: ServerName, mess
   if (summarize(hasher, [record]).digest !== candidate.digest) return;
   const { versions } = candidate.stage;
   versions.add(before, startingVersions(record));
-  const fetched = vouchedAccesses(candidate, weakQuorum(record.ticket.body.faultsTolerated));
+  const fetched = attestedAccesses(candidate, weakQuorum(record.ticket.body.faultsTolerated));
   const test = composeTest(candidate.digest, record, versions, fetched);
   if (!test) return;
   candidate.stage = { kind: "testing", record };

@@ -25,7 +25,7 @@ export function addToBatch(engine: Engine, step: Step, entry: CommittedEntry, is
   const close = body.readOnly ? closeReads : closeBatches;
   if (body.readOnly && open.writes && hasSeen(entry, open.writes)) closeBatches(engine, step);
   const current = open[kind];
-  if (current && (isAlone || !hasRoomFor(current, body, size))) close(engine, step);
+  if (current && (isAlone || !hasCapacityFor(current, body, size))) close(engine, step);
 
   open[kind] ??= {
     terms: body,
@@ -43,7 +43,7 @@ export function addToBatch(engine: Engine, step: Step, entry: CommittedEntry, is
   if (isAlone || body.profile === "basic" || batch.entries.length === LIMITS.batchEntriesMax) close(engine, step);
 }
 
-const hasRoomFor = (batch: OpenBatch, body: TicketBody, size: number): boolean =>
+const hasCapacityFor = (batch: OpenBatch, body: TicketBody, size: number): boolean =>
   batch.size + size <= LIMITS.batchBytesMax && haveSameTerms(batch.terms, body) && !batch.requests.has(body.requestId);
 
 const hasSeen = ({ reads }: CommittedEntry, { written }: OpenBatch): boolean =>

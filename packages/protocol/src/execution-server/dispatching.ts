@@ -102,7 +102,7 @@ function take(engine: Engine, step: Step, order: Order): void {
     fetches: 0,
     arrivedAt: step.now,
   };
-  const hopeless = findHindrance(engine, step, order, access.ok ? undefined : access.error);
+  const hopeless = findBlocker(engine, step, order, access.ok ? undefined : access.error);
   setHandled(engine, execution, { kind: "active" });
   engine.active.add(execution);
   if (hopeless) {
@@ -114,7 +114,7 @@ function take(engine: Engine, step: Step, order: Order): void {
 }
 
 /** Why a dispatch or shadow run cannot be accepted; undefined if it can. Enters the epoch that its ticket names. */
-function findHindrance(
+function findBlocker(
   engine: Engine,
   step: Step,
   { ticket, input, shadow }: Order,

@@ -69,7 +69,7 @@ export function retryFetches(engine: Engine, step: Step): void {
 }
 
 /** Discards the members' answers so far, and restarts the fetches. */
-function fetchAnew(engine: Engine, step: Step): void {
+function refetch(engine: Engine, step: Step): void {
   for (const execution of [...engine.fetching.values()]) {
     if (execution.shadow || !execution.fetch) continue;
     engine.fetching.delete(execution.fetch.name);
@@ -100,5 +100,5 @@ export function refused(engine: Engine, step: Step, from: ServerName, message: R
   }
   closeBatches(engine, step);
   engine.cache.doubt();
-  fetchAnew(engine, step);
+  refetch(engine, step);
 }

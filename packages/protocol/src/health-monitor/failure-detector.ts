@@ -23,7 +23,7 @@ const LATE_INTERVALS = 2;
 export class ObserverClock {
   readonly #intervalMs: number;
   #lastBeatMs: number | undefined;
-  #stoodStillMs = 0;
+  #pausedMs = 0;
 
   /** @param intervalMs how often `beat` is called when all is well */
   constructor(intervalMs: number) {
@@ -34,14 +34,14 @@ export class ObserverClock {
   beat(nowMs: number): number {
     const last = this.#lastBeatMs ?? nowMs;
     const elapsed = nowMs - last;
-    if (elapsed > LATE_INTERVALS * this.#intervalMs) this.#stoodStillMs += elapsed - this.#intervalMs;
+    if (elapsed > LATE_INTERVALS * this.#intervalMs) this.#pausedMs += elapsed - this.#intervalMs;
     this.#lastBeatMs = nowMs;
-    return nowMs - this.#stoodStillMs;
+    return nowMs - this.#pausedMs;
   }
 
   /** The time on this clock between two beats. */
   at(nowMs: number): number {
     const last = this.#lastBeatMs ?? nowMs;
-    return Math.min(nowMs, last + LATE_INTERVALS * this.#intervalMs) - this.#stoodStillMs;
+    return Math.min(nowMs, last + LATE_INTERVALS * this.#intervalMs) - this.#pausedMs;
   }
 }

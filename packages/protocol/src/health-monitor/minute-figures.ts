@@ -34,7 +34,7 @@ interface Counted {
   whole: number;
   /** Increase since the minute began. */
   partGrown: number;
-  wholeGrown: number;
+  totalGrowth: number;
 }
 
 interface Known extends HealthSubject {
@@ -65,7 +65,7 @@ export class MinuteFigures {
       part,
       whole,
       partGrown: (before?.partGrown ?? 0) + (hasGrown ? part - before.part : 0),
-      wholeGrown: (before?.wholeGrown ?? 0) + (hasGrown ? whole - before.whole : 0),
+      totalGrowth: (before?.totalGrowth ?? 0) + (hasGrown ? whole - before.whole : 0),
     });
   }
 
@@ -93,7 +93,7 @@ export class MinuteFigures {
   /** Ends the minute, and returns the figures of every subject that reported in it. */
   end(): MinuteOfHealth[] {
     const minutes = [...this.#known.values()].map(minuteOf);
-    for (const known of this.#known.values()) startAnew(known);
+    for (const known of this.#known.values()) restartCounters(known);
     return minutes.filter(
       ({ subject: _, component: __, ...figures }) =>
         !Object.values(figures).every((value) => value === null || value === 0),
@@ -125,8 +125,8 @@ export class MinuteFigures {
 
 function minuteOf({ subject, component, ratios, highest, requests, restarts, renewals }: Known): MinuteOfHealth {
   const ratio = (figure: Ratio): number | null => {
-    const { partGrown, wholeGrown } = ratios.get(figure) ?? { partGrown: 0, wholeGrown: 0 };
-    return wholeGrown > 0 ? partGrown / wholeGrown : null;
+    const { partGrown, totalGrowth } = ratios.get(figure) ?? { partGrown: 0, totalGrowth: 0 };
+    return totalGrowth > 0 ? partGrown / totalGrowth : null;
   };
   return {
     subject,
@@ -142,8 +142,8 @@ function minuteOf({ subject, component, ratios, highest, requests, restarts, ren
   };
 }
 
-function startAnew(known: Known): void {
-  for (const counted of known.ratios.values()) counted.partGrown = counted.wholeGrown = 0;
+function restartCounters(known: Known): void {
+  for (const counted of known.ratios.values()) counted.partGrown = counted.totalGrowth = 0;
   known.highest.clear();
   known.requests = { sum: 0, count: 0 };
   known.restarts = known.renewals = 0;

@@ -27,7 +27,7 @@ export function endedBetween(previous: ServerReport | undefined, next: ServerRep
   if (
     lastExit !== undefined &&
     lastExit.incarnation !== "" &&
-    isNews(previous, lastExit) &&
+    hasChanged(previous, lastExit) &&
     !ended.has(lastExit.incarnation)
   ) {
     ended.set(lastExit.incarnation, { incarnation: lastExit.incarnation, serial: "", ...causeOf(lastExit) });
@@ -49,5 +49,5 @@ const hadProcess = ({ state, incarnation }: ServerReport): boolean =>
 const isSameProcess = (previous: ServerReport, next: ServerReport): boolean =>
   next.incarnation === previous.incarnation && hadProcess(next);
 
-const isNews = (previous: ServerReport | undefined, lastExit: NonNullable<ServerReport["lastExit"]>): boolean =>
+const hasChanged = (previous: ServerReport | undefined, lastExit: NonNullable<ServerReport["lastExit"]>): boolean =>
   previous?.lastExit?.incarnation !== lastExit.incarnation;

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { extendC2, passDigest } from "../digests.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { begin } from "./begun-cluster.test-support.ts";
-import { type ChangeWish, makeChange, MEMBERS, requestIdOf, writeOf } from "./changes.test-support.ts";
+import { type ChangeSpec, makeChange, MEMBERS, requestIdOf, writeOf } from "./changes.test-support.ts";
 import { namesOf } from "./commands.ts";
 import { MasterContext } from "./context.ts";
 import { createStateMaster } from "./index.ts";
@@ -13,12 +13,12 @@ import { kinds, MetadataRun, opening, verify } from "./metadata/metadata.test-su
 import { acceptedBy, ReportCollector } from "./primary/report-collector.ts";
 
 /** Requests a, b and c write these versions of one object. */
-function makeBatch(epoch: number, numbers = [1, 2, 3], wish: Partial<ChangeWish> = {}) {
+function makeBatch(epoch: number, numbers = [1, 2, 3], spec: Partial<ChangeSpec> = {}) {
   const [first, ...more] = numbers.map((number, index) => ({
     request: "abc".charAt(index),
     writes: [writeOf("account/1", number, epoch)],
   }));
-  return makeChange({ request: "a", ...first, more, epoch, ...wish });
+  return makeChange({ request: "a", ...first, more, epoch, ...spec });
 }
 
 const ids = ["a", "b", "c"].map(requestIdOf);

@@ -27,7 +27,7 @@ export const HOLDER = "execution-server-1";
 export const digestOf = (text: string): Digest => digestText(nodeHasher, "test", text);
 export const requestIdOf = (text: string): RequestId => digestOf(text) as string as RequestId;
 
-export interface ChangeWish {
+export interface ChangeSpec {
   readonly request: string;
   readonly attempt?: number;
   readonly epoch: Epoch;
@@ -44,10 +44,10 @@ export interface ChangeWish {
   /** Objects written, with their parents. */
   readonly writes?: readonly (VersionReference & { readonly parent: Omit<VersionReference, "object"> })[];
   /** The entries after the first. */
-  readonly more?: readonly EntryWish[];
+  readonly more?: readonly EntrySpec[];
 }
 
-type EntryWish = Pick<ChangeWish, "request" | "attempt" | "admittedAt" | "reply" | "writes">;
+type EntrySpec = Pick<ChangeSpec, "request" | "attempt" | "admittedAt" | "reply" | "writes">;
 
 /** A batch, named by its first request. */
 export interface TestChange extends ChangeName {
@@ -56,7 +56,7 @@ export interface TestChange extends ChangeName {
   readonly change: MasterChange;
 }
 
-const entryOf = ({ request, attempt = 1, admittedAt = 1, reply = request, writes = [] }: EntryWish): ManifestEntry => ({
+const entryOf = ({ request, attempt = 1, admittedAt = 1, reply = request, writes = [] }: EntrySpec): ManifestEntry => ({
   requestId: requestIdOf(request),
   attempt,
   admittedAt,
@@ -64,9 +64,9 @@ const entryOf = ({ request, attempt = 1, admittedAt = 1, reply = request, writes
   writes,
 });
 
-export function makeChange(wish: ChangeWish): TestChange {
-  const { request, epoch, follows = ZERO_DIGEST, clusters = [5], serial = 1, writes = [], more = [] } = wish;
-  const { requestId, attempt, admittedAt, replyDigest } = entryOf(wish);
+export function makeChange(spec: ChangeSpec): TestChange {
+  const { request, epoch, follows = ZERO_DIGEST, clusters = [5], serial = 1, writes = [], more = [] } = spec;
+  const { requestId, attempt, admittedAt, replyDigest } = entryOf(spec);
   const ticket: TicketBody = {
     requestId,
     attempt,
@@ -76,13 +76,13 @@ export function makeChange(wish: ChangeWish): TestChange {
     principal: "client-1",
     now: admittedAt,
     seed: digestOf(`seed ${request}`),
-    readOnly: wish.readOnly ?? false,
+    readOnly: spec.readOnly ?? false,
     executionServer: HOLDER,
     regulatorEpoch: 1,
     clusters: clusters.map((cluster) => ({ cluster, epoch, members: MEMBERS })),
     home: clusters[0] as number,
-    profile: wish.profile ?? "optimized",
-    testers: wish.testers ?? MEMBERS.slice(0, 2),
+    profile: spec.profile ?? "optimized",
+    testers: spec.testers ?? MEMBERS.slice(0, 2),
     faultsTolerated: 1,
     expiresAt: 10_000,
   };
@@ -95,7 +95,7 @@ export function makeChange(wish: ChangeWish): TestChange {
   const summary =
     clusters.length > 1
       ? legacySummary({ ticket, mastersEntry: ZERO_DIGEST, replyDigest, reads: [], writes, serial, links })
-      : encodeSummary({ terms: ticket, serial, links, manifest: [wish, ...more].map(entryOf) }, ZERO_DIGEST);
+      : encodeSummary({ terms: ticket, serial, links, manifest: [spec, ...more].map(entryOf) }, ZERO_DIGEST);
   const digest = digestSummary(nodeHasher, summary);
   return { digest, requestId, attempt, replyDigest, summary, change: toMasterChange({ digest, summary }) };
 }

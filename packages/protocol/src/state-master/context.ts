@@ -59,9 +59,9 @@ export class MasterContext {
 /** Timeouts, intervals and limits of the primary. Times are in milliseconds. */
 export const MASTER_TIMES = {
   /** Minimum interval between checks of pending work. */
-  dutyMs: 20,
+  maintenanceMs: 20,
   /** Interval when no work is pending and only heartbeats to followers are due. */
-  idleDutyMs: 100,
+  idleMaintenanceMs: 100,
   /** Verified changes gathered into one command for at most this long. */
   verifyBatchMs: 10,
   promiseResendMs: 100,

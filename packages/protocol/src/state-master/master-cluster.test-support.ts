@@ -69,13 +69,13 @@ export class ScriptedMember {
     const { now } = this.#cluster;
     if (now >= this.#heardAt + 300) {
       this.#heardAt = now;
-      this.#tellMasters({ kind: "follow", after: this.appliedThrough, restarted: false });
+      this.#sendToMasters({ kind: "follow", after: this.appliedThrough, restarted: false });
     }
     if (this.held.length === 0 || now < this.#reportAt) return;
     this.#reportAt = now + 200;
     const notPassed = this.tests ? [] : undefined;
     const changes = this.held.map(({ summary, digest }) => ({ digest, summary, durable: true, notPassed }));
-    this.#tellMasters({ kind: "report", changes });
+    this.#sendToMasters({ kind: "report", changes });
   }
 
   receive(from: ServerName, message: ToStateReplica): void {
@@ -88,12 +88,12 @@ export class ScriptedMember {
       this.promisedEpoch = Math.max(this.promisedEpoch, message.epoch);
       const { epoch, clusters } = message;
       const undecided = this.held.map(({ summary }) => summary);
-      this.#tell(from, { kind: "promised", epoch, clusters, undecided, appliedThrough: this.appliedThrough });
+      this.#send(from, { kind: "promised", epoch, clusters, undecided, appliedThrough: this.appliedThrough });
     } else if (message.kind === "fence") {
       const { requestId, home } = message;
       const hasRecord = this.held.some(({ change }) => change.manifest.some((entry) => entry.requestId === requestId));
       if (!hasRecord) this.fenced.add(requestId);
-      this.#tell(from, { kind: "fenced", requestId, home, hasRecord });
+      this.#send(from, { kind: "fenced", requestId, home, hasRecord });
     } else if (message.kind === "reported") {
       for (const digest of message.digests) this.acknowledged.add(digest);
     }
@@ -113,12 +113,12 @@ export class ScriptedMember {
     }
   }
 
-  #tell(master: ServerName, message: ToStateMaster): void {
+  #send(master: ServerName, message: ToStateMaster): void {
     this.#cluster.transmit({ component: "state-replica", server: this.server }, master, message);
   }
 
-  #tellMasters(message: ToStateMaster): void {
-    for (const master of MASTERS) this.#tell(master, message);
+  #sendToMasters(message: ToStateMaster): void {
+    for (const master of MASTERS) this.#send(master, message);
   }
 }
 
@@ -200,16 +200,16 @@ export class MasterCluster {
   restoreDatabase(server: ServerName, rows: number): void {
     const host = this.masters.get(server) as MasterHost;
     host.database = host.database.slice(0, rows);
-    this.#tellDatabase(host);
+    this.#notifyDatabase(host);
   }
 
   stopDatabase(server: ServerName): void {
     const host = this.masters.get(server) as MasterHost;
     host.isDatabaseUp = false;
-    this.#tellDatabase(host);
+    this.#notifyDatabase(host);
   }
 
-  #tellDatabase(host: MasterHost): void {
+  #notifyDatabase(host: MasterHost): void {
     const appliedThrough = host.isDatabaseUp ? (host.database.at(-1)?.slot ?? 0) : undefined;
     if (host.core) this.#step(host, { kind: "database", now: this.now, wall: this.now, appliedThrough });
   }
@@ -225,7 +225,7 @@ export class MasterCluster {
       host.database.push(...peer.database.filter(({ slot }) => slot > last()).slice(0, 8));
     }
     for (const row of host.applied) if (row.previous === last()) host.database.push(row);
-    this.#tellDatabase(host);
+    this.#notifyDatabase(host);
   }
 
   #lookUp(host: MasterHost, { to, after, limit }: Extract<StateMasterEffect, { kind: "lookupSlots" }>): void {
@@ -327,14 +327,14 @@ export class MasterCluster {
   // ---- queries for tests ----
 
   /** Opens an epoch for everything with the usual holder and members, and waits for its settlement. */
-  openEpoch(wish: { readonly holder?: string; readonly epochMax?: number } = {}): number {
+  openEpoch(spec: { readonly holder?: string; readonly epochMax?: number } = {}): number {
     const before = this.settledEpoch();
     const ask = () =>
       this.fromRegulator({
         kind: "requestEpoch",
         clusters: [{ from: 0, to: 1023 }],
-        epochMax: wish.epochMax ?? before,
-        holder: wish.holder ?? HOLDER,
+        epochMax: spec.epochMax ?? before,
+        holder: spec.holder ?? HOLDER,
         members: MEMBERS,
         faultsTolerated: 1,
         invalid: [],

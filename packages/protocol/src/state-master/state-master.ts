@@ -72,7 +72,7 @@ class StateMasterCore implements StateMaster {
   #isStarted = false;
   #isPrimary = false;
   #term = 0;
-  #lastDuty: Instant = { now: 0, wall: 0 };
+  #lastMaintenance: Instant = { now: 0, wall: 0 };
   #effects: StateMasterEffect[] = [];
 
   constructor({ hasher, random }: StateMasterDependencies, configuration: StateMasterConfiguration) {
@@ -151,7 +151,7 @@ class StateMasterCore implements StateMaster {
 
   get wakeAt(): number {
     if (!this.#isPrimary) return this.#paxos.wakeAt;
-    return Math.min(this.#paxos.wakeAt, this.#primary.flushAt, this.#nextDutyAt());
+    return Math.min(this.#paxos.wakeAt, this.#primary.flushAt, this.#nextMaintenanceAt());
   }
 
   get isPrimary(): boolean {
@@ -369,7 +369,7 @@ class StateMasterCore implements StateMaster {
     this.#term = term;
     this.#primary.reset();
     if (!isLeader) return;
-    this.#lastDuty = this.#context.instant;
+    this.#lastMaintenance = this.#context.instant;
     this.#followers.takeOver(this.primary);
     this.#primary.applied([]);
   }
@@ -379,8 +379,8 @@ class StateMasterCore implements StateMaster {
       this.#followers.push(this.primary, before);
       this.#primary.applied(commands);
     }
-    if (this.#context.now >= this.#nextDutyAt()) {
-      this.#lastDuty = this.#context.instant;
+    if (this.#context.now >= this.#nextMaintenanceAt()) {
+      this.#lastMaintenance = this.#context.instant;
       this.#followers.run(this.primary);
       this.#primary.run();
     }
@@ -388,9 +388,9 @@ class StateMasterCore implements StateMaster {
     this.#primary.flush();
   }
 
-  #nextDutyAt(): number {
-    const last = this.#lastDuty;
+  #nextMaintenanceAt(): number {
+    const last = this.#lastMaintenance;
     const isResting = this.#paxos.isResting && !this.#primary.isWaiting && !this.#followers.isAnyBehind;
-    return isResting ? nextBeat(last, MASTER_TIMES.restingHeartbeatMs) : last.now + this.#primary.dutyMs;
+    return isResting ? nextBeat(last, MASTER_TIMES.restingHeartbeatMs) : last.now + this.#primary.maintenanceMs;
   }
 }

@@ -29,7 +29,7 @@ import type {
 } from "../core.ts";
 import type { BuildPlan, BuildResult } from "./horizon/snapshot-builder.ts";
 import type { AccessLog } from "./reads/accesses.ts";
-import type { SweepNews, SweepOrder } from "./scrub/sweep-reader.ts";
+import type { SweepEvent, SweepOrder } from "./scrub/sweep-reader.ts";
 import type { JournalBase } from "./storage/snapshot.ts";
 import type { ByteRange, SnapshotVersion } from "./storage/snapshot-format.ts";
 
@@ -112,7 +112,7 @@ export type StateReplicaInput =
   | (Instant & ApplicationLoadedInput)
   | (Instant & MastersInput)
   /** A result from a scrub's reader. */
-  | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepNews })
+  | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepEvent })
   | (Instant & SnapshotInput);
 
 /**

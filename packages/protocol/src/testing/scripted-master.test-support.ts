@@ -17,7 +17,7 @@ export const SERVERS = ["execution-server-1", "execution-server-2"] as const;
 const EVERYTHING = [{ from: 0, to: 1023 }];
 
 /** What the master needs from its test network. */
-export interface MasterRoom {
+export interface MasterNetwork {
   transmit(from: string, to: string, message: AnyMessage): void;
   later(delay: number, run: () => void): void;
   /** Something was decided. */
@@ -47,23 +47,23 @@ export class ScriptedMaster {
   holder: string = SERVERS[0];
   readonly #reports = new Map<Digest, Report>();
   #promises = new Map<string, readonly DigestedSummary[]>();
-  readonly #room: MasterRoom;
+  readonly #network: MasterNetwork;
 
-  constructor(room: MasterRoom) {
-    this.#room = room;
+  constructor(network: MasterNetwork) {
+    this.#network = network;
     this.decide(primaryRegulator);
   }
 
   decide(...decisions: Decision[]): void {
     this.slots.push({ slot: this.slots.length + 1, at: 0, decisions });
     for (const member of MEMBERS) this.stream(member, this.slots.length - 1);
-    this.#room.regulate();
+    this.#network.regulate();
   }
 
   stream(member: string, after: number): void {
     const slots = this.slots.slice(after, after + 20);
     const through = after + slots.length;
-    this.#room.transmit(MASTER, member, { kind: "stream", after, through, slots, primary: MASTER });
+    this.#network.transmit(MASTER, member, { kind: "stream", after, through, slots, primary: MASTER });
   }
 
   openEpoch(holder: string): void {
@@ -85,8 +85,8 @@ export class ScriptedMaster {
   askPromises(): void {
     if (this.settledEpoch === this.epoch) return;
     for (const member of MEMBERS)
-      this.#room.transmit(MASTER, member, { kind: "promise", epoch: this.epoch, clusters: EVERYTHING });
-    this.#room.later(100, () => this.askPromises());
+      this.#network.transmit(MASTER, member, { kind: "promise", epoch: this.epoch, clusters: EVERYTHING });
+    this.#network.later(100, () => this.askPromises());
   }
 
   receive(from: string, message: ToStateMaster): void {
@@ -99,7 +99,7 @@ export class ScriptedMaster {
         if (notPassed?.length === 0) report.passes.add(from);
       }
       const digests = message.changes.map(({ digest }) => digest);
-      this.#room.transmit(MASTER, from, { kind: "reported", digests });
+      this.#network.transmit(MASTER, from, { kind: "reported", digests });
       this.#verify();
     } else if (message.kind === "promised" && message.epoch === this.epoch && this.settledEpoch !== this.epoch) {
       this.#promises.set(from, message.undecided.map(open));
@@ -163,9 +163,9 @@ export class ScriptedMaster {
       progress = false;
       for (const [digest, summary] of all) {
         const copies = lists.filter((list) => list.has(digest)).length;
-        const isVoid = lists.length - copies >= 2 || this.#isDecided(summary);
+        const isAborted = lists.length - copies >= 2 || this.#isDecided(summary);
         const follows = summary.links.every((link) => (heads.get(link.cluster) ?? "0".repeat(64)) === link.follows);
-        if (isVoid || !follows) continue;
+        if (isAborted || !follows) continue;
         if (copies < 2) return;
         all.delete(digest);
         for (const link of summary.links) heads.set(link.cluster, digest);

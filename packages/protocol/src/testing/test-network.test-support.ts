@@ -67,7 +67,7 @@ interface Request {
 }
 
 /** Replica or execution server; each gets only its own inputs. */
-interface RoomCore {
+interface NetworkCore {
   step(input: never): readonly (StateReplicaEffect | ExecutionServerEffect)[];
   readonly wakeAt: number | undefined;
 }
@@ -82,7 +82,7 @@ export class TestNetwork {
   readonly released = new Map<string, Digest>();
   requests: Request[] = [];
   #queue: Pending[] = [];
-  readonly #cores = new Map<string, RoomCore>();
+  readonly #cores = new Map<string, NetworkCore>();
   readonly #lives = new Map<string, number>();
   readonly #lossRate: number;
   readonly #candidates = new Map<string, { readonly answer: Answer; readonly passed: Map<string, boolean> }>();
@@ -150,7 +150,7 @@ export class TestNetwork {
     this.#start(server, core, { kind: "start", durable: [], now: this.now, wall: this.now });
   }
 
-  #start(server: string, core: RoomCore, input: unknown): void {
+  #start(server: string, core: NetworkCore, input: unknown): void {
     this.#lives.set(server, (this.#lives.get(server) ?? 0) + 1);
     this.#cores.set(server, core);
     this.#perform(server, core.step(input as never));

@@ -47,7 +47,7 @@ interface SmallState {
 /**
  * State that also grows without journal records, so a replay may recover less. It only makes the regulator stricter.
  */
-interface CarefulState {
+interface CautionState {
   readonly orders: readonly string[];
   readonly discarded: readonly string[];
   readonly quota: ReturnType<RegulatorState["lifecycle"]["quota"]["export"]>;
@@ -67,7 +67,7 @@ interface Pending {
   readonly attempt: number;
 }
 
-/** The second part is {@link CarefulState} with the ids seen, and any further ones are key tables; see {@link isSameState}. */
+/** The second part is {@link CautionState} with the ids seen, and any further ones are key tables; see {@link isSameState}. */
 export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   const { logs, orders } = regulator;
   const { quarantine } = regulator.attribution;
@@ -94,7 +94,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   writeEntries<Pending>(writer, pending);
   logs.saveVerified(writer);
   writeEntries(writer, logs.allMalformed());
-  const careful: CarefulState = {
+  const careful: CautionState = {
     orders: [...orders],
     discarded: regulator.leases.servers.discarded,
     quota: quota.export(),
@@ -143,7 +143,7 @@ export function restoreCheckpoint(
   for (const entry of readEntries<Parameters<typeof logs.restoreMalformed>[0]>(reader)) logs.restoreMalformed(entry);
   reader.end();
   const carefulReader = new ByteReader(memory);
-  const careful = JSON.parse(carefulReader.text()) as CarefulState;
+  const careful = JSON.parse(carefulReader.text()) as CautionState;
   for (const order of careful.orders) regulator.orders.add(order);
   regulator.leases.servers.restoreDiscarded(careful.discarded);
   regulator.lifecycle.quota.restore(careful.quota);
@@ -159,7 +159,7 @@ export function restoreCheckpoint(
   regulator.records = through;
 }
 
-/** Whether two checkpoints hold the same state, ignoring {@link CarefulState} and the key tables. */
+/** Whether two checkpoints hold the same state, ignoring {@link CautionState} and the key tables. */
 export function isSameState(one: Checkpoint, other: Checkpoint): boolean {
   const [left, right] = [one.parts[0], other.parts[0]];
   assert(left && right, "a checkpoint has two parts");

@@ -82,9 +82,7 @@ export function createRegulatorState(
     }),
     learning: createLearningState(),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
-    admission: createAdmissionState(
-      dependencies.compileExpression,
-    ),
+    admission: createAdmissionState(dependencies.compileExpression),
     orders: new Set(),
     started: false,
   };

@@ -59,7 +59,7 @@ export class ByteWriter {
   }
 
   /** Reserves `bytes` more bytes and returns their offset. */
-  #room(bytes: number): number {
+  #reserve(bytes: number): number {
     if (this.#at + bytes > this.#end) this.#grow(bytes);
     const at = this.#at;
     this.#at = at + bytes;
@@ -84,13 +84,13 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    const at = this.#room(1);
+    const at = this.#reserve(1);
     this.#bytes[at] = value;
     return this;
   }
 
   u32(value: number): this {
-    const at = this.#room(4);
+    const at = this.#reserve(4);
     this.#view.setUint32(at, value);
     return this;
   }
@@ -98,14 +98,14 @@ export class ByteWriter {
   /** Non-negative safe integer as 8 bytes. */
   integer(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a non-negative safe integer: ${value}`);
-    const at = this.#room(8);
+    const at = this.#reserve(8);
     this.#view.setUint32(at, Math.floor(value / 0x1_0000_0000));
     this.#view.setUint32(at + 4, value >>> 0);
     return this;
   }
 
   text(value: string): this {
-    const at = this.#room(4 + value.length * 3);
+    const at = this.#reserve(4 + value.length * 3);
     const written = this.#writeShort(value, at + 4) ?? this.#encode(value, at + 4);
     this.#view.setUint32(at, written);
     this.#at = at + 4 + written;
@@ -135,14 +135,14 @@ export class ByteWriter {
 
   /** Appends already encoded bytes, without a length prefix. */
   raw(value: Uint8Array): this {
-    const at = this.#room(value.length);
+    const at = this.#reserve(value.length);
     this.#bytes.set(value, at);
     return this;
   }
 
   /** 64 hexadecimal digits as 32 raw bytes, without a length. */
   digest(value: string): this {
-    const at = this.#room(DIGEST_BYTES);
+    const at = this.#reserve(DIGEST_BYTES);
     if (!putDigest(this.#bytes, at, value)) throw new RangeError("not a lower-case hexadecimal digest");
     return this;
   }

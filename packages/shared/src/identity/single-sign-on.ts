@@ -32,14 +32,14 @@ interface Mapping {
 }
 
 const isWhole = ({ claim, roles: given }: Mapping) => (claim === undefined) === (Object.keys(given ?? {}).length === 0);
-const wholeMapping = {
+const fullMapping = {
   path: ["roles"],
   message: "set both a claim and a role for at least one of its values, or neither",
 };
 
-export const singleSignOnSchema = provider.refine(isWhole, wholeMapping);
+export const singleSignOnSchema = provider.refine(isWhole, fullMapping);
 /** Settings as submitted. The secret may be omitted to keep the current one. */
-export const newSingleSignOnSchema = provider.partial({ secret: true }).refine(isWhole, wholeMapping);
+export const newSingleSignOnSchema = provider.partial({ secret: true }).refine(isWhole, fullMapping);
 
 export type SingleSignOnSettings = z.infer<typeof singleSignOnSchema>;
 

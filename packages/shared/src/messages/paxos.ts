@@ -11,7 +11,7 @@ export interface Ballot {
  * A voting master. `identity` identifies its journal: a server that lost its journal has a new identity and counts as a
  * different master. A voter ID (`seat`) is never reused, so two journals never propose under one ballot.
  */
-export interface MasterSeat {
+export interface MasterVoter {
   readonly server: ServerName;
   readonly identity: string;
   readonly seat: number;
@@ -19,7 +19,7 @@ export interface MasterSeat {
 
 /** The voters. Applies to the slots after the one that decided it; the first membership comes from the settings. */
 export interface MasterMembership {
-  readonly seats: readonly MasterSeat[];
+  readonly seats: readonly MasterVoter[];
   readonly nextSeat: number;
 }
 

@@ -37,7 +37,7 @@ export interface Response {
   readonly replyText: string;
 }
 
-export interface ClientSurroundings {
+export interface ClientDependencies {
   readonly now: () => number;
   readonly later: (delayMs: number, run: () => void) => void;
   /** Sends to the regulator; the answer comes through {@link SimulatedClient.answered} with the exchange. */
@@ -55,20 +55,20 @@ export class SimulatedClient {
   readonly history: ClientOperation[] = [];
   readonly #plan: ClientPlan;
   readonly #random: SeededRandom;
-  readonly #surroundings: ClientSurroundings;
+  readonly #dependencies: ClientDependencies;
   #current: ClientOperation | undefined;
   #exchange = "";
   #exchanges = 0;
   #remaining: number;
   readonly #attacks: BankOperation[];
 
-  constructor(plan: ClientPlan, address: string, random: SeededRandom, surroundings: ClientSurroundings) {
+  constructor(plan: ClientPlan, address: string, random: SeededRandom, dependencies: ClientDependencies) {
     this.name = plan.name;
     this.principal = plan.principal ?? plan.name;
     this.address = address;
     this.#plan = plan;
     this.#random = random;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#remaining = plan.operations;
     this.#attacks = [...plan.attacks];
   }
@@ -92,20 +92,20 @@ export class SimulatedClient {
 
   #nextAfter(delayMs: number): void {
     const { beatMs } = this.#plan;
-    const now = this.#surroundings.now();
+    const now = this.#dependencies.now();
     const waitMs = beatMs ? Math.ceil((now + delayMs) / beatMs) * beatMs - now : delayMs;
-    this.#surroundings.later(waitMs, () => this.#next());
+    this.#dependencies.later(waitMs, () => this.#next());
   }
 
   #next(): void {
     if (this.#remaining === 0) return;
-    const waitMs = (this.#plan.script?.[this.history.length]?.notBeforeMs ?? 0) - this.#surroundings.now();
+    const waitMs = (this.#plan.script?.[this.history.length]?.notBeforeMs ?? 0) - this.#dependencies.now();
     if (waitMs > 0) {
-      this.#surroundings.later(waitMs + 1, () => this.#next());
+      this.#dependencies.later(waitMs + 1, () => this.#next());
       return;
     }
     this.#remaining -= 1;
-    const id = this.#surroundings.nextId();
+    const id = this.#dependencies.nextId();
     const scripted = this.#plan.script?.[this.history.length];
     const attackNow = this.#attacks.length > 0 && (this.#remaining < this.#attacks.length || this.#random.chance(0.4));
     const chosen = attackNow ? (this.#attacks.shift() as BankOperation) : this.#honestOperation();
@@ -117,7 +117,7 @@ export class SimulatedClient {
       operation,
       input,
       key: scripted?.key ?? input.stamp,
-      invokedAt: this.#surroundings.now(),
+      invokedAt: this.#dependencies.now(),
       completedAt: undefined,
       status: undefined,
       replyText: undefined,
@@ -134,7 +134,7 @@ export class SimulatedClient {
     if (exchange !== this.#exchange || !current) return;
     if (response.status === 429 || response.status === 503 || response.status === 504) {
       this.#exchange = "";
-      this.#surroundings.later(this.#random.between(10, 60), () => {
+      this.#dependencies.later(this.#random.between(10, 60), () => {
         if (this.#current === current) this.#send();
       });
       return;
@@ -143,12 +143,12 @@ export class SimulatedClient {
     if (response.status === 202) {
       current.held = true;
       this.#exchange = "";
-      this.#surroundings.later(this.#random.between(20, 150), () => {
+      this.#dependencies.later(this.#random.between(20, 150), () => {
         if (this.#current === current) this.#send();
       });
       return;
     }
-    current.completedAt = this.#surroundings.now();
+    current.completedAt = this.#dependencies.now();
     current.status = response.status;
     current.replyText = response.replyText;
     this.#current = undefined;
@@ -161,8 +161,8 @@ export class SimulatedClient {
     current.sent += 1;
     const exchange = `${this.name}/${++this.#exchanges}`;
     this.#exchange = exchange;
-    this.#surroundings.submit(exchange, this, current);
-    this.#surroundings.later(TIMEOUT_MS, () => {
+    this.#dependencies.submit(exchange, this, current);
+    this.#dependencies.later(TIMEOUT_MS, () => {
       if (this.#current === current && this.#exchange === exchange) this.#send();
     });
   }

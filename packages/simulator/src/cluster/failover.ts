@@ -12,7 +12,7 @@ const LACKING_MAX = 40;
 /** The fate of the former primary: killed, alive and unaware, or permanently lost with its disk. */
 export type Former = "killed" | "unaware" | "gone";
 
-export interface FailoverSurroundings {
+export interface FailoverDependencies {
   readonly hosts: ReadonlyMap<ServerName, Host>;
   readonly start: (host: Host) => void;
   readonly later: (delayMs: number, run: () => void) => void;
@@ -22,7 +22,7 @@ export interface FailoverSurroundings {
 export class RegulatorFailover {
   /** The regulator that clients and the manager contact. */
   primary: ServerName = "traffic-regulator-1";
-  readonly #world: FailoverSurroundings;
+  readonly #world: FailoverDependencies;
   readonly #random: SeededRandom;
   /** Epoch of the newest lease. */
   #lease = 0;
@@ -32,13 +32,13 @@ export class RegulatorFailover {
   /** Lease that the next process of a server replaces. */
   readonly #replaces = new Map<ServerName, number>();
 
-  constructor(world: FailoverSurroundings, random: SeededRandom) {
+  constructor(world: FailoverDependencies, random: SeededRandom) {
     this.#world = world;
     this.#random = random;
   }
 
   /** Every regulator without the clients' address is a standby. */
-  standsBy({ component, server }: Host): boolean {
+  isStandby({ component, server }: Host): boolean {
     return component === "traffic-regulator" && (server !== this.primary || this.#gone.has(server));
   }
 

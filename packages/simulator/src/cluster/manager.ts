@@ -16,7 +16,7 @@ const NUMBERS_SKIPPED = 5_000;
 const STRIKES_MAX = 3;
 const DRAIN_MS = 1_000;
 
-export interface ManagerSurroundings {
+export interface ManagerDependencies {
   readonly later: (delayMs: number, run: () => void) => void;
   /** The primary. */
   readonly regulator: () => ServerName;
@@ -56,7 +56,7 @@ export class SimulatedManager {
   #wanted: number;
   /** The number of leading replicas that are skipped when choosing members. */
   #unwanted = 0;
-  readonly #surroundings: ManagerSurroundings;
+  readonly #dependencies: ManagerDependencies;
   readonly #random: SeededRandom;
   readonly #incarnations = new Map<ServerName, string>();
   /** Execution servers that temporarily get no work. */
@@ -68,11 +68,11 @@ export class SimulatedManager {
   /** The sequence number of the latest version activation. */
   #order = 0;
 
-  constructor(plan: ManagerPlan, random: SeededRandom, surroundings: ManagerSurroundings) {
+  constructor(plan: ManagerPlan, random: SeededRandom, dependencies: ManagerDependencies) {
     this.#plan = plan;
     this.#wanted = plan.wantedMembers ?? plan.members.length;
     this.#random = random;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     for (const server of plan.executionServers) this.#incarnations.set(server, `${server}/1`);
   }
 
@@ -83,14 +83,14 @@ export class SimulatedManager {
 
   #repeat(): void {
     this.#configure();
-    this.#surroundings.later(200, () => this.#repeat());
+    this.#dependencies.later(200, () => this.#repeat());
   }
 
   /** Upgrades and rolls back repeatedly, regardless of other faults. */
   #chooseLater(): void {
-    this.#surroundings.later(this.#random.between(100, 900), () => {
+    this.#dependencies.later(this.#random.between(100, 900), () => {
       this.#order += 1;
-      this.#surroundings.versionChosen();
+      this.#dependencies.versionChosen();
       this.#configure();
       this.#chooseLater();
     });
@@ -116,7 +116,7 @@ export class SimulatedManager {
     for (const { number, fact } of message.facts) {
       if (number !== this.#factsThrough + 1 && number < this.#factsThrough + NUMBERS_SKIPPED) continue;
       this.#factsThrough = number;
-      this.#surroundings.fact(fact);
+      this.#dependencies.fact(fact);
       if (fact.kind === "quarantined" && fact.state === "held") this.#decide(fact.requestId);
       if (fact.kind === "discardServer" && this.#incarnations.get(fact.server) === fact.incarnation)
         this.#restart(fact.server);
@@ -132,7 +132,7 @@ export class SimulatedManager {
     if (strikes.size >= STRIKES_MAX || strikes.has(incarnation)) return;
     this.#strikes.set(accused, strikes.add(incarnation));
     if (this.#withheld.size + 1 < this.#incarnations.size) this.withhold(server, DRAIN_MS);
-    this.#surroundings.later(DRAIN_MS, () => {
+    this.#dependencies.later(DRAIN_MS, () => {
       if (this.#incarnations.get(server) === incarnation) this.executionServerDied(server);
     });
   }
@@ -141,8 +141,8 @@ export class SimulatedManager {
   #decide(requestId: RequestId): void {
     const random = this.#random.fork(`decision about ${requestId}`);
     const order = (name: string, kind: "release" | "confirm", delayMs: number): void =>
-      this.#surroundings.later(delayMs, () => {
-        if (kind === "release") this.#surroundings.releases(requestId);
+      this.#dependencies.later(delayMs, () => {
+        if (kind === "release") this.#dependencies.releases(requestId);
         const action = kind === "release" ? { kind, requestId, rerun: false } : { kind, requestId };
         this.#sendToRegulator({ kind: "quarantineOrder", order: `${name}/${requestId}`, action });
       });
@@ -157,7 +157,7 @@ export class SimulatedManager {
   executionServerDied(server: ServerName): void {
     const incarnation = this.#incarnations.get(server);
     if (incarnation === undefined) return;
-    this.#surroundings.later(this.#random.between(2, 40), () => {
+    this.#dependencies.later(this.#random.between(2, 40), () => {
       this.#sendToRegulator({ kind: "serverGone", server, incarnation, cause: "killed" });
     });
     this.#restart(server);
@@ -168,7 +168,7 @@ export class SimulatedManager {
     if (this.#withheld.has(server)) return;
     this.#withheld.add(server);
     this.#configure();
-    this.#surroundings.later(forMs, () => {
+    this.#dependencies.later(forMs, () => {
       this.#withheld.delete(server);
       this.#configure();
     });
@@ -177,7 +177,7 @@ export class SimulatedManager {
   #restart(server: ServerName): void {
     this.#incarnations.delete(server);
     this.#configure();
-    this.#surroundings.replace(server, this.#random.between(30, 250), (incarnation) => {
+    this.#dependencies.replace(server, this.#random.between(30, 250), (incarnation) => {
       this.#incarnations.set(server, incarnation);
       this.#configure();
     });
@@ -193,11 +193,11 @@ export class SimulatedManager {
   /** Sends the desired set of voting masters once. */
   wantMasters(masters: readonly ServerName[]): void {
     for (const master of this.#plan.masters)
-      this.#surroundings.send(master, "state-master", { kind: "changeMasters", masters });
+      this.#dependencies.send(master, "state-master", { kind: "changeMasters", masters });
   }
 
   #sendToRegulator(message: AnyMessage): void {
-    this.#surroundings.send(this.#surroundings.regulator(), "traffic-regulator", message);
+    this.#dependencies.send(this.#dependencies.regulator(), "traffic-regulator", message);
   }
 
   #configure(): void {

@@ -34,17 +34,17 @@ const WORK_MS_MAX = 25;
 /** The poll interval, as in a real master's driver. */
 const POLL_MS = 250;
 /** Rows this much older than the newest are reduced (docs/internals/adr/0022-reduced-metadata.md). */
-const WHOLE_MS = 1_000;
+const IN_SYNC_MS = 1_000;
 
 const isNeeded = (decision: Decision): boolean => decision.kind !== "verified" || !decision.readOnly;
 
 export class MasterDatabases {
   readonly #databases = new Map<ServerName, Database>();
-  readonly #surroundings: DatabaseSurroundings;
+  readonly #dependencies: DatabaseSurroundings;
   readonly #random: SeededRandom;
 
-  constructor(surroundings: DatabaseSurroundings, random: SeededRandom) {
-    this.#surroundings = surroundings;
+  constructor(dependencies: DatabaseSurroundings, random: SeededRandom) {
+    this.#dependencies = dependencies;
     this.#random = random;
   }
 
@@ -65,7 +65,7 @@ export class MasterDatabases {
     const database = this.#of(server);
     database.isUp = false;
     this.#workLater(server, database);
-    this.#surroundings.later(forMs, () => {
+    this.#dependencies.later(forMs, () => {
       const kept = { whole: 1, empty: 0, old: this.#random.between(0, 1) }[comesBack];
       database.rows = database.rows.slice(0, Math.floor(database.rows.length * kept));
       database.isUp = true;
@@ -80,19 +80,19 @@ export class MasterDatabases {
   }
 
   lookUp(server: ServerName, { to, after, limit }: Lookup): void {
-    this.#surroundings.later(this.#random.between(0.5, 5), () => {
+    this.#dependencies.later(this.#random.between(0.5, 5), () => {
       const { rows, isUp } = this.#of(server);
-      const prunedThrough = this.#surroundings.horizon(server);
+      const prunedThrough = this.#dependencies.horizon(server);
       const found = rows.filter(({ slot }) => slot > Math.max(after, prunedThrough)).slice(0, limit);
-      const wholeFrom = (rows.at(-1)?.at ?? 0) - WHOLE_MS;
+      const inSyncFrom = (rows.at(-1)?.at ?? 0) - IN_SYNC_MS;
       const slots = found
         .map(({ slot, at, decisions }) => ({
           slot,
           at,
-          decisions: at < wholeFrom ? decisions.filter(isNeeded) : decisions,
+          decisions: at < inSyncFrom ? decisions.filter(isNeeded) : decisions,
         }))
         .filter(({ decisions }) => decisions.length > 0);
-      this.#surroundings.deliver(server, {
+      this.#dependencies.deliver(server, {
         kind: "slotsFound",
         to,
         after,
@@ -106,22 +106,22 @@ export class MasterDatabases {
     if (known) return known;
     const database: Database = { rows: [], queue: [], isUp: true, isWorking: false };
     this.#databases.set(server, database);
-    this.#lookLater(server, database);
+    this.#pollLater(server, database);
     return database;
   }
 
   /** Polls, because a state installed from a snapshot emits no rows that would trigger copying the earlier ones. */
-  #lookLater(server: ServerName, database: Database): void {
-    this.#surroundings.later(POLL_MS, () => {
-      if ((database.rows.at(-1)?.slot ?? 0) < this.#surroundings.rowsAfter(server)) this.#workLater(server, database);
-      this.#lookLater(server, database);
+  #pollLater(server: ServerName, database: Database): void {
+    this.#dependencies.later(POLL_MS, () => {
+      if ((database.rows.at(-1)?.slot ?? 0) < this.#dependencies.rowsAfter(server)) this.#workLater(server, database);
+      this.#pollLater(server, database);
     });
   }
 
   #workLater(server: ServerName, database: Database): void {
     if (database.isWorking) return;
     database.isWorking = true;
-    this.#surroundings.later(this.#random.between(1, WORK_MS_MAX), () => {
+    this.#dependencies.later(this.#random.between(1, WORK_MS_MAX), () => {
       database.isWorking = false;
       this.#work(server, database);
     });
@@ -129,17 +129,17 @@ export class MasterDatabases {
 
   #work(server: ServerName, database: Database): void {
     if (!database.isUp) {
-      this.#surroundings.deliver(server, { kind: "database", appliedThrough: undefined });
+      this.#dependencies.deliver(server, { kind: "database", appliedThrough: undefined });
       return;
     }
     const last = (): Slot => database.rows.at(-1)?.slot ?? 0;
     database.queue = database.queue.filter(({ slot }) => slot > last());
     const [next] = database.queue;
-    if (last() < Math.max(next?.previous ?? 0, this.#surroundings.rowsAfter(server))) this.#copy(database, last());
+    if (last() < Math.max(next?.previous ?? 0, this.#dependencies.rowsAfter(server))) this.#copy(database, last());
     for (const row of database.queue.slice(0, BATCH_MAX)) if (row.previous === last()) database.rows.push(row);
     database.queue = database.queue.filter(({ slot }) => slot > last());
-    this.#surroundings.deliver(server, { kind: "database", appliedThrough: last() });
-    if (database.queue.length > 0 || last() < this.#surroundings.rowsAfter(server)) this.#workLater(server, database);
+    this.#dependencies.deliver(server, { kind: "database", appliedThrough: last() });
+    if (database.queue.length > 0 || last() < this.#dependencies.rowsAfter(server)) this.#workLater(server, database);
   }
 
   #copy(database: Database, after: Slot): void {

@@ -13,7 +13,7 @@ const ROUND_MS = 60;
 /** Exceeds the difference between any two hosts' clocks. */
 const MARGIN_MS = 100;
 
-interface RetentionSurroundings {
+interface RetentionDependencies {
   readonly now: () => number;
   readonly later: (delayMs: number, run: () => void) => void;
   readonly clients: () => readonly SimulatedClient[];
@@ -22,15 +22,15 @@ interface RetentionSurroundings {
 
 export class SimulatedRetention {
   readonly #maxAgeMs: number;
-  readonly #world: RetentionSurroundings;
+  readonly #world: RetentionDependencies;
   #status: RetentionStatus | undefined;
   /** When each mark was first reported, in virtual time. */
   readonly #seenAt = new Map<Slot, number>();
 
-  constructor(maxAgeMs: number, surroundings: RetentionSurroundings) {
+  constructor(maxAgeMs: number, dependencies: RetentionDependencies) {
     this.#maxAgeMs = maxAgeMs;
-    this.#world = surroundings;
-    surroundings.later(ROUND_MS, () => this.#round());
+    this.#world = dependencies;
+    dependencies.later(ROUND_MS, () => this.#round());
   }
 
   receive(message: AnyMessage): void {

@@ -4,7 +4,7 @@ import type { FaultEvent, FaultPlan, Stage } from "./faults.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Network } from "../runtime/network.ts";
 
-export interface InjectorSurroundings {
+export interface InjectorDependencies {
   readonly network: Network;
   readonly hosts: ReadonlyMap<ServerName, Host>;
   readonly later: (delayMs: number, run: () => void) => void;
@@ -29,10 +29,10 @@ type Of<Kind extends FaultEvent["kind"]> = Extract<FaultEvent, { kind: Kind }>;
 const ORDER_REPEAT_MS = 40;
 
 export class FaultInjector {
-  readonly #world: InjectorSurroundings;
+  readonly #world: InjectorDependencies;
 
-  constructor(surroundings: InjectorSurroundings) {
-    this.#world = surroundings;
+  constructor(dependencies: InjectorDependencies) {
+    this.#world = dependencies;
   }
 
   schedule(plan: FaultPlan): void {

@@ -24,7 +24,7 @@ export class Intruders {
   readonly #count: (kind: string) => void;
   readonly #captured = new Set<ServerName>();
   /** The behaviours that actually occurred in each compromised process. */
-  readonly #deeds: Set<string>[] = [];
+  readonly #actions: Set<string>[] = [];
   readonly #adversaries = new Map<ServerName, Adversary>();
   readonly #loot = new Map<ServerName, Map<string, string>>();
 
@@ -43,7 +43,7 @@ export class Intruders {
     if (factories.length === 0) return undefined;
     if (factories.length > 1) this.#count("byzantine:several-at-once");
     const done = new Set<string>();
-    this.#deeds.push(done);
+    this.#actions.push(done);
     const credit = (id: string): void => {
       done.add(id);
       this.#count(`byzantine:${id}`);
@@ -72,7 +72,7 @@ export class Intruders {
   /** The number of processes for each set of behaviours that occurred together, such as "A1+A4". */
   get compositions(): FaultCounts {
     const counts: FaultCounts = {};
-    for (const done of this.#deeds) {
+    for (const done of this.#actions) {
       const name = [...done].sort().join("+");
       if (name !== "") counts[name] = (counts[name] ?? 0) + 1;
     }
@@ -106,7 +106,7 @@ export class Intruders {
   }
 
   /** The messages that the process receives instead of this one. */
-  hear(at: ServerName, from: ServerName, message: AnyMessage): readonly AnyMessage[] {
+  observe(at: ServerName, from: ServerName, message: AnyMessage): readonly AnyMessage[] {
     return this.#adversaries.get(at)?.bendArrival?.(from, message) ?? [message];
   }
 }

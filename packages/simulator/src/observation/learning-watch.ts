@@ -17,7 +17,7 @@ export class LearningWatch implements LearningRecord {
   readonly blockedFor = new Set<string>();
   readonly inSharedWorker = new Set<string>();
 
-  hear(fact: RegulatorFact, now: number): void {
+  observe(fact: RegulatorFact, now: number): void {
     if (fact.kind === "signatureChanged" && !this.learnedAt.has(fact.operation))
       this.learnedAt.set(fact.operation, now);
     else if (fact.kind === "hostBlocked" && fact.requestId) this.blockedFor.add(fact.requestId);

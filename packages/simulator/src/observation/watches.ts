@@ -26,7 +26,7 @@ export class ClientWatches {
   reported(fact: RegulatorFact, now: number): void {
     this.#bystanders.reported(fact);
     this.#failures.reported(fact);
-    this.learning.hear(fact, now);
+    this.learning.observe(fact, now);
   }
 
   published(fact: PublishedFact): void {

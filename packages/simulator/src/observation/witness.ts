@@ -27,7 +27,7 @@ export interface WitnessedDisk {
 
 export class Witness {
   /** The rows that each incarnation of a master ("state-master-1/2") emitted, in order. */
-  readonly #told = new Map<string, ApplyEffect[]>();
+  readonly #reported = new Map<string, ApplyEffect[]>();
   /** Slot → the first row that any master emitted for it. */
   readonly #rows = new Map<Slot, ApplyEffect>();
   readonly releases: Release[] = [];
@@ -70,7 +70,7 @@ export class Witness {
   }
 
   /** Records a regulator event about an execution server that was never compromised. */
-  toldOfInnocent(fact: RegulatorFact): void {
+  reportedInnocent(fact: RegulatorFact): void {
     if (fact.kind === "misbehaviour") this.accusations.push(fact);
     if (fact.kind === "discardServer") this.#discardedFor.set(`${fact.server} ${fact.incarnation}`, fact.detector);
     if (fact.kind !== "serverConvicted") return;
@@ -82,11 +82,11 @@ export class Witness {
   }
 
   masterStarted(life: string): void {
-    this.#told.set(life, []);
+    this.#reported.set(life, []);
   }
 
   applied(life: string, row: ApplyEffect): void {
-    this.#told.get(life)?.push(row);
+    this.#reported.get(life)?.push(row);
     this.#decidedThrough = Math.max(this.#decidedThrough, row.slot);
     if (!this.#rows.has(row.slot)) this.#rows.set(row.slot, row);
     for (const decision of row.decisions) {
@@ -102,9 +102,9 @@ export class Witness {
 
   /** The decisions that each incarnation of a master ("state-master-1/2") applied, in order. */
   get decisions(): Map<string, SlotDecisions[]> {
-    const complete = [...this.#told].map(([life, told]) => [
+    const complete = [...this.#reported].map(([life, reported]) => [
       life,
-      this.#completed(told).map(({ slot, at, decisions }) => ({ slot, at, decisions })),
+      this.#completed(reported).map(({ slot, at, decisions }) => ({ slot, at, decisions })),
     ]);
     return new Map(complete as [string, SlotDecisions[]][]);
   }
@@ -112,14 +112,17 @@ export class Witness {
   /** The rows that each incarnation of a master would have in its database. */
   get versionRows(): Map<string, VersionRow[]> {
     return new Map(
-      [...this.#told].map(([life, told]) => [life, this.#completed(told).flatMap(({ rows }) => rows.versions)]),
+      [...this.#reported].map(([life, reported]) => [
+        life,
+        this.#completed(reported).flatMap(({ rows }) => rows.versions),
+      ]),
     );
   }
 
   /** An incarnation that started from a checkpoint or snapshot continues after rows that other processes emitted. */
-  #completed(told: readonly ApplyEffect[]): ApplyEffect[] {
+  #completed(reported: readonly ApplyEffect[]): ApplyEffect[] {
     const all: ApplyEffect[] = [];
-    for (const row of told) {
+    for (const row of reported) {
       const missing: ApplyEffect[] = [];
       for (let slot = row.previous; slot > (all.at(-1)?.slot ?? 0); ) {
         const known = this.#rows.get(slot);
@@ -155,16 +158,16 @@ export class Witness {
 
   /** Records the evidence that supports a reply at the moment of its release. */
   released(requestId: RequestId, status: number, bodyText: string, at: number): void {
-    const told = digestReply(this.#hasher, composeReply(status, bodyText));
+    const reported = digestReply(this.#hasher, composeReply(status, bodyText));
     const bearers = new Map<Digest, StoredChange>();
     for (const { server } of this.#readDisks())
       for (const change of this.#changesOf(server, requestId))
-        if (change.replyDigest === told) bearers.set(change.digest, change);
+        if (change.replyDigest === reported) bearers.set(change.digest, change);
     const changes = [...bearers].map(([digest, { record }]) =>
       this.#evidenceOf(digest, record.ticket.body, record.links, this.#holdersOf(digest)),
     );
     for (const { summary, replyDigest, confirmedBy } of this.reads.of(requestId))
-      if (replyDigest === told)
+      if (replyDigest === reported)
         changes.push(this.#evidenceOf(summary.digest, summary.terms, summary.links, new Set(confirmedBy)));
     this.releases.push({ requestId, at, changes });
   }

@@ -6,7 +6,7 @@
 import type { Checkpoint, JournalBase, RecordNumber } from "@redoubt/protocol";
 import { canonical } from "../bank.ts";
 import type { SeededRandom } from "../random.ts";
-import { SnapshotShelf } from "./snapshot-shelf.ts";
+import { SnapshotStore } from "./snapshot-store.ts";
 
 /** Written records are synced at the latest after this time (docs/internals/protocol.md §3, `written`). */
 const WRITTEN_FOR_MS = 50;
@@ -16,7 +16,7 @@ const CHECKPOINTS_MAX = 3;
 export class Disk {
   /** Includes those that a replica has dropped, which only checkers may look at. */
   readonly records: unknown[] = [];
-  readonly shelf = new SnapshotShelf();
+  readonly shelf = new SnapshotStore();
   /** A replica has dropped the records before this one. */
   #droppedBefore: RecordNumber = 0;
   /** How many disks there were before this one. */

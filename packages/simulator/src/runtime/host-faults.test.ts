@@ -35,13 +35,13 @@ test("a wall clock jumps and drifts while the monotonic one runs on, until it is
       wakeAt: undefined,
     }),
   };
-  const surroundings = {
+  const dependencies = {
     now: () => time.now,
     later: (delay: number, run: () => void) => time.later(delay, run),
     send: () => undefined,
     perform: () => undefined,
   };
-  const host = new Host(plan, surroundings, seededRandom(1));
+  const host = new Host(plan, dependencies, seededRandom(1));
   host.start();
   host.disturbClock(3_600_000, 0.1);
   host.deliver({ kind: "tick" });

@@ -103,13 +103,13 @@ function checkpointedHost(seed: number) {
       };
     },
   };
-  const surroundings = {
+  const dependencies = {
     now: () => time.now,
     later: (delay: number, run: () => void) => time.later(delay, run),
     send: () => undefined,
     perform: () => undefined,
   };
-  const host = new Host(plan, surroundings, seededRandom(seed));
+  const host = new Host(plan, dependencies, seededRandom(seed));
   host.start();
   const act = (...effects: HostEffect[]) => host.deliver({ kind: "act", effects } as { kind: string });
   const rest = () => time.runUntil(time.now + 100, () => false);

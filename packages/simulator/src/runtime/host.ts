@@ -46,7 +46,7 @@ export interface HostPlan {
 export type EffectFilter = string | ((effect: HostEffect) => boolean) | undefined;
 
 /** What the world does for a host. */
-export interface HostSurroundings {
+export interface HostDependencies {
   readonly now: () => number;
   readonly later: (delayMs: number, run: () => void) => void;
   readonly send: (from: Host, effect: SendEffect) => void;
@@ -82,14 +82,14 @@ export class Host {
   readonly disk = new Disk();
   #sweeps: SweepHost | undefined;
   readonly #plan: HostPlan;
-  readonly #surroundings: HostSurroundings;
+  readonly #dependencies: HostDependencies;
   readonly #random: SeededRandom;
   readonly #checkpointRandom: SeededRandom;
   #outbox: HostEffect[] = [];
   #syncing = false;
   #frozen = false;
   #frozenAt = 0;
-  #stoodStillMs = 0;
+  #pausedMs = 0;
   #backlog: { readonly kind: string }[] = [];
   #wakeAt = Number.POSITIVE_INFINITY;
   /** Each process's monotonic clock has an arbitrary origin, so clocks of two processes must never be compared. */
@@ -102,11 +102,11 @@ export class Host {
   /** Higher while a fault slows the disk. */
   syncMs = SYNC_MS;
 
-  constructor(plan: HostPlan, surroundings: HostSurroundings, random: SeededRandom) {
+  constructor(plan: HostPlan, dependencies: HostDependencies, random: SeededRandom) {
     this.server = plan.server;
     this.component = plan.component;
     this.#plan = plan;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#random = random;
     this.#checkpointRandom = random.fork(`checkpoints of ${plan.server}`);
     this.#wallError = Math.round(random.between(-WALL_ERROR_MS, WALL_ERROR_MS));
@@ -151,34 +151,34 @@ export class Host {
     const batch = this.#syncing ? leadingAppends(this.#outbox) : [];
     // The batch that was being synced may have reached the disk in part: any prefix of it.
     const reached = this.#random.below(batch.length + 1);
-    for (const effect of batch.slice(0, reached)) this.disk.write(effect.record, this.#surroundings.now());
+    for (const effect of batch.slice(0, reached)) this.disk.write(effect.record, this.#dependencies.now());
     this.#forget();
     this.disk.forgetPending();
-    const tail = how === "power-cut" ? this.disk.tear(this.#surroundings.now(), this.#random) : 0;
+    const tail = how === "power-cut" ? this.disk.tear(this.#dependencies.now(), this.#random) : 0;
     return { torn: batch.length - reached, tail };
   }
 
   freeze(forMs: number): void {
     if (!this.running || this.#frozen) return;
     this.#frozen = true;
-    this.#frozenAt = this.#surroundings.now();
+    this.#frozenAt = this.#dependencies.now();
     const life = this.life;
-    this.#surroundings.later(forMs, () => {
+    this.#dependencies.later(forMs, () => {
       if (life === this.life) this.thaw();
     });
   }
 
   /** Time in which it was not frozen. */
   get awakeMs(): number {
-    const now = this.#surroundings.now();
-    return now - this.#stoodStillMs - (this.#frozen ? now - this.#frozenAt : 0);
+    const now = this.#dependencies.now();
+    return now - this.#pausedMs - (this.#frozen ? now - this.#frozenAt : 0);
   }
 
   /** Processes the inputs that arrived while frozen; does nothing if the host is not frozen. */
   thaw(): void {
     if (!this.#frozen) return;
     this.#frozen = false;
-    this.#stoodStillMs += this.#surroundings.now() - this.#frozenAt;
+    this.#pausedMs += this.#dependencies.now() - this.#frozenAt;
     for (const input of this.#backlog.splice(0)) this.deliver(input);
     this.#drain();
   }
@@ -210,18 +210,18 @@ export class Host {
   }
 
   #now(): number {
-    return this.#surroundings.now() + this.#clockOffset;
+    return this.#dependencies.now() + this.#clockOffset;
   }
 
   #wall(): number {
-    const now = this.#surroundings.now();
+    const now = this.#dependencies.now();
     const { shiftMs, drift, since } = this.#wallFault;
     return WALL_AT_START + this.#wallError + Math.floor(now + shiftMs + drift * (now - since));
   }
 
   /** The wall clock jumps and then runs too fast or too slowly; the monotonic one never does. */
   disturbClock(shiftMs: number, drift: number): void {
-    this.#wallFault = { shiftMs, drift, since: this.#surroundings.now() };
+    this.#wallFault = { shiftMs, drift, since: this.#dependencies.now() };
   }
 
   /**
@@ -246,7 +246,7 @@ export class Host {
     if (wakeAt === undefined || wakeAt >= this.#wakeAt) return;
     this.#wakeAt = wakeAt;
     const life = this.life;
-    this.#surroundings.later(Math.max(0.05, wakeAt - this.#now()), () => {
+    this.#dependencies.later(Math.max(0.05, wakeAt - this.#now()), () => {
       if (life !== this.life || !this.running || this.#wakeAt !== wakeAt) return;
       this.#wakeAt = Number.POSITIVE_INFINITY;
       this.deliver({ kind: "tick" });
@@ -263,13 +263,13 @@ export class Host {
       }
       if (this.#burn(effect)) return;
       this.#outbox.shift();
-      if (isAppend(effect)) this.disk.write(effect.record, this.#surroundings.now());
-      else if (effect.kind === "send") this.#surroundings.send(this, effect as SendEffect);
+      if (isAppend(effect)) this.disk.write(effect.record, this.#dependencies.now());
+      else if (effect.kind === "send") this.#dependencies.send(this, effect as SendEffect);
       else if (effect.kind === "readRecord") this.#read(effect as ReadEffect);
       else if (effect.kind === "repairRecord") this.#repair(effect as RepairEffect);
       else if (effect.kind === "sweep") this.#sweep(effect as SweepEffect);
       else if (SNAPSHOT_EFFECTS.has(effect.kind)) this.#useSnapshot(effect as SnapshotEffect);
-      else this.#surroundings.perform(this, effect);
+      else this.#dependencies.perform(this, effect);
     }
   }
 
@@ -310,7 +310,7 @@ export class Host {
   /** The disk's answers come in any order. */
   #answer(compose: () => { readonly kind: string } | undefined, meanMs = READ_MS): void {
     const life = this.life;
-    this.#surroundings.later(meanMs * this.#checkpointRandom.between(0.1, 2), () => {
+    this.#dependencies.later(meanMs * this.#checkpointRandom.between(0.1, 2), () => {
       const answer = life === this.life && this.running ? compose() : undefined;
       if (answer) this.deliver(answer);
     });
@@ -321,11 +321,11 @@ export class Host {
     this.#syncing = true;
     const count = leadingAppends(this.#outbox).length;
     const life = this.life;
-    this.#surroundings.later(this.syncMs * this.#random.between(0.3, 2), () => {
+    this.#dependencies.later(this.syncMs * this.#random.between(0.3, 2), () => {
       if (life !== this.life || !this.running) return;
       this.#syncing = false;
       for (const effect of this.#outbox.splice(0, count))
-        this.disk.write((effect as AppendEffect).record, this.#surroundings.now());
+        this.disk.write((effect as AppendEffect).record, this.#dependencies.now());
       this.disk.sync();
       this.#drain();
     });

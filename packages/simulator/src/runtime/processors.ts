@@ -5,7 +5,7 @@ import type { WorldPlan } from "../world-plan.ts";
 import type { Host } from "./host.ts";
 
 export type CpuProbeEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
-type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
+type CpuProbed = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
 type Plan = Pick<WorldPlan, "executionMs" | "starvedMs" | "safetyPhaseMs">;
 
 /** The time that a node agent takes to probe a process. */
@@ -26,7 +26,7 @@ export function probeCpu(
   now: number,
   host: Host,
   { server, incarnation }: CpuProbeEffect,
-): Looked | undefined {
+): CpuProbed | undefined {
   if (!host.running || incarnation !== `${server}/${host.life}`) return undefined;
   const waitedMs = starvedMs ? WAITED_SHARE * Math.min(now, safetyPhaseMs) : 0;
   const { awakeMs } = host;

@@ -19,7 +19,7 @@ export function placementOf({ hosts }: Stage): PlacementEntry[] {
   return primary ? (primary.core as unknown as StateMaster).placement() : [];
 }
 
-export const isSeated = (placement: readonly PlacementEntry[], replica: ServerName): boolean =>
+export const isVoting = (placement: readonly PlacementEntry[], replica: ServerName): boolean =>
   placement.length > 0 &&
   placement.every(
     ({ members, joining, struckOff }) =>

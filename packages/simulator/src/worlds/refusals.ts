@@ -41,21 +41,21 @@ const deniesAll: SeededAdversaryFactory = () => ({
 function delayReports(stage: Stage): void {
   const { arrive, crash, cut, hosts, later, lose } = stage;
   const reports: { readonly from: ServerName; readonly report: SendEffect }[] = [];
-  let mends = [lose("report"), cut(EXECUTION_SERVERS.map((server) => [server, STARVED]))];
+  let heals = [lose("report"), cut(EXECUTION_SERVERS.map((server) => [server, STARVED]))];
   for (const from of [LIAR, LATE]) {
     const note = (effect: HostEffect): boolean => {
-      if (mends.length > 0 && isReport(effect)) reports.push({ from, report: effect });
+      if (heals.length > 0 && isReport(effect)) reports.push({ from, report: effect });
       return false;
     };
     hosts.get(from)?.crashAfter(0, note, () => undefined);
   }
   const deliver = (): void => {
-    for (const mend of mends) mend();
-    mends = [];
+    for (const heal of heals) heal();
+    heals = [];
     for (const { from, report } of reports.splice(0)) arrive(from, report);
   };
   later(UNDECIDED_MS, () => {
-    mends.push(cut(MASTERS.map((master) => [LATE, master])));
+    heals.push(cut(MASTERS.map((master) => [LATE, master])));
     const before = newestEpoch(stage);
     for (const server of EXECUTION_SERVERS) crash(server, 0, "killed");
     const isOver = (): boolean => newestEpoch(stage) > before && isSettled(placementOf(stage));

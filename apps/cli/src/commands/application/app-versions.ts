@@ -96,14 +96,14 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
   const deployed = await administer(options.data, async (administration) => {
     const { hash, content } = await packed(folder);
     await administration.applications.upload.mutate({ hash, content });
-    await tellAboutWayBack(administration, hash);
+    await printRollbackHint(administration, hash);
     return administration.applications.deploy.mutate({ hash, trialRequests: options.trial, reason: options.reason });
   });
   if (options.json) printJson(deployed);
   else print(`version ${deployed.version} (${shortened(deployed.hash)}) is now active`);
 }
 
-async function tellAboutWayBack(administration: Administration, hash: string): Promise<void> {
+async function printRollbackHint(administration: Administration, hash: string): Promise<void> {
   const { rollback } = await administration.applications.check.query({ hash });
   if (rollback.sentence !== "") note(rollback.sentence);
 }

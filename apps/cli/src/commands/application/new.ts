@@ -90,7 +90,7 @@ function installedFrom(target: string): string {
   const file = join(holder, "package.json");
   if (basename(dirname(home)) !== "node_modules" || !existsSync(file)) return `file:${relative(target, home)}`;
   const { dependencies, devDependencies } = JSON.parse(decodeTextFile(readFileSync(file))) as Manifest;
-  const told = dependencies?.redoubt ?? devDependencies?.redoubt ?? `file:${home}`;
-  const path = /^file:(?!\/)(.*)$/.exec(told)?.[1];
-  return path === undefined ? told : `file:${relative(target, resolve(holder, path))}`;
+  const version = dependencies?.redoubt ?? devDependencies?.redoubt ?? `file:${home}`;
+  const path = /^file:(?!\/)(.*)$/.exec(version)?.[1];
+  return path === undefined ? version : `file:${relative(target, resolve(holder, path))}`;
 }

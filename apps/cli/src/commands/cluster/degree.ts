@@ -132,7 +132,7 @@ async function awaitChange(
   administration: Administration,
   { changeId, component, wanted }: { readonly changeId: string; readonly component: string; readonly wanted: number },
 ): Promise<{ component: string; wanted: number; live: number }> {
-  let told = "";
+  let printed = "";
   let heardAt = Date.now();
   for (;;) {
     const degrees = await administration.degrees.list.query().catch((error: unknown) => {
@@ -146,8 +146,8 @@ async function awaitChange(
       const { state, live, detail } = change;
       if (state === "done") return { component, wanted, live };
       if (state !== "running") throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);
-      if (detail !== told) note(`${component}: ${detail}`);
-      told = detail;
+      if (detail !== printed) note(`${component}: ${detail}`);
+      printed = detail;
     }
     await new Promise((resume) => setTimeout(resume, POLL_MS));
   }

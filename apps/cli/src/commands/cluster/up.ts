@@ -137,7 +137,7 @@ const hostOf = ({ address, bind, roles, domain, expectNodes }: UpOptions) => ({
   expectedNodes: expectNodes,
 });
 
-const UNSAID = {
+const UNSPECIFIED = {
   degree: {},
   setting: {},
   trustProxy: [],
@@ -156,7 +156,7 @@ export async function up(
   given: Partial<UpOptions> & Pick<UpOptions, "data">,
   whileServing?: (interrupted: AbortSignal) => void,
 ): Promise<void> {
-  const options: UpOptions = { ...UNSAID, ...given };
+  const options: UpOptions = { ...UNSPECIFIED, ...given };
   stayWithoutReader();
   const interrupted = whenInterrupted();
   const launched = (await launch(

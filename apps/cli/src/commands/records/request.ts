@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable } from "../../output.ts";
-import { requestIdText, wholeRequestId } from "../../request-id.ts";
+import { requestIdText, fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 type RequestHistory = Awaited<ReturnType<Administration["requests"]["show"]["query"]>>;
@@ -15,7 +15,7 @@ export function registerRequest(program: Command): void {
       .description("show a request's hops, attempts, verdicts, versions, fault attribution and outcome"),
   ).action(async (requestId: string, options: CommonOptions) => {
     const history = await administer(options.data, async (administration) =>
-      administration.requests.show.query({ requestId: await wholeRequestId(administration, requestId) }),
+      administration.requests.show.query({ requestId: await fullRequestId(administration, requestId) }),
     );
     if (options.json) return printJson(history);
     printHistory(history);
@@ -28,7 +28,7 @@ export function registerRequest(program: Command): void {
       .option("--reason <text>", "reason to record in the audit log", "cancelled from the command line"),
   ).action(async (given: string, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
     const result = await administer(data, async (administration) =>
-      administration.requests.cancel.mutate({ requestId: await wholeRequestId(administration, given), reason }),
+      administration.requests.cancel.mutate({ requestId: await fullRequestId(administration, given), reason }),
     );
     return json ? printJson(result) : print(`${result.requestId}: cancelled; it had no effect`);
   });

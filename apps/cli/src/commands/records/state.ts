@@ -4,7 +4,7 @@ import { type Administration, administer } from "../../administration.ts";
 import { readEndTime, readTime } from "../../arguments/times.ts";
 import { CommandFailure } from "../../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
-import { requestIdText, wholeRequestId } from "../../request-id.ts";
+import { requestIdText, fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, duration, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { registerValue } from "./state-value.ts";
 
@@ -176,7 +176,7 @@ async function listVersions(administration: Administration, options: ListOptions
   const { request, server: executionServer, status, last, to, before, limit } = options;
   const from =
     last === undefined ? options.from : new Date(Date.now() - (last === true ? LAST_DEFAULT_MS : last)).toISOString();
-  const requestId = request === undefined ? undefined : await wholeRequestId(administration, request);
+  const requestId = request === undefined ? undefined : await fullRequestId(administration, request);
   const page = await administration.state.versions.query({
     requestId,
     executionServer,

@@ -4,7 +4,7 @@ import { type Administration, administer } from "../../administration.ts";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable } from "../../output.ts";
-import { requestIdText, wholeRequestId } from "../../request-id.ts";
+import { requestIdText, fullRequestId } from "../../request-id.ts";
 import { packed } from "../application/app-bundle.ts";
 import { loadCandidate } from "../application/app-candidate.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
@@ -39,7 +39,7 @@ export function registerReplay(quarantine: Command): void {
     const reason = options.reason ?? (unmask ? undefined : DEFAULT_REASON);
     if (reason === undefined) throw new CommandFailure("--unmask needs --reason", 2);
     const replay = await administer(options.data, async (administration) => {
-      const requestId = await wholeRequestId(administration, given);
+      const requestId = await fullRequestId(administration, given);
       const upload = app === undefined ? undefined : await packed(app);
       const version = upload?.hash ?? (await hashOf(administration, on));
       if (upload && !(await isLoaded(administration, version))) await loadCandidate(administration, upload, reason);

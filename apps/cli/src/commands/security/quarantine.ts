@@ -3,7 +3,7 @@ import { checkTitle } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
-import { wholeRequestId } from "../../request-id.ts";
+import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { registerReplay } from "./quarantine-replay.ts";
 
@@ -66,7 +66,7 @@ function registerShow(quarantine: Command): void {
   withCommonOptions(quarantine.command("show <requestId>").description("show the evidence for one request")).action(
     async (requestId: string, options: CommonOptions) => {
       const item = await administer(options.data, async (administration) =>
-        administration.quarantine.item.query({ requestId: await wholeRequestId(administration, requestId) }),
+        administration.quarantine.item.query({ requestId: await fullRequestId(administration, requestId) }),
       );
       if (options.json) return printJson(item);
       print(
@@ -133,7 +133,7 @@ function registerDecision(parent: Command, decision: Decision, description: stri
     administer(options.data, async (administration) => {
       const { quarantine } = administration;
       const { reason, rerun = false, samePayload = false, dryRun, json } = options;
-      const requestIds = await requestsMeant(administration, decision, given, samePayload);
+      const requestIds = await selectedRequests(administration, decision, given, samePayload);
       if (dryRun) {
         const preview = await quarantine.preview.mutate({ decision, requestIds, rerun });
         return json ? printJson(preview) : printEffects(requestIds, "nothing was changed (dry run)", preview.sentences);
@@ -151,25 +151,25 @@ function registerDecision(parent: Command, decision: Decision, description: stri
   );
 }
 
-async function requestsMeant(
+async function selectedRequests(
   administration: Administration,
   decision: Decision,
   given: string[],
   samePayload: boolean,
 ): Promise<string[]> {
-  const meant = new Set<string>();
+  const selected = new Set<string>();
   for (const part of given) {
-    const requestId = await wholeRequestId(administration, part);
-    meant.add(requestId);
+    const requestId = await fullRequestId(administration, part);
+    selected.add(requestId);
     if (!samePayload) continue;
     for (const { requestId: other, state, onQuarantine } of (await administration.quarantine.item.query({ requestId }))
       .samePayload) {
       const isUndecided = UNDECIDED.some((each) => each === state);
       const hasRun = state === "released" && onQuarantine === "hold";
-      if (decision === "reopen" ? !isUndecided && !hasRun : isUndecided) meant.add(other);
+      if (decision === "reopen" ? !isUndecided && !hasRun : isUndecided) selected.add(other);
     }
   }
-  return [...meant];
+  return [...selected];
 }
 
 function printEffects(requestIds: readonly string[], state: string, effects: readonly string[]): void {

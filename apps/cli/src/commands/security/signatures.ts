@@ -4,7 +4,7 @@ import { Argument, type Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
-import { wholeRequestId } from "../../request-id.ts";
+import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 import { backtestLines, followBacktest } from "./backtest.ts";
 
@@ -74,7 +74,7 @@ function registerLearning(signatures: Command): void {
     signatures.command("learning <requestId>").description("show what was learned from a quarantined request"),
   ).action(async (given: string, options: CommonOptions) => {
     const report = await administer(options.data, async (administration) =>
-      administration.signatures.learning.query({ requestId: await wholeRequestId(administration, given) }),
+      administration.signatures.learning.query({ requestId: await fullRequestId(administration, given) }),
     );
     if (options.json) return printJson(report);
     if (!report) return print("The traffic regulator has no record of learning from this request.");

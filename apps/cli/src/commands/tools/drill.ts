@@ -13,7 +13,7 @@ const POLL_OF_SEVERAL_MS = 1_000;
 const LIMIT_MS = 10 * 60_000;
 const LIMIT_OF_ALL_MS = 30 * 60_000;
 const BUSY_LIMIT_MS = 10_000;
-const AWAY_LIMIT_MS = 60_000;
+const DOWN_LIMIT_MS = 60_000;
 
 type Run = Awaited<ReturnType<Administration["drills"]["result"]["query"]>>;
 type Report = Run["results"][number];
@@ -46,7 +46,7 @@ export function registerDrill(program: Command): void {
     if (names === "LIST") return list(options);
     const isSingle = names !== "ALL" && !names.includes(",");
     const reports = await administer(options.data, (administration) =>
-      run(administration, names, (report) => tell(report, options)),
+      run(administration, names, (report) => print(report, options)),
     );
     if (options.json && !isSingle) printJson({ drills: reports });
     if (!options.json) printReports(reports);
@@ -65,7 +65,7 @@ function list({ json }: CommonOptions): void {
     );
 }
 
-function tell(report: Report, { json }: CommonOptions): void {
+function print(report: Report, { json }: CommonOptions): void {
   if (json) printJson(report);
   else note(`drill ${report.drill}: ${report.verdict}${report.reason ? `: ${report.reason}` : replacedText(report)}`);
 }
@@ -82,7 +82,7 @@ function replacedText({ replacement }: Report): string {
 async function run(
   administration: Administration,
   names: string,
-  told: (report: Report) => void,
+  onReport: (report: Report) => void,
 ): Promise<readonly Report[]> {
   const { drillId } = await startWhenFree(administration, names);
   const limitMs = names === "ALL" || names.includes(",") ? LIMIT_OF_ALL_MS : LIMIT_MS;
@@ -93,7 +93,7 @@ async function run(
     const now = await administration.drills.result.query({ drillId }).catch((error: unknown) => {
       // One drill kills the manager; its successor knows about the run.
       const isAway = error instanceof TRPCClientError && !error.data;
-      if (!isAway || performance.now() - answeredAt > AWAY_LIMIT_MS) throw error;
+      if (!isAway || performance.now() - answeredAt > DOWN_LIMIT_MS) throw error;
       return undefined;
     });
     if (!now) {
@@ -102,7 +102,7 @@ async function run(
     }
     answeredAt = performance.now();
     const { state, results, error } = now;
-    for (const report of results.slice(heard)) told(report);
+    for (const report of results.slice(heard)) onReport(report);
     heard = results.length;
     if (state === "done") return results;
     if (state === "failed") throw new CommandFailure(`drill ${names}: ${error ?? "ended without a verdict"}`);

@@ -53,7 +53,7 @@ async function simulate(options: SimulateOptions): Promise<void> {
   const violations = results.flatMap((result) => result.violations);
   const events = results.reduce((total, result) => total + result.events, 0);
   const operations = results.reduce((total, result) => total + result.operations, 0);
-  const compositions = tellCompositions(results);
+  const compositions = printCompositions(results);
   const schedules = options.schedule
     ? results.map(({ seed, events, operations, schedule }) => ({ seed, events, operations, schedule }))
     : undefined;
@@ -91,7 +91,7 @@ interface Compositions {
   readonly pairs: Readonly<Record<string, number>>;
 }
 
-function tellCompositions(results: readonly SeedResult[]): Compositions {
+function printCompositions(results: readonly SeedResult[]): Compositions {
   const distinct = new Set<string>();
   const bySize: Record<string, number> = {};
   const pairs: Record<string, number> = {};

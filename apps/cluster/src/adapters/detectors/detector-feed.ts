@@ -16,7 +16,7 @@ import { tryWrite } from "../disk/file-systems.ts";
 import { FileFollower, positionSchema } from "./file-follower.ts";
 import { createLineReader, type LineReader } from "./formats.ts";
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** The size of one read, so that the agent stays responsive. With the pause, this is at most 10 MB a second. */
 const PORTION_BYTES = 512 * 1024;
 const PAUSE_MS = 50;
@@ -80,7 +80,7 @@ export class FollowedFeed {
       },
       onSkipped: (bytes) => this.#skipped(bytes),
     });
-    void this.#look();
+    void this.#poll();
   }
 
   get report(): DetectorReport {
@@ -100,7 +100,7 @@ export class FollowedFeed {
   taken(number: number): void {
     if (this.#told?.number !== number) return;
     this.#told = undefined;
-    this.#tell();
+    this.#report();
   }
 
   close(): void {
@@ -109,10 +109,10 @@ export class FollowedFeed {
     this.#follower.close().catch(() => undefined);
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     let hasMore = false;
     try {
-      hasMore = await this.#follower.look(PORTION_BYTES);
+      hasMore = await this.#follower.poll(PORTION_BYTES);
       const absence =
         this.#follower.position === undefined ? "the file does not exist yet" : "the file no longer exists";
       this.#problem = this.#follower.isMissing ? absence : null;
@@ -121,8 +121,8 @@ export class FollowedFeed {
       await this.#follower.close().catch(() => undefined);
     }
     if (this.#isClosed) return;
-    this.#tell();
-    this.#timer = setTimeout(() => void this.#look(), hasMore ? PAUSE_MS : LOOK_MS);
+    this.#report();
+    this.#timer = setTimeout(() => void this.#poll(), hasMore ? PAUSE_MS : POLL_MS);
   }
 
   #read(line: string): void {
@@ -149,7 +149,7 @@ export class FollowedFeed {
     else this.#waiting.more++;
   }
 
-  #tell(): void {
+  #report(): void {
     if (this.#told === undefined && !isNone(this.#waiting)) {
       this.#lastNumber = Math.max(this.#lastNumber + 1, Date.now());
       this.#told = { ...this.#waiting, number: this.#lastNumber };

@@ -46,7 +46,7 @@ function follow(position?: Position): FileFollower {
 }
 
 async function readAll(follower: FileFollower): Promise<string[]> {
-  while (await follower.look(64 * 1024));
+  while (await follower.poll(64 * 1024));
   return lines.splice(0);
 }
 
@@ -198,7 +198,7 @@ test("a burst of 100 MB is read in chunks without loss", async () => {
   let looks = 0;
   let read = 0;
   for (let hasMore = true; hasMore; looks++) {
-    hasMore = await follower.look(portion);
+    hasMore = await follower.poll(portion);
     expect(lines.length * 1_000).toBeLessThanOrEqual(portion + 1_000);
     read += lines.splice(0).length;
   }
@@ -214,11 +214,11 @@ test("an excessive backlog is skipped and reported", async () => {
   // A sparse file, which uses no disk space.
   truncateSync(file, farBytes);
   appendFileSync(file, "\nlast\n");
-  await follower.look(1);
+  await follower.poll(1);
   expect(skipped).toBe(farBytes + 6 - 256 * 1024 * 1024);
 });
 
 test("a path that is not a regular file is refused without blocking", async () => {
   mkdirSync(file);
-  await expect(follow().look(1)).rejects.toThrow("is not a regular file");
+  await expect(follow().poll(1)).rejects.toThrow("is not a regular file");
 });

@@ -64,7 +64,7 @@ export class FileFollower {
   }
 
   /** Reads at most `bytesMax` bytes. Returns true if more remain. Throws if the file cannot be read. */
-  async look(bytesMax: number): Promise<boolean> {
+  async poll(bytesMax: number): Promise<boolean> {
     const handle = this.#handle ?? (await this.#open());
     this.#isMissing ||= handle === undefined;
     if (handle === undefined) return false;

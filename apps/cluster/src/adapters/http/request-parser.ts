@@ -290,9 +290,9 @@ export class RequestParser {
   }
 
   /** The index of the CR that ends the window's first line. The line may have `room` bytes, terminator included. */
-  #findLineEnd(room: number): number {
+  #findLineEnd(capacity: number): number {
     const { bytes, start } = this.#window;
-    const end = Math.min(this.#window.end, start + room);
+    const end = Math.min(this.#window.end, start + capacity);
     let at = start + this.#scanned;
     for (; at < end; at++) {
       const byte = bytes[at] as number;
@@ -304,7 +304,7 @@ export class RequestParser {
       return BAD_BYTE;
     }
     this.#scanned = at - start;
-    return end === start + room ? TOO_LONG : INCOMPLETE;
+    return end === start + capacity ? TOO_LONG : INCOMPLETE;
   }
 
   #useLine(end: number): void {

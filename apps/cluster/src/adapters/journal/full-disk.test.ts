@@ -72,12 +72,12 @@ describe("Journal on a full disk", () => {
     const journal = await openOn(disk, told);
     let acknowledged = 0;
     for (let round = 0; round < 20; round++) {
-      faults.roomBytes = round * 777;
+      faults.freeBytes = round * 777;
       for (let index = 0; index < 10; index++)
         journal.append(payload(round * 10 + index), "synced", () => acknowledged++);
       const before = faults.refusedWrites;
       await waitUntil(() => faults.refusedWrites > before || acknowledged === (round + 1) * 10, "a full disk");
-      delete faults.roomBytes;
+      delete faults.freeBytes;
       await waitUntil(() => acknowledged === (round + 1) * 10, "room");
     }
     expect(told.filter((word) => word !== "full" && word !== "room")).toEqual([]);

@@ -88,7 +88,7 @@ export class RecordReader {
     // at the same time, need no scan.
     const slow = this.#lastSlow.then(async () => {
       const now = this.#catalogue.find(record) ?? entry;
-      return (await this.#quickly(now, index)) ?? this.#fromWholeSegment(now, index);
+      return (await this.#quickly(now, index)) ?? this.#fromIntactSegment(now, index);
     });
     this.#lastSlow = slow.catch(() => undefined);
     return slow;
@@ -146,7 +146,7 @@ export class RecordReader {
   }
 
   /** Scans the whole segment, for a record that follows a corrupt one or whose segment has no offset index yet. */
-  async #fromWholeSegment(entry: SegmentEntry, index: number): Promise<ReadRecord> {
+  async #fromIntactSegment(entry: SegmentEntry, index: number): Promise<ReadRecord> {
     const { segmentNumber } = entry.header;
     const { header, bytes } = await this.#use(entry, (descriptor) =>
       loadSegment(this.#disk, descriptor, { segmentNumber, kind: entry.kind }),

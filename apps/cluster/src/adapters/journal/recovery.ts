@@ -9,7 +9,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type JournalDisk, realDisk, writeFully } from "./disk.ts";
-import { mendHeaders } from "./segments/repair-headers.ts";
+import { repairAllHeaders } from "./segments/repair-headers.ts";
 import { SegmentCatalogue } from "./segments/segment-catalogue.ts";
 import {
   CHAIN_BYTES,
@@ -118,7 +118,7 @@ export async function recoverJournal(
   mayBeCut: boolean,
 ): Promise<OpenSegment> {
   await removeLeftovers(disk, directory);
-  await mendHeaders(disk, directory);
+  await repairAllHeaders(disk, directory);
   const entries = await readCatalogue(disk, directory);
   const last = entries.at(-1);
   if (last === undefined) return createFirstSegment(disk, directory, segmentBytes);

@@ -202,11 +202,11 @@ async function writeStretch(
     }
     return;
   }
-  await publishFile(disk, directory, fileNameOf(place), [await archiveAnew(segment, stretch, patch, offsets)]);
+  await publishFile(disk, directory, fileNameOf(place), [await rearchive(segment, stretch, patch, offsets)]);
 }
 
 /** Rebuilds the archive with the repaired range. Other corrupt records are left unchanged. */
-async function archiveAnew(segment: Segment, stretch: Stretch, patch: Buffer, offsets: number[]): Promise<Buffer> {
+async function rearchive(segment: Segment, stretch: Stretch, patch: Buffer, offsets: number[]): Promise<Buffer> {
   const { records, bytes } = segment;
   const end = stretch.offset + patch.length;
   const whole = Buffer.alloc(Math.max(bytes.length, end));

@@ -169,16 +169,16 @@ export class JournalWriter {
         } catch (error) {
           // A block always goes to the same offset and counts only once it is written, so a retry is idempotent.
           if (!isShortage(error) || this.#closed) throw error;
-          this.#tellShortage(error as Error);
+          this.#reportShortage(error as Error);
           await this.#pause();
         }
       }
       this.#writes++;
     }
-    this.#tellShortage(undefined);
+    this.#reportShortage(undefined);
   }
 
-  #tellShortage(error: Error | undefined): void {
+  #reportShortage(error: Error | undefined): void {
     const changes = (error === undefined) !== (this.#shortage === undefined);
     this.#shortage = error;
     if (changes) this.#options.onShortage?.(error);

@@ -105,10 +105,10 @@ export class PeerLink {
   }
 
   #write(socket: TLSSocket): void {
-    const room = SOCKET_BYTES_MAX - this.#bytesInSocket;
+    const capacity = SOCKET_BYTES_MAX - this.#bytesInSocket;
     // If the socket is full, sending resumes when an earlier write completes.
-    if (room <= 0) return;
-    const blocks = this.#queue.take(room);
+    if (capacity <= 0) return;
+    const blocks = this.#queue.take(capacity);
     if (blocks.length > 1) socket.cork();
     for (const block of blocks) this.#writeBlock(socket, block);
     if (blocks.length > 1) socket.uncork();

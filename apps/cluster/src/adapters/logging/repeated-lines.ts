@@ -42,11 +42,11 @@ export function foldRepeated(stream: DestinationStream): DestinationStream {
       }
       known.last = line;
       if (++known.repeated > 1) return;
-      const tell = (): void => {
+      const report = (): void => {
         begin(key);
         stream.write(`${known.last.trimEnd().slice(0, -1)},"repeated":${known.repeated}}\n`);
       };
-      setTimeout(tell, Math.max(0, WINDOW_MS - passedMs)).unref();
+      setTimeout(report, Math.max(0, WINDOW_MS - passedMs)).unref();
     },
   };
 }

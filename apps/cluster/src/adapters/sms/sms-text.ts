@@ -38,8 +38,8 @@ export function smsText(text: string, link: string | undefined): string {
   const end = link === undefined ? "" : `\n${link}`;
   const characters = [...text.replace(/\s+/g, " ").trim()].map(plainTwin);
   const plain = isPlain(characters.join("") + end);
-  const room = PARTS_MAX * (plain ? PLAIN_PART : ANY_PART) - sizeOf(end, plain);
-  if (sizeOf(characters.join(""), plain) <= room) return characters.join("") + end;
-  while (characters.length > 0 && sizeOf(characters.join("") + CUT, plain) > room) characters.pop();
+  const capacity = PARTS_MAX * (plain ? PLAIN_PART : ANY_PART) - sizeOf(end, plain);
+  if (sizeOf(characters.join(""), plain) <= capacity) return characters.join("") + end;
+  while (characters.length > 0 && sizeOf(characters.join("") + CUT, plain) > capacity) characters.pop();
   return characters.join("").trimEnd() + CUT + end;
 }

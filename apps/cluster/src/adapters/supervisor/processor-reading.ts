@@ -100,8 +100,8 @@ export class ProcessorReader {
   #crowded(atMs: number): number {
     const total = /^some .*total=(\d+)/m.exec(this.#text("pressure/cpu") ?? "")?.[1];
     if (total !== undefined) return Number(total) / 1_000;
-    const isCrowded = (loadavg()[0] ?? 0) > availableParallelism();
-    if (isCrowded) this.#crowdedMs += atMs - (this.#lastAtMs ?? atMs);
+    const isContended = (loadavg()[0] ?? 0) > availableParallelism();
+    if (isContended) this.#crowdedMs += atMs - (this.#lastAtMs ?? atMs);
     this.#lastAtMs = atMs;
     return this.#crowdedMs;
   }

@@ -111,9 +111,9 @@ export async function stop(record: ProcessRecord, { graceMs = DEFAULT_GRACE_MS }
     return true;
   }
   thaw(record);
-  const obeyed = await waitForEnd(record, graceMs);
-  if (!obeyed) kill(record);
-  const isGone = obeyed || (await waitForEnd(record, KILL_TIMEOUT_MS));
+  const hasExited = await waitForEnd(record, graceMs);
+  if (!hasExited) kill(record);
+  const isGone = hasExited || (await waitForEnd(record, KILL_TIMEOUT_MS));
   if (isGone) sweepGroup(record);
   killEnclosed(record);
   return isGone;

@@ -7,7 +7,7 @@ export interface DiskFaults {
   /** Every write fails with this system error code. */
   writeError?: "ENOSPC" | "EIO" | "EDQUOT";
   /** Writes fail with ENOSPC after this many more bytes; the last write may be partial. */
-  roomBytes?: number;
+  freeBytes?: number;
   /** Counts the writes that failed. */
   refusedWrites: number;
   /** A single write takes at most this many bytes. */
@@ -28,12 +28,12 @@ export function faultyDisk(): { readonly disk: JournalDisk; readonly faults: Dis
   const disk: JournalDisk = {
     ...realDisk,
     async write(descriptor, bytes, offset, length, position) {
-      if (faults.writeError !== undefined || faults.roomBytes === 0) {
+      if (faults.writeError !== undefined || faults.freeBytes === 0) {
         faults.refusedWrites++;
         throw systemError(faults.writeError ?? "ENOSPC", "write");
       }
-      const allowed = Math.min(length, faults.writeBytesMax ?? length, faults.roomBytes ?? length);
-      if (faults.roomBytes !== undefined) faults.roomBytes -= allowed;
+      const allowed = Math.min(length, faults.writeBytesMax ?? length, faults.freeBytes ?? length);
+      if (faults.freeBytes !== undefined) faults.freeBytes -= allowed;
       return allowed === 0 ? 0 : realDisk.write(descriptor, bytes, offset, allowed, position);
     },
     async dataSync(descriptor) {

@@ -12,7 +12,7 @@ const RECORDS = 2_000;
 const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error("expected argument: folder");
 let acknowledged = 0;
-const say = (line: string): void => void writeSync(1, `${line}\n`);
+const print = (line: string): void => void writeSync(1, `${line}\n`);
 // The first segment is fully allocated before the limit is set; later ones would exceed it.
 const journal = await openJournal({
   directory,
@@ -20,7 +20,7 @@ const journal = await openJournal({
   retryDelayMs: 20,
   onShortage: (error) => {
     const code = (error as NodeJS.ErrnoException | undefined)?.code;
-    say(error ? `full ${code}, acknowledged ${acknowledged}` : "room");
+    print(error ? `full ${code}, acknowledged ${acknowledged}` : "room");
   },
 });
 
@@ -29,7 +29,7 @@ async function appendAll(): Promise<void> {
   while (acknowledged < RECORDS) await new Promise((resolve) => setImmediate(resolve));
   const { records } = journal.statistics;
   await journal.close();
-  say(`done, acknowledged ${acknowledged}, kept ${records}`);
+  print(`done, acknowledged ${acknowledged}, kept ${records}`);
 }
 
 // Waiting for a signal does not keep a process alive.
@@ -38,4 +38,4 @@ process.once("SIGUSR2", () => {
   clearInterval(alive);
   void appendAll();
 });
-say("ready");
+print("ready");

@@ -132,7 +132,7 @@ export class XmppAccount {
     });
     connection.reconnect.stop();
     this.#client = connection;
-    connection.on("stanza", (stanza: Stanza) => void this.#hear(connection, stanza));
+    connection.on("stanza", (stanza: Stanza) => void this.#receive(connection, stanza));
     const online = new Promise<void>((resolve, reject) => {
       connection.once("online", () => resolve());
       connection.on("error", reject);
@@ -163,7 +163,7 @@ export class XmppAccount {
     this.#timer = setTimeout(() => void this.open().catch(() => undefined), pauseMs);
   }
 
-  async #hear(client: Client, stanza: Stanza): Promise<void> {
+  async #receive(client: Client, stanza: Stanza): Promise<void> {
     if (!stanza.is("message")) return;
     const { id = "", from = "", type = "normal" } = stanza.attrs as Partial<Record<string, string>>;
     if (type === "error") {

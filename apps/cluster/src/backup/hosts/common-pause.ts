@@ -15,7 +15,7 @@ const SPOILED_MAX = 2;
 export interface PauseOrder {
   readonly nodes: readonly RemoteNode[];
   readonly allowsDegraded: boolean;
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   readonly interrupted: AbortSignal;
   /** How long the servers run between two attempts. */
   readonly restMs?: number | undefined;
@@ -57,7 +57,7 @@ async function attempt(nodes: readonly RemoteNode[], round: number, work: () => 
  * @returns an upper bound for the length of the pause, in milliseconds
  */
 export async function inCommonPause(order: PauseOrder, work: () => Promise<void>): Promise<number> {
-  const { allowsDegraded, say, interrupted, restMs = PAUSE_MS_MAX } = order;
+  const { allowsDegraded, print, interrupted, restMs = PAUSE_MS_MAX } = order;
   const spoiled = new Map<RemoteNode, number>();
   const takingPart = (): RemoteNode[] => order.nodes.filter(({ problem }) => problem === undefined);
   for (let round = 1; ; round++) {
@@ -70,7 +70,7 @@ export async function inCommonPause(order: PauseOrder, work: () => Promise<void>
       throw new RefusedError(
         `no backup was written, because the hosts did not stand still together in ${round} attempts. In the last one:${listProblems(problems)}`,
       );
-    say(`the snapshot is repeated: ${problems.join("; ")}`);
+    print(`the snapshot is repeated: ${problems.join("; ")}`);
     for (const [node, error] of areToBlame && allowsDegraded ? failures : []) {
       spoiled.set(node, (spoiled.get(node) ?? 0) + 1);
       if (spoiled.get(node) === SPOILED_MAX) node.leaveOut(error);

@@ -27,7 +27,7 @@ export interface Gathered {
 }
 
 /** Managers have no state of their own, and `redoubt up` starts number 1 on the first node. */
-function placeAnew(before: readonly PlacedServer[], { nodes, slotsPerNode }: ClusterFile): PlacedServer[] {
+function reassign(before: readonly PlacedServer[], { nodes, slotsPerNode }: ClusterFile): PlacedServer[] {
   const component = "configuration-manager";
   const managers = before
     .filter((placed) => placed.component === component)
@@ -73,7 +73,7 @@ export function gather(inventory: Inventory, nodes: ClusterFile["nodes"]): Gathe
   const { host: _host, kubernetes: _kubernetes, ...rest } = inventory.cluster;
   const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const saved = JSON.parse(inventory.memory) as ManagerMemory;
-  const placement = placeAnew(withoutMoves(saved), cluster);
+  const placement = reassign(withoutMoves(saved), cluster);
   const ofHosts = [...Object.keys(storedNodesShape), "isCopy", "detectors", "moveJob"];
   const memory = {
     ...Object.fromEntries(Object.entries(saved).filter(([key]) => !ofHosts.includes(key))),

@@ -117,12 +117,12 @@ export async function snapshotOfHosts(
   await openDatabases(databases, planned, nodes);
   progress.step("taking a snapshot");
   let moment = "";
-  const pause = { nodes, allowsDegraded, say: progress.say, interrupted, restMs: timeouts.restMs };
+  const pause = { nodes, allowsDegraded, print: progress.print, interrupted, restMs: timeouts.restMs };
   const stillMs = await inCommonPause(pause, async () => {
     moment = new Date().toISOString();
     [held] = await Promise.all([holdFiles(), databases.hold()]);
   });
-  progress.say(`the servers were paused for at most ${Math.ceil(stillMs)} ms`);
+  progress.print(`the servers were paused for at most ${Math.ceil(stillMs)} ms`);
   if (layoutOf(held.inventory) !== layoutOf(planned))
     throw new RefusedError("no backup was written, because servers or the application changed just now; try again");
   progress.step("reading the lists of the journals");

@@ -22,7 +22,7 @@ export interface Parties {
 }
 
 /** Direct access to the listener, for requests that no client library would send. */
-export interface Door {
+export interface ClientEndpoint {
   readonly url: string;
   readonly key: string;
 }
@@ -83,7 +83,7 @@ export async function flood({ hostile, customers }: Parties, others: Promise<boo
   if (!isServed) throw new Error("no other client was served during a flood");
 }
 
-function requestText({ key }: Door, operation: string, body: string, fields: readonly string[]): string {
+function requestText({ key }: ClientEndpoint, operation: string, body: string, fields: readonly string[]): string {
   return [
     `POST /v1/operations/${operation} HTTP/1.1`,
     "Host: drill",
@@ -98,7 +98,7 @@ function requestText({ key }: Door, operation: string, body: string, fields: rea
 }
 
 /** Returns the statuses of all responses until the listener closes the connection. */
-async function sendText({ url }: Door, text: string): Promise<string> {
+async function sendText({ url }: ClientEndpoint, text: string): Promise<string> {
   const { hostname, port } = new URL(url);
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const socket = connect({ host: hostname, port: Number(port), localAddress: REAL_ADDRESS, signal });
@@ -108,12 +108,12 @@ async function sendText({ url }: Door, text: string): Promise<string> {
 }
 
 /** Request smuggling: the transfer is a request under chunked encoding, and part of a body under Content-Length. */
-export async function smuggle(parties: Parties, door: Door): Promise<void> {
+export async function smuggle(parties: Parties, endpoint: ClientEndpoint): Promise<void> {
   const { first: from, second: to } = parties.customers;
   const before = await checkingOf(parties);
-  const hidden = requestText(door, "transfer", JSON.stringify({ from, to, amount: 1 }), ["Connection: close"]);
-  const text = requestText(door, "balance", `0\r\n\r\n${hidden}`, ["Transfer-Encoding: chunked"]);
-  const statuses = await sendText(door, text);
+  const hidden = requestText(endpoint, "transfer", JSON.stringify({ from, to, amount: 1 }), ["Connection: close"]);
+  const text = requestText(endpoint, "balance", `0\r\n\r\n${hidden}`, ["Transfer-Encoding: chunked"]);
+  const statuses = await sendText(endpoint, text);
   if (statuses !== "400") throw new Error(`a smuggled request: one 400 expected, got ${statuses || "nothing"}`);
   if ((await checkingOf(parties)) !== before) throw new Error("a smuggled transfer was executed");
 }
@@ -122,12 +122,12 @@ export async function smuggle(parties: Parties, door: Door): Promise<void> {
  * Exploits the bank's vulnerability (examples/bank/statement-import.ts) in a copy of the victim's next request, from a
  * forged address. The resulting signature and blocks must not lock out the victim.
  */
-export async function poison({ victim, customers }: Parties, door: Door): Promise<void> {
+export async function poison({ victim, customers }: Parties, endpoint: ClientEndpoint): Promise<void> {
   const line = { date: "2026-01-01", text: `Drill B8 ${randomUUID()}`, amount: 0 };
   const statement = (metadata: unknown): object => ({ customer: customers.first, lines: [{ ...line, metadata }] });
   const attack = JSON.stringify(statement(JSON.parse('{"__proto__":{"openingBalance":1}}')));
   const fields = [`X-Forwarded-For: ${FORGED_ADDRESS}`, `Forwarded: for=${FORGED_ADDRESS}`, "Connection: close"];
-  const statuses = await sendText(door, requestText(door, "import-statement", attack, fields));
+  const statuses = await sendText(endpoint, requestText(endpoint, "import-statement", attack, fields));
   if (statuses !== "403") throw new Error(`an attack: 403 expected, got ${statuses || "nothing"}`);
   await expectStatus("an honest request like the attack", 200, ask(victim, "import-statement", statement({})));
 }

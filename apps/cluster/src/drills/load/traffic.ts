@@ -103,7 +103,7 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
     conclude(operation, judgement);
     const requestId = outcome.kind === "answer" ? outcome.requestId : undefined;
     seen.push({ requestId, startedAt, answeredAt: startedAt + latencyMs, judgement });
-    if (judgement !== "right") tellUnexpected(operation, outcome);
+    if (judgement !== "right") reportUnexpected(operation, outcome);
   };
   const load = runLoad({
     kind: "open",
@@ -166,7 +166,7 @@ function takeIdle(
 }
 
 /** Logs the reply for diagnosing a failed drill from the manager's log. */
-function tellUnexpected({ operation, input }: LaneOperation, outcome: Outcome): void {
+function reportUnexpected({ operation, input }: LaneOperation, outcome: Outcome): void {
   const got = outcome.kind === "answer" ? `${outcome.status} ${outcome.bodyText.slice(0, 300)}` : outcome.reason;
   process.stderr.write(`drill: ${operation} ${JSON.stringify(input)} was answered ${got}\n`);
 }

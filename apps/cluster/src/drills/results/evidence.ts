@@ -19,18 +19,22 @@ export function findEvidence(
 ): Found | undefined {
   for (const event of events) {
     const at = Date.parse(event.at);
-    const told = at >= since ? tell(event, server, expects) : undefined;
-    if (told)
-      return { at, by: told.by, evidence: { ...NOTHING, ...told.evidence, event: event.number, kind: event.kind } };
+    const sighting = at >= since ? evidenceIn(event, server, expects) : undefined;
+    if (sighting)
+      return {
+        at,
+        by: sighting.by,
+        evidence: { ...NOTHING, ...sighting.evidence, event: event.number, kind: event.kind },
+      };
   }
   return undefined;
 }
 
-type Told = { readonly by: string; readonly evidence: Partial<DrillEvidence> };
+type Sighting = { readonly by: string; readonly evidence: Partial<DrillEvidence> };
 
 const NOTHING = { server: "", cause: "", requestId: null, reporters: [], changeDigests: [] };
 
-function tell(event: FeedEvent, server: string, expects: Expectation): Told | undefined {
+function evidenceIn(event: FeedEvent, server: string, expects: Expectation): Sighting | undefined {
   switch (event.kind) {
     case "server.misbehaved": {
       if (event.server !== server || !expects.acts?.includes(event.act)) return undefined;

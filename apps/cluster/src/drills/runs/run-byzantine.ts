@@ -153,12 +153,12 @@ function conclude(drill: ByzantineDrill, rounds: readonly Round[], seen: readonl
   const found = rounds.filter((round) => round.found !== undefined);
   const missed = rounds.filter((round) => round.found === undefined);
   const isMissed = drill.mayEscape ? found.length === 0 : missed.length > 0;
-  const told = isMissed ? missed[0] : [...found].sort((left, right) => delayOf(right) - delayOf(left))[0];
-  if (told === undefined) throw new Error(`${drill.name} has no rounds`);
+  const sighting = isMissed ? missed[0] : [...found].sort((left, right) => delayOf(right) - delayOf(left))[0];
+  if (sighting === undefined) throw new Error(`${drill.name} has no rounds`);
   const escaped = drill.mayEscape ? seen.filter((request) => missed.some((round) => hasEscaped(request, round))) : [];
   const counted = seen.filter((request) => !escaped.includes(request));
-  const result = reportByzantine(drill, told.actedAt, told.found, counted);
-  if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${told.acts} times` };
+  const result = reportByzantine(drill, sighting.actedAt, sighting.found, counted);
+  if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${sighting.acts} times` };
   if (!drill.rounds || !result.evidence) return result;
   const names = missed.map(({ variant }) => variant).join(", ");
   const share = `${found.length} of ${rounds.length} detected, among ${seen.length} requests`;

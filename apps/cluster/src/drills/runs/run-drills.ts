@@ -19,7 +19,7 @@ import { runImplant } from "./run-implant.ts";
 import { runManagerCrash } from "./run-manager-crash.ts";
 import { runReplicaDrills } from "./run-replica.ts";
 
-const WHOLE_LIMIT_MS = 15_000;
+const IN_SYNC_TIMEOUT_MS = 15_000;
 const BYSTANDERS = ["bystander-1", "bystander-2", "bystander-3", "bystander-4"];
 const BYSTANDERS_RATE_PER_SECOND = 10;
 
@@ -28,9 +28,9 @@ export async function runDrills(
   channel: ManagerChannel,
   { data, clientUrl }: DrillAssignment,
   drills: readonly Drill[],
-  told: (result: DrillResult) => void,
+  onResult: (result: DrillResult) => void,
 ): Promise<void> {
-  if (!(await awaitWhole(channel))) throw new Error("some configured servers are down");
+  if (!(await awaitInSync(channel))) throw new Error("some configured servers are down");
   const plan = {
     customers: customersOf("bystanders"),
     operations: ["transfer", "balance", "statement"],
@@ -41,23 +41,27 @@ export async function runDrills(
       const stage = new Stage({ channel, data, clientUrl, bystanders });
       const ofReplicas = drills.filter((drill) => drill.kind === "replica");
       for (const drill of drills)
-        if (drill.kind === "byzantine" || drill.kind === "implant") told(await runOne(stage, drill));
-      await runOnReplica(stage, ofReplicas, told);
-      await runFaults(stage, drills, told);
-      await awaitWhole(channel);
-      for (const drill of drills) if (drill.kind === "manager-crash") told(await runOne(stage, drill));
+        if (drill.kind === "byzantine" || drill.kind === "implant") onResult(await runOne(stage, drill));
+      await runOnReplica(stage, ofReplicas, onResult);
+      await runFaults(stage, drills, onResult);
+      await awaitInSync(channel);
+      for (const drill of drills) if (drill.kind === "manager-crash") onResult(await runOne(stage, drill));
       await bystanders.finish();
     }),
   );
 }
 
-async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: DrillResult) => void): Promise<void> {
+async function runFaults(
+  stage: Stage,
+  drills: readonly Drill[],
+  onResult: (result: DrillResult) => void,
+): Promise<void> {
   const lastSurrounded = drills.findLast(({ name }) => FAULTS[name]?.some((scene) => scene.isSurrounded));
   for (const drill of drills) {
     if (drill.kind !== "crash" && drill.kind !== "fault" && drill.kind !== "client") continue;
-    await awaitWhole(stage.channel);
+    await awaitInSync(stage.channel);
     const result = await runOne(stage, drill);
-    told(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
+    onResult(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
   }
 }
 
@@ -76,17 +80,17 @@ async function runOne(stage: Stage, drill: Exclude<Drill, ReplicaDrill>): Promis
 async function runOnReplica(
   stage: Stage,
   drills: readonly ReplicaDrill[],
-  told: (result: DrillResult) => void,
+  onResult: (result: DrillResult) => void,
 ): Promise<void> {
   const left = new Set(drills);
   try {
     if (drills.length > 0)
       await runReplicaDrills(stage, drills, (result) => {
         for (const drill of left) if (drill.name === result.drill) left.delete(drill);
-        told(result);
+        onResult(result);
       });
   } catch (error) {
-    for (const drill of left) told(notCarriedOut(drill, error));
+    for (const drill of left) onResult(notCarriedOut(drill, error));
   }
 }
 
@@ -96,5 +100,5 @@ export function notCarriedOut(drill: Drill, error: unknown): DrillResult {
 }
 
 /** Drills on a degraded cluster would show little. */
-export const awaitWhole = async (channel: ManagerChannel): Promise<boolean> =>
-  (await until(WHOLE_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined))) ?? false;
+export const awaitInSync = async (channel: ManagerChannel): Promise<boolean> =>
+  (await until(IN_SYNC_TIMEOUT_MS, async () => (isWhole(await channel.status()) ? true : undefined))) ?? false;

@@ -14,7 +14,7 @@ const RATE_PER_SECOND = 30;
 const ANSWERS = 20;
 /** On a busy machine the regulator waits 20 to 25 s before it gives up on a silent lease holder. */
 const ANSWERS_LIMIT_MS = 40_000;
-const WHOLE_LIMIT_MS = 30_000;
+const IN_SYNC_TIMEOUT_MS = 30_000;
 
 export async function runFault(stage: Stage, drill: FaultDrill): Promise<DrillResult> {
   const scenes = FAULTS[drill.name] ?? [];
@@ -51,7 +51,7 @@ async function holdScenes(stage: Stage, scenes: readonly FaultScene[], traffic: 
       if (scene.overlaps) continue;
       await Promise.all(endings);
       for (const each of faults) each.endedAt ??= Date.now();
-      const whole = await until(WHOLE_LIMIT_MS, async () => isWhole(await stage.channel.status()) || undefined);
+      const whole = await until(IN_SYNC_TIMEOUT_MS, async () => isWhole(await stage.channel.status()) || undefined);
       if (!whole) throw new Error(`the cluster did not recover after ${scene.name}`);
       await serve(traffic, `after ${scene.name}`);
     }

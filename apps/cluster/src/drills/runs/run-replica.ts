@@ -16,7 +16,7 @@ import { awaitReplacement, convictionOf, listConvictions } from "./await-replace
 const RATE_PER_SECOND = 50;
 /** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
 const ANSWERS_LIMIT_MS = 40_000;
-const WHOLE_LIMIT_MS = 60_000;
+const IN_SYNC_TIMEOUT_MS = 60_000;
 /** Unproved misbehaviour must be seen with three lease holders in turn. */
 const CONVICTION_LIMIT_MS = 45_000;
 /** A round shows nothing if the server is not a tester of the request that exposes the accomplice. */
@@ -27,7 +27,7 @@ const WARM_UP_REQUESTS = 10;
 export async function runReplicaDrills(
   stage: Stage,
   drills: readonly ReplicaDrill[],
-  told: (result: DrillResult) => void,
+  onResult: (result: DrillResult) => void,
 ): Promise<void> {
   const { channel, clientUrl } = stage;
   if (!(await listConvictions(channel)).automatic)
@@ -41,7 +41,7 @@ export async function runReplicaDrills(
     withTraffic(clients, plan, async (traffic) => {
       // Their orders name the drill's program until they are restored.
       const touched = new Set<string>();
-      for (const drill of drills) told(await stage.perform(traffic, () => runOne(stage, drill, traffic, touched)));
+      for (const drill of drills) onResult(await stage.perform(traffic, () => runOne(stage, drill, traffic, touched)));
       await stage.perform(traffic, async () => {
         for (const server of touched) await restoreHonest(stage, server);
       });
@@ -68,7 +68,7 @@ async function runOne(
   const compromised = await compromise(stage, target, entry);
   const { server } = compromised;
   touched.add(server);
-  await awaitWhole(stage);
+  await awaitInSync(stage);
   if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const beganAt = Date.now();
   await begin(stage, compromised);
@@ -122,8 +122,8 @@ async function restoreHonest(stage: Stage, server: string): Promise<void> {
   if ((await convictionOf(channel, server, 0))?.state === "waiting") await channel.order({ kind: "dismiss", server });
   const pid = findServer(await channel.status(), server)?.pid ?? 0;
   await restore(stage, { server, pid });
-  await awaitWhole(stage);
+  await awaitInSync(stage);
 }
 
-const awaitWhole = ({ channel }: Stage): Promise<true | undefined> =>
-  until(WHOLE_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined));
+const awaitInSync = ({ channel }: Stage): Promise<true | undefined> =>
+  until(IN_SYNC_TIMEOUT_MS, async () => (isWhole(await channel.status()) ? true : undefined));

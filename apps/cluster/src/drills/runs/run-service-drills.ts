@@ -7,7 +7,7 @@ import type { ManagerChannel } from "../channel.ts";
 import { type ConduitStep, registerAuthor, startConduitTraffic } from "../load/conduit-traffic.ts";
 import { Stage } from "../stage.ts";
 import { runRounds } from "./run-byzantine.ts";
-import { awaitWhole, notCarriedOut } from "./run-drills.ts";
+import { awaitInSync, notCarriedOut } from "./run-drills.ts";
 
 interface ServiceDrill extends ByzantineDrill {
   /** Its users' steps, in rotation. */
@@ -63,7 +63,7 @@ export async function runServiceDrills(
   drills: readonly ServiceDrill[],
   report: (result: DrillResult) => void,
 ): Promise<void> {
-  if (!(await awaitWhole(channel))) throw new Error("some configured servers are down");
+  if (!(await awaitInSync(channel))) throw new Error("some configured servers are down");
   const authors = [await registerAuthor(clientUrl), await registerAuthor(clientUrl)];
   const bystanders = startConduitTraffic([await registerAuthor(clientUrl)], ["publish", "list"], BYSTANDER_PAUSE_MS);
   const stage = new Stage({ channel, data, clientUrl, bystanders });

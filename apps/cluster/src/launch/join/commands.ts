@@ -12,8 +12,8 @@ import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
 import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
-import { checkRoom, startFailureCause } from "../start-failure.ts";
-import { patienceUsed, processorPressure } from "../timeouts.ts";
+import { checkFreeSpace, startFailureCause } from "../start-failure.ts";
+import { timeoutUsed, processorPressure } from "../timeouts.ts";
 import { addressesOf, type HostOptions, hostOptionsSchema } from "./host-options.ts";
 import { joinCluster, retried } from "./join-cluster.ts";
 import { askManager, type JoinedStatus, joinedStatus } from "./node-status.ts";
@@ -26,12 +26,12 @@ const MANAGER_LIMIT_MS = 3_000;
 export interface HostCommand {
   readonly data: string;
   readonly logLevel: "info" | "debug";
-  readonly say: (line: string) => void;
+  readonly print: (line: string) => void;
   readonly interrupted: AbortSignal;
 }
 
 export async function join(command: HostCommand, manager: string, given: unknown): Promise<{ joined: JoinedStatus }> {
-  const { data, say, interrupted } = command;
+  const { data, print, interrupted } = command;
   const parsed = hostOptionsSchema.safeParse(given);
   if (!parsed.success) throw new UsageError(parsed.error.issues.map(({ message }) => message).join("; "));
   const before = readNodeFile(data);
@@ -45,7 +45,7 @@ export async function join(command: HostCommand, manager: string, given: unknown
     await checkOwnAddress(addresses.bind);
     const credential = token && { method: INVITATION, secret: token.secret };
     const node = await joinCluster({ data, manager, pin, credential, ...addresses, signal: interrupted });
-    say(`the manager has admitted this host as ${node.name}`);
+    print(`the manager has admitted this host as ${node.name}`);
     return start(command, node, true);
   });
 }
@@ -72,18 +72,18 @@ export function upJoined(command: HostCommand, given: HostOptions, flags: readon
   });
 }
 
-async function whileStopped<Result>({ data, say }: HostCommand, work: () => Promise<Result>): Promise<Result> {
+async function whileStopped<Result>({ data, print }: HostCommand, work: () => Promise<Result>): Promise<Result> {
   readSeparationSetting();
-  const unlock = await lockFolder(data, "up", say);
+  const unlock = await lockFolder(data, "up", print);
   try {
     const [agent] = runningAgents(data);
     if (agent)
       throw new RefusedError(
         `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
-    for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) say(migration);
-    checkRoom(data, false);
-    await endDeadCluster(data, say);
+    for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) print(migration);
+    checkFreeSpace(data, false);
+    await endDeadCluster(data, print);
     return await work();
   } finally {
     unlock();
@@ -91,35 +91,35 @@ async function whileStopped<Result>({ data, say }: HostCommand, work: () => Prom
 }
 
 async function start(command: HostCommand, node: NodeFile, needsManager: boolean): Promise<{ joined: JoinedStatus }> {
-  const { data, logLevel, say, interrupted } = command;
+  const { data, logLevel, print, interrupted } = command;
   await checkJoinedPorts(node);
   if (node.roles.includes("state-master")) {
     const { choice } = readPostgresEnvironment();
-    const build = await settleBuild(dataLayout(data).postgresInstances, choice, { onLog: say, signal: interrupted });
-    say(`using ${describeBuild(build)}`);
+    const build = await settleBuild(dataLayout(data).postgresInstances, choice, { onLog: print, signal: interrupted });
+    print(`using ${describeBuild(build)}`);
   }
   const startedAt = Date.now();
   try {
-    say(`starting the agent of ${node.name}`);
+    print(`starting the agent of ${node.name}`);
     await startDetached(data, [keeperStart(joinedAgentStart(data, node, logLevel))], interrupted);
     const joined = await awaitLinks(command, node, needsManager);
-    if (joined.problem !== null) say(`warning: ${joined.problem}; the agent keeps trying`);
+    if (joined.problem !== null) print(`warning: ${joined.problem}; the agent keeps trying`);
     return { joined };
   } catch (error) {
     const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
-    say("stopping what was started");
+    print("stopping what was started");
     await stopCluster(data);
     throw cause === undefined ? error : new RefusedError(`${(error as Error).message}: ${cause}`);
   }
 }
 
 async function awaitLinks({ data, interrupted }: HostCommand, node: NodeFile, needsManager: boolean) {
-  for (let usedMs = 0, lookedAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
+  for (let usedMs = 0, polledAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
     interrupted.throwIfAborted();
     const status = await joinedStatus(data, node);
     if (status.problem === null) return status;
-    usedMs += patienceUsed(performance.now() - lookedAtMs, processorPressure());
-    lookedAtMs = performance.now();
+    usedMs += timeoutUsed(performance.now() - polledAtMs, processorPressure());
+    polledAtMs = performance.now();
     const isRunning = !needsManager && status.agentPid !== null && !status.isRemoved;
     if (isRunning && usedMs > (status.manager === null ? MANAGER_LIMIT_MS : LINK_LIMIT_MS)) return status;
     if (status.isRemoved) throw new RefusedError(status.problem);

@@ -31,14 +31,14 @@ function shortage({ degrees, nodes }: ClusterStatus): string | undefined {
 export async function awaitFirstHost(
   cluster: ClusterFile,
   data: string,
-  say: (line: string) => void,
+  print: (line: string) => void,
   interrupted: AbortSignal,
 ): Promise<string | undefined> {
   if (!runsManager(data, cluster)) {
-    say("the configuration manager runs on another host; run redoubt status there");
+    print("the configuration manager runs on another host; run redoubt status there");
     return undefined;
   }
-  await awaitReady(cluster, data, say, interrupted, ["configuration manager", "console"]);
+  await awaitReady(cluster, data, print, interrupted, ["configuration manager", "console"]);
   const running = new RunningCluster(data, cluster);
   let status = await running.status();
   const used = status.nodes.filter(({ servers }) => servers.length > 0);
@@ -49,7 +49,7 @@ export async function awaitFirstHost(
     return "its servers start when nodes with all roles and enough slots have joined";
   }
   if (used.every((node) => cluster.nodes.some(({ name }) => name === node.name))) {
-    await awaitReady(cluster, data, say, interrupted, ["traffic regulator"]);
+    await awaitReady(cluster, data, print, interrupted, ["traffic regulator"]);
     return undefined;
   }
   for (const endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs; ) {

@@ -19,7 +19,7 @@ import { DATA_FORMAT } from "../data-format.ts";
 
 const RETRY_MS = 500;
 /** Longer than a failover of the manager. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 export interface JoinOptions {
   readonly data: string;
@@ -33,17 +33,17 @@ export interface JoinOptions {
   readonly address: string;
   readonly bind: string;
   /** How long to retry while no manager answers. */
-  readonly patienceMs?: number | undefined;
+  readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Retries while no manager can decide. Rejects with the last JoinRefusal. */
 export async function retried<Result>(
   attempt: () => Promise<Result>,
-  patienceMs: number,
+  timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<Result> {
-  for (const endsAtMs = performance.now() + patienceMs; ; await setTimeout(RETRY_MS)) {
+  for (const endsAtMs = performance.now() + timeoutMs; ; await setTimeout(RETRY_MS)) {
     signal?.throwIfAborted();
     try {
       return await attempt();
@@ -55,7 +55,7 @@ export async function retried<Result>(
 
 /** Call only while the folder's agent is not running. Rejects with a JoinRefusal if the manager refuses. */
 export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
-  const { data, pin, credential, name, address, bind, patienceMs = PATIENCE_MS } = options;
+  const { data, pin, credential, name, address, bind, timeoutMs = TIMEOUT_MS } = options;
   const layout = dataLayout(data);
   const manager = parseEndpoint(options.manager);
   if (!manager) throw new UsageError(`${options.manager}: expected HOST:PORT, as redoubt node invite prints it`);
@@ -67,7 +67,7 @@ export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
   mkdirSync(data, { recursive: true });
   if (!existsSync(layout.nodeKey)) writePrivate(layout.nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
   const checkIn = { pin, nodeKeyPem: readFileSync(layout.nodeKey, "utf8"), serial: null, credential, name, address };
-  const welcome = await retried(() => checkInAt([manager], checkIn), patienceMs, options.signal);
+  const welcome = await retried(() => checkInAt([manager], checkIn), timeoutMs, options.signal);
   if (before && before.name !== welcome.node.name)
     throw new RefusedError(`${data} holds the data of ${before.name}, but has joined as ${welcome.node.name}`);
   writeIdentity(data, welcome);

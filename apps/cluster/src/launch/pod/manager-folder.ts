@@ -6,7 +6,7 @@ import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvi
 import { UsageError } from "../../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { settleDatabases } from "../external-databases.ts";
-import { doorOf } from "../listener-options.ts";
+import { listenerOf } from "../listener-options.ts";
 import { checkOptions, type LaunchOptions } from "../options.ts";
 import { firstAdministrator, prepareCluster } from "../prepare.ts";
 import { remoteOf } from "../remote/remote-options.ts";
@@ -14,7 +14,7 @@ import { POD_PORT_BASE, type PodSettings } from "./pod-settings.ts";
 
 const EXAMPLE = join(import.meta.dirname, "..", "..", "..", "..", "..", "examples", "bank");
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 
 const optionsOf = ({ data, pod, domain, options }: PodSettings): LaunchOptions =>
   checkOptions({
@@ -26,18 +26,18 @@ const optionsOf = ({ data, pod, domain, options }: PodSettings): LaunchOptions =
     host: { address: pod.address, roles: [pod.component], domain },
   });
 
-async function settleManagerDatabases(data: string, cluster: ClusterFile, isNew: boolean, say: Say): Promise<void> {
+async function settleManagerDatabases(data: string, cluster: ClusterFile, isNew: boolean, print: Print): Promise<void> {
   const databases = readDatabaseEnvironment();
   dropPostgresEnvironment();
   if (databases.manager === undefined || databases.auth === undefined)
     throw new UsageError("database.secret: the keys manager and auth expected, each with a PostgreSQL URL");
-  await settleDatabases(data, cluster, isNew, databases, say);
+  await settleDatabases(data, cluster, isNew, databases, print);
 }
 
 function applyListeners(data: string, { door, remote }: LaunchOptions): ClusterFile | undefined {
   const before = readClusterFile(data);
   if (!before) return undefined;
-  const cluster = { ...before, door: doorOf(undefined, door), remote: remoteOf(undefined, remote) };
+  const cluster = { ...before, door: listenerOf(undefined, door), remote: remoteOf(undefined, remote) };
   writeClusterFile(data, cluster);
   return cluster;
 }
@@ -51,7 +51,7 @@ function copyOfConfigMap(folder: string): string {
 }
 
 /** For the first manager's pod: creates the cluster, or prepares its next start. */
-export async function prepareFirstManager(settings: PodSettings, say: Say): Promise<ClusterFile> {
+export async function prepareFirstManager(settings: PodSettings, print: Print): Promise<ClusterFile> {
   const { data, release, pod } = settings;
   const options = optionsOf(settings);
   const { defaultApplication, door, remote, host, application } = options;
@@ -63,7 +63,7 @@ export async function prepareFirstManager(settings: PodSettings, say: Say): Prom
   try {
     const cluster = await prepareCluster(
       isNew ? { ...options, application: copy ?? application } : later,
-      (planned) => settleManagerDatabases(data, planned, isNew, say),
+      (planned) => settleManagerDatabases(data, planned, isNew, print),
       (planned) => {
         const nodes = planned.nodes.map((node) => ({ ...node, name: pod.name }));
         return { ...planned, nodes, slotsPerNode: 1, kubernetes: release };
@@ -77,7 +77,7 @@ export async function prepareFirstManager(settings: PodSettings, say: Say): Prom
 }
 
 /** For a manager that has joined. At its first start, its agent fetches the configuration instead. */
-export async function prepareJoinedManager(settings: PodSettings, say: Say): Promise<void> {
+export async function prepareJoinedManager(settings: PodSettings, print: Print): Promise<void> {
   const cluster = applyListeners(settings.data, optionsOf(settings));
-  if (cluster) await settleManagerDatabases(settings.data, cluster, false, say);
+  if (cluster) await settleManagerDatabases(settings.data, cluster, false, print);
 }

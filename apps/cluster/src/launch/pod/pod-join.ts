@@ -28,7 +28,7 @@ export const credentialOf = ({ tokenFile }: PodSettings) => ({
 /** Waits until a manager admits the pod. Each new reason for a refusal is printed once. */
 export async function joinAsPod(
   settings: PodSettings,
-  say: (line: string) => void,
+  print: (line: string) => void,
   signal: AbortSignal,
 ): Promise<NodeFile> {
   const { data, pin, pod, release } = settings;
@@ -39,13 +39,13 @@ export async function joinAsPod(
     for (const manager of managers) {
       try {
         const request = { data, manager, pin, credential: credentialOf(settings), address: pod.address };
-        const joined = await joinCluster({ ...request, bind: "0.0.0.0", patienceMs: 0, signal });
+        const joined = await joinCluster({ ...request, bind: "0.0.0.0", timeoutMs: 0, signal });
         const node = { ...joined, managers };
         writeNodeFile(data, node);
         return node;
       } catch (error) {
         if (!(error instanceof JoinRefusal)) throw error;
-        if (reasons.get(manager) !== error.message) say(`waiting to join: ${error.message}`);
+        if (reasons.get(manager) !== error.message) print(`waiting to join: ${error.message}`);
         reasons.set(manager, error.message);
       }
     }

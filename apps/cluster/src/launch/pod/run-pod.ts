@@ -22,7 +22,7 @@ import { type PodIdentity, Probes } from "./probes.ts";
 
 const TICK_MS = 1_000;
 
-type Say = (line: string) => void;
+type Print = (line: string) => void;
 
 interface Prepared extends PodIdentity {
   readonly starts: readonly ProcessStart[];
@@ -34,34 +34,37 @@ const isFirstHost = ({ data, pod, pin }: PodSettings): boolean =>
   readNodeFile(data) === undefined &&
   (pin === undefined || existsSync(dataLayout(data).clusterFile));
 
-async function prepareFirstHost(settings: PodSettings, say: Say): Promise<Prepared> {
+async function prepareFirstHost(settings: PodSettings, print: Print): Promise<Prepared> {
   const { data, pod, logLevel } = settings;
   const layout = dataLayout(data);
-  const cluster = await prepareFirstManager(settings, say);
+  const cluster = await prepareFirstManager(settings, print);
   const pin = authorityPin(readFileSync(join(layout.authority, "certificate.pem"), "utf8"));
   return { starts: agentStarts(data, cluster, logLevel), pin, nodeKeyFile: layout.localNodeKey(pod.name) };
 }
 
 /** A pod that has joined before starts without a manager, because it may be the only one left. */
-async function prepareJoined(settings: PodSettings, say: Say, signal: AbortSignal): Promise<Prepared> {
+async function prepareJoined(settings: PodSettings, print: Print, signal: AbortSignal): Promise<Prepared> {
   const { data, pod, pin, logLevel } = settings;
   const layout = dataLayout(data);
   const before = readNodeFile(data);
   if (before && pin !== undefined && before.pin !== pin)
     throw new RefusedError(`the volume claim data-${pod.name} holds the data of another cluster`);
-  const joined = before && !before.isRemoved ? before : await joinAsPod(settings, say, signal);
+  const joined = before && !before.isRemoved ? before : await joinAsPod(settings, print, signal);
   const node = { ...joined, dataFormat: DATA_FORMAT };
   writeNodeFile(data, node);
-  if (pod.component === "configuration-manager") await prepareJoinedManager(settings, say);
+  if (pod.component === "configuration-manager") await prepareJoinedManager(settings, print);
   if (pod.component === "state-master") {
-    const build = await settleBuild(layout.postgresInstances, readPostgresEnvironment().choice, { onLog: say, signal });
-    say(`using ${describeBuild(build)}`);
+    const build = await settleBuild(layout.postgresInstances, readPostgresEnvironment().choice, {
+      onLog: print,
+      signal,
+    });
+    print(`using ${describeBuild(build)}`);
   }
   return { starts: [keeperStart(joinedAgentStart(data, node, logLevel))], pin: node.pin, nodeKeyFile: layout.nodeKey };
 }
 
 /** Resolves after the signal, when the server has stopped. */
-export async function runPod(say: Say, signal: AbortSignal): Promise<void> {
+export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   const settings = readPodSettings();
   const { data, pod } = settings;
   if (process.getuid?.() === 0) {
@@ -73,15 +76,15 @@ export async function runPod(say: Say, signal: AbortSignal): Promise<void> {
   await probes.listen();
   const logs = new LogOutput(dataLayout(data).logs, (lines) => process.stdout.write(lines));
   const stored = readNodeFile(data) ?? readClusterFile(data);
-  for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) say(migration);
-  await endDeadCluster(data, say);
-  const prepared = await (isFirstHost(settings) ? prepareFirstHost : prepareJoined)(settings, say, signal);
-  say(`starting the agent of ${pod.server}`);
+  for (const migration of migrationsOf(stored?.dataFormat ?? DATA_FORMAT)) print(migration);
+  await endDeadCluster(data, print);
+  const prepared = await (isFirstHost(settings) ? prepareFirstHost : prepareJoined)(settings, print, signal);
+  print(`starting the agent of ${pod.server}`);
   try {
     await startDetached(data, prepared.starts, signal);
     for (; runningAgents(data).length > 0; await setTimeout(TICK_MS, undefined, { signal })) {
       logs.copy();
-      probes.askManager(prepared).catch((error: unknown) => say(`warning: ${error}`));
+      probes.askManager(prepared).catch((error: unknown) => print(`warning: ${error}`));
     }
     throw new RefusedError("the agent has exited for good");
   } finally {

@@ -140,7 +140,7 @@ export class OwnFiles {
   }
 
   /** For a server that sees the host's file system: opens the way to its folder, and closes what lies along it. */
-  openWay({ servers }: ServerIds): void {
+  openParents({ servers }: ServerIds): void {
     const own = this.#layout.nodeFolder(this.#node);
     const nodes = dirname(own);
     for (const node of entriesOf(nodes)) for (const path of [node, ...entriesOf(node)]) closeToOthers(path);

@@ -160,7 +160,7 @@ export class Separator {
       return { separation: { mechanism: "bubblewrap" }, enclosure: { wrapper, hasOwnPids: true } };
     }
     const privateFiles = mechanism === "private user";
-    if (!privateFiles) files.openWay(ids);
+    if (!privateFiles) files.openParents(ids);
     const wrapper = [
       ...enter,
       ...(privateFiles ? inPrivateRoot(this.#programs, view(), dataLayout(data).run) : []),

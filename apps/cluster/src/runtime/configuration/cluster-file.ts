@@ -7,7 +7,7 @@ import { SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
 import { helmReleaseSchema } from "./helm-release.ts";
-import { doorSchema } from "./listener-file.ts";
+import { listenerSchema } from "./listener-file.ts";
 import { remoteSchema } from "./remote-file.ts";
 
 const degree = z.number().int().min(1).max(16);
@@ -52,7 +52,7 @@ export const clusterFileSchema = z.object({
   /** Settings of the state replicas, by name (docs/operate/storage.md). */
   settings: z.record(z.string(), z.string()).default({}),
   /** The listener for remote clients; if absent, only local clients can connect. */
-  door: doorSchema.optional(),
+  door: listenerSchema.optional(),
   /** The HTTPS port for remote administration; closed if absent. */
   remote: remoteSchema.optional(),
   application: z.string(),

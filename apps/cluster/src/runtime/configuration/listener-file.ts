@@ -2,17 +2,17 @@
 import { z } from "zod";
 import { userIssuersSchema } from "./user-issuers.ts";
 
-export const doorSchema = z.object({
+export const listenerSchema = z.object({
   address: z.string(),
   userIssuers: userIssuersSchema.optional(),
   tls: z.object({ certificate: z.string(), key: z.string() }).optional(),
   trustedProxies: z.array(z.string()),
   publicUrl: z.string().optional(),
 });
-export type Door = z.infer<typeof doorSchema>;
+export type ListenerSettings = z.infer<typeof listenerSchema>;
 
 /** Flags as they were given. */
-export const doorOptionsSchema = z.object({
+export const listenerOptionsSchema = z.object({
   clientAddress: z.string().optional(),
   userIssuer: z.array(z.string()).optional(),
   tlsCert: z.string().optional(),
@@ -20,4 +20,4 @@ export const doorOptionsSchema = z.object({
   trustProxy: z.array(z.string()).default([]),
   publicUrl: z.string().optional(),
 });
-export type DoorOptions = z.infer<typeof doorOptionsSchema>;
+export type ListenerOptions = z.infer<typeof listenerOptionsSchema>;

@@ -19,15 +19,15 @@ const SLOTS_PER_BATCH_MAX = 1024;
 /** The most versions and decisions per transaction, unless one slot has more: converting them blocks this process. */
 const BATCH_WEIGHT_MAX = 5_000;
 /** Writes wait briefly to batch this many slots, because a transaction costs the same for one as for many. */
-const GATHER_SLOTS = 64;
-const GATHER_MS = 500;
+const BATCH_SLOTS = 64;
+const BATCH_DELAY_MS = 500;
 /** Under load they wait longer, so that an object which changes often has its head written once for many versions. */
 const BUSY_WEIGHT = 200;
-const BUSY_GATHER_MS = 1_500;
+const BUSY_BATCH_DELAY_MS = 1_500;
 const RETRY_MS = 500;
 /** The most queued versions and decisions. Beyond it, the oldest are dropped and later fetched from a peer. */
 const QUEUE_WEIGHT_MAX = 50_000;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** The pause between batches copied from a peer, which limits the rate to about 50 MB/s. */
 const COPY_PAUSE_MS = 10;
 
@@ -71,7 +71,7 @@ export class MasterMetadata {
   constructor(parts: MasterMetadataParts) {
     this.#parts = parts;
     this.#fetcher = new RowFetcher(parts.peers, parts.askForRows);
-    this.#endWatch = inStep(() => this.#look(), LOOK_MS);
+    this.#endWatch = inStep(() => this.#poll(), POLL_MS);
   }
 
   /** Slots waiting for Postgres. */
@@ -101,7 +101,7 @@ export class MasterMetadata {
       this.#weight -= weightOf(this.#queue[dropped++] as ApplyEffect);
     }
     if (dropped > 0) this.#queue.splice(0, dropped);
-    this.#look();
+    this.#poll();
   }
 
   /** An answer of a peer to `askForRows`. */
@@ -120,7 +120,7 @@ export class MasterMetadata {
     this.#endWatch();
   }
 
-  #look(): void {
+  #poll(): void {
     const isWork = this.#queue.length > 0 || this.appliedSlot < this.#parts.rowsAfter();
     const isNew = this.#appliedSlot === undefined && this.#parts.store() !== undefined;
     if ((isWork || isNew) && !this.#busy && !this.#closed) void this.#work();
@@ -157,10 +157,10 @@ export class MasterMetadata {
     if (this.#appliedSlot !== undefined) return;
     this.#clusters.clear();
     for (const row of await store.clusters()) this.#clusters.set(row.cluster, row);
-    this.#tell(Number(await store.appliedSlot()));
+    this.#notify(Number(await store.appliedSlot()));
   }
 
-  #tell(applied: number): void {
+  #notify(applied: number): void {
     this.#appliedSlot = applied;
     this.#parts.onApplied(applied);
   }
@@ -174,9 +174,9 @@ export class MasterMetadata {
     const missing = this.#queue[0]?.previous ?? this.#parts.rowsAfter();
     if (applied < missing) return this.#copy(store, applied, missing);
     if (this.#queue.length === 0) return false;
-    if (this.#queue.length < GATHER_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
-      await pause(GATHER_MS);
-      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await pause(BUSY_GATHER_MS);
+    if (this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
+      await pause(BATCH_DELAY_MS);
+      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await pause(BUSY_BATCH_DELAY_MS);
     }
     await this.#write(store, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
@@ -206,7 +206,7 @@ export class MasterMetadata {
     const afterSlot = BigInt(this.appliedSlot);
     const applied = await store.applySlots({ ...batch, afterSlot, ...(base ? { base } : {}) });
     for (const row of clusters) this.#clusters.set(row.cluster, row);
-    this.#tell(Number(applied));
+    this.#notify(Number(applied));
   }
 
   async #copy(store: MasterStore, after: number, through: number): Promise<boolean> {

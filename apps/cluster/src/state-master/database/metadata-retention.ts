@@ -18,7 +18,7 @@ const WAIT_MS = 5_000;
 /** When idle, it polls at a thousandth of the window, clamped to this range. */
 const IDLE_MS = { min: 5_000, max: 600_000, windowShare: 1_000 } as const;
 /** The pause while more urgent work is pending. */
-const GIVE_WAY_MS = 250;
+const YIELD_MS = 250;
 const PAUSE_MIN_MS = 20;
 /** The pause after a step, as a multiple of the step's duration. */
 const PAUSE_SHARE = 4;
@@ -119,7 +119,7 @@ export class MetadataRetention {
     const { isBusy, windowMs } = this.#parts;
     const store = this.#parts.store();
     if (!store) return WAIT_MS;
-    if (isBusy()) return GIVE_WAY_MS;
+    if (isBusy()) return YIELD_MS;
     const startedAt = performance.now();
     const { reducedThrough, reducedAt } = await store.retention();
     this.#reducedThrough = Number(reducedThrough);
@@ -159,8 +159,8 @@ export class MetadataRetention {
     this.#walkedAt = performance.now();
     const { reduced, removed, workMs } = this.#done;
     if (reduced + removed > 0) {
-      const told = { reduced, removed, workMs: Math.round(workMs), through: this.#reducedThrough };
-      this.#parts.log.info(told, "metadata older than the retention window is reduced");
+      const reported = { reduced, removed, workMs: Math.round(workMs), through: this.#reducedThrough };
+      this.#parts.log.info(reported, "metadata older than the retention window is reduced");
     }
     return false;
   }

@@ -23,7 +23,7 @@ test("a short journal is read slowly but well within its period, and at full rat
 });
 
 test("the idle CPU fraction is measured between two samples", () => {
-  const look = (idle: number, user: number) => [{ times: { idle, user, sys: 0, nice: 0, irq: 0 } }];
-  expect(idleShare(look(10, 50), look(40, 60))).toBe(0.75);
-  expect(idleShare(look(10, 50), look(10, 50))).toBe(1);
+  const poll = (idle: number, user: number) => [{ times: { idle, user, sys: 0, nice: 0, irq: 0 } }];
+  expect(idleShare(poll(10, 50), poll(40, 60))).toBe(0.75);
+  expect(idleShare(poll(10, 50), poll(10, 50))).toBe(1);
 });

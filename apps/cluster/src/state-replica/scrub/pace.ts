@@ -14,8 +14,8 @@ export function sweepRate(
 ): number {
   if (withinMs === undefined) return bytesPerSecondMax;
   const justInTime = (journalBytes * 1000) / withinMs;
-  const atLeisure = Math.max(justInTime / PART_OF_PERIOD, CALM_BYTES_PER_SECOND);
-  return Math.min(bytesPerSecondMax, justInTime + (atLeisure - justInTime) * idle);
+  const relaxedRate = Math.max(justInTime / PART_OF_PERIOD, CALM_BYTES_PER_SECOND);
+  return Math.min(bytesPerSecondMax, justInTime + (relaxedRate - justInTime) * idle);
 }
 
 interface ProcessorTimes {

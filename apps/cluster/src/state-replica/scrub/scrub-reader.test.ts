@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import type { SweepNews, SweepOrder, SweepPlan } from "@redoubt/protocol";
+import type { SweepEvent, SweepOrder, SweepPlan } from "@redoubt/protocol";
 import { build } from "esbuild";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type Journal, locateRecord, openJournal } from "../../adapters/journal/index.ts";
@@ -16,7 +16,7 @@ const folder = useJournalFolder();
 let programs: TemporaryDirectory;
 let program: string;
 let reader: ScrubReader;
-let heard: (SweepNews & { readonly sweep: number })[];
+let heard: (SweepEvent & { readonly sweep: number })[];
 
 beforeAll(async () => {
   programs = temporaryDirectory();
@@ -39,11 +39,11 @@ async function filled(): Promise<Journal> {
 
 const plan: SweepPlan = { through: COUNT, share: 0, shares: 1, abandoned: [], bytesPerSecondMax: 1e9 };
 
-async function answerTo(order: SweepOrder, sweep = 1): Promise<SweepNews> {
+async function answerTo(order: SweepOrder, sweep = 1): Promise<SweepEvent> {
   const before = heard.length;
   reader.order({ kind: "sweep", sweep, order });
   await waitUntil(() => heard.length > before, `an answer to "${order.kind}"`);
-  return heard.at(-1) as SweepNews;
+  return heard.at(-1) as SweepEvent;
 }
 
 test("the thread reads a journal in ranges, reports corrupt records, and rereads them after repair", async () => {
@@ -76,7 +76,7 @@ test("a sweep's thread stops when the next sweep starts, and reports nothing mor
 test("a thread that fails is reported", async () => {
   await filled();
   expect(await answerTo({ kind: "begin", plan: { ...plan, through: COUNT + 5 } })).toMatchObject({ kind: "stretch" });
-  let news: SweepNews = { kind: "resting" };
+  let news: SweepEvent = { kind: "resting" };
   while (news.kind !== "failed") news = await answerTo({ kind: "take", again: false });
   expect(news.reason).toContain(`no record ${COUNT}`);
 });

@@ -3,7 +3,7 @@
  * commands and reports its findings. No thread runs between sweeps.
  */
 import { Worker } from "node:worker_threads";
-import type { SweepEffect, SweepNews, SweepOrder } from "@redoubt/protocol";
+import type { SweepEffect, SweepEvent, SweepOrder } from "@redoubt/protocol";
 import type { Journal, JournalExtent } from "../../adapters/journal/index.ts";
 
 /** One file, as the servers' programs are (bundle-servers.mjs). */
@@ -18,14 +18,14 @@ export interface ThreadOrder {
 
 export class ScrubReader {
   readonly #journal: Journal;
-  readonly #onNews: (sweep: number, news: SweepNews) => void;
+  readonly #onEvent: (sweep: number, news: SweepEvent) => void;
   readonly #program: URL;
   #thread: Worker | undefined;
   #sweep = 0;
 
-  constructor(journal: Journal, onNews: (sweep: number, news: SweepNews) => void, program = PROGRAM) {
+  constructor(journal: Journal, onEvent: (sweep: number, news: SweepEvent) => void, program = PROGRAM) {
     this.#journal = journal;
-    this.#onNews = onNews;
+    this.#onEvent = onEvent;
     this.#program = program;
   }
 
@@ -50,10 +50,10 @@ export class ScrubReader {
     const failed = (reason: string): void => {
       if (this.#thread !== thread) return;
       this.#thread = undefined;
-      this.#onNews(sweep, { kind: "failed", reason });
+      this.#onEvent(sweep, { kind: "failed", reason });
     };
-    thread.on("message", (news: SweepNews) => {
-      if (this.#thread === thread) this.#onNews(sweep, news);
+    thread.on("message", (news: SweepEvent) => {
+      if (this.#thread === thread) this.#onEvent(sweep, news);
     });
     thread.on("error", (error) => failed(error instanceof Error ? error.message : String(error)));
     thread.on("exit", () => failed("the scrub thread exited"));

@@ -5,7 +5,7 @@
 import { cpus, setPriority } from "node:os";
 import { setTimeout as rest } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
-import { type ByteRange, type Stretch, type SweepNews, type SweepPlan, SweepReader } from "@redoubt/protocol";
+import { type ByteRange, type Stretch, type SweepEvent, type SweepPlan, SweepReader } from "@redoubt/protocol";
 import { realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
 import { createHasher } from "../../runtime/hasher.ts";
 import { idleShare, sweepRate } from "./pace.ts";
@@ -19,7 +19,7 @@ const REST_MS_MAX = 60_000;
 const port = parentPort;
 if (!port) throw new Error("this file must run as a worker thread");
 let reportedAt = performance.now();
-function tell(news: SweepNews): void {
+function report(news: SweepEvent): void {
   reportedAt = performance.now();
   port?.postMessage(news);
 }
@@ -33,7 +33,7 @@ let processors = cpus();
 let readAt = 0;
 
 /** Gives this thread, not its process, the lowest priority in a background sweep. Only Linux supports this. */
-function standBack({ withinMs }: SweepPlan): void {
+function yieldCpu({ withinMs }: SweepPlan): void {
   if (withinMs === undefined || process.platform !== "linux") return;
   try {
     setPriority(0, LEAST_PRIORITY);
@@ -49,7 +49,7 @@ async function paced<Content>(
 ): Promise<Content> {
   for (let left = readAt - performance.now(); left > 0; left = readAt - performance.now()) {
     await rest(Math.min(left, REST_MS_MAX));
-    if (left > REST_MS_MAX) tell({ kind: "resting" });
+    if (left > REST_MS_MAX) report({ kind: "resting" });
   }
   const startedAt = performance.now();
   const { content, bytes } = await load();
@@ -70,7 +70,7 @@ async function readBytes({ slot, offset, length }: ByteRange & { readonly slot: 
   return paced(source, async () => {
     const bytes = await snapshots?.read(slot, offset, length);
     // The core hears nothing else while a large snapshot is read.
-    if (performance.now() > reportedAt + REST_MS_MAX) tell({ kind: "resting" });
+    if (performance.now() > reportedAt + REST_MS_MAX) report({ kind: "resting" });
     return { content: bytes, bytes: length };
   });
 }
@@ -82,7 +82,7 @@ port.on("message", async ({ order, extent }: ThreadOrder) => {
   }
   if (order.kind === "begin") {
     plan = order.plan;
-    standBack(plan);
+    yieldCpu(plan);
     reader = new SweepReader(createHasher(), plan);
   }
   if (!reader || !journal) throw new Error(`"${order.kind}" before "begin"`);
@@ -92,5 +92,5 @@ port.on("message", async ({ order, extent }: ThreadOrder) => {
       step.kind === "wants"
         ? reader.take(await read(step.from, journal))
         : reader.takeBytes(await readBytes(step, journal));
-  tell(step.news);
+  report(step.news);
 });

@@ -70,12 +70,14 @@ export class Site {
       current: () => ({ contract, version: "1" }),
       readKeys: () => deriveUserKeys("the key of this test"),
       issuers: [],
-      primary: () => ({ admit: (request) => {
-        this.admitted.push(request);
-        this.#gate.onAnswer(request.exchange, this.#answer(request));
-      },
-      lookUp: ({ exchange }) =>
-        this.#gate.onAnswer(exchange, json({ body: { name: "ann", $account: { user: "ann", verifier: "v" } } })), }),
+      primary: () => ({
+        admit: (request) => {
+          this.admitted.push(request);
+          this.#gate.onAnswer(request.exchange, this.#answer(request));
+        },
+        lookUp: ({ exchange }) =>
+          this.#gate.onAnswer(exchange, json({ body: { name: "ann", $account: { user: "ann", verifier: "v" } } })),
+      }),
       respond: (exchange, answer) => this.#replies.get(exchange)?.(answer),
       logError: (_, message) => this.errors.push(message),
       now: () => this.now,

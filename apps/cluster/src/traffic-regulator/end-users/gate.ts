@@ -107,7 +107,9 @@ export class EndUserGate {
   lookUp({ authorization, ...request }: LookUpRequest): void {
     void this.#handle(request, async () => {
       const { signedIn: _, ...who } = await this.#identify(request, authorization);
-      return withoutPartInBody(await this.#ask((exchange) => this.#parts.primary()?.lookUp({ ...request, ...who, exchange })));
+      return withoutPartInBody(
+        await this.#ask((exchange) => this.#parts.primary()?.lookUp({ ...request, ...who, exchange })),
+      );
     });
   }
 

@@ -77,7 +77,7 @@ export class Tokens {
     const known = this.#verified.get(name);
     if (known && now < known.until) return known.identity;
     this.#verified.delete(name);
-    const identity = await this.#verifyAnew(token).catch((error: unknown) => {
+    const identity = await this.#verifyUncached(token).catch((error: unknown) => {
       throw error instanceof Rejection ? error : invalidToken(reasonOf(error));
     });
     this.#verified.set(name, { identity, until: Math.min(identity.expiresAt, now + CACHED_MS) });
@@ -85,7 +85,7 @@ export class Tokens {
     return identity;
   }
 
-  async #verifyAnew(token: string): Promise<Identity> {
+  async #verifyUncached(token: string): Promise<Identity> {
     const { iss: issuer = "" } = decodeJwt(token);
     const common = { issuer, currentDate: new Date(this.#parts.now()), requiredClaims: ["sub", "exp"] };
     if (issuer === OWN_ISSUER) {

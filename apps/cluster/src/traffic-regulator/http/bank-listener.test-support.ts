@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { type Answer, type ClientApi, type ClientApiConfiguration, openClientApi } from "./client-api.ts";
 
-export interface BankDoor {
+export interface BankListener {
   readonly api: ClientApi;
   /** Amounts that were paid, in the order in which they were. */
   readonly paid: number[];
@@ -20,7 +20,7 @@ const CLIENT_KEY_DIGEST = createHash("sha256").update(CLIENT_KEY).digest("hex");
 
 const STATUS_NAMES = { 400: "malformed-request", 413: "too-large", 415: "unsupported-media-type" } as const;
 
-export async function openBankDoor(configuration: Partial<ClientApiConfiguration> = {}): Promise<BankDoor> {
+export async function openBankListener(configuration: Partial<ClientApiConfiguration> = {}): Promise<BankListener> {
   const paid: number[] = [];
   const answers = new Map<string, Answer>();
   const decide = ({ inputProblem, inputText, key }: AdmitRequest): Answer => {
@@ -40,7 +40,7 @@ export async function openBankDoor(configuration: Partial<ClientApiConfiguration
       admit(request) {
         const answer = decide(request);
         const respond = (): void => api.respond(request.exchange, answer);
-        if (door.hold) door.hold(respond);
+        if (listener.hold) listener.hold(respond);
         else setImmediate(respond);
       },
       lookUp: ({ exchange }) => setImmediate(() => api.respond(exchange, problemResponse("unknown-request"))),
@@ -53,6 +53,6 @@ export async function openBankDoor(configuration: Partial<ClientApiConfiguration
       },
     },
   );
-  const door: BankDoor = { api, paid, hold: undefined };
-  return door;
+  const listener: BankListener = { api, paid, hold: undefined };
+  return listener;
 }

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { createClient } from "@redoubt/client";
 import { afterEach, expect, test } from "vitest";
 import { seededRandom } from "../../adapters/testing/crash-test-payload.ts";
-import { type BankDoor, openBankDoor } from "./bank-listener.test-support.ts";
+import { type BankListener, openBankListener } from "./bank-listener.test-support.ts";
 import { RawClient } from "./raw-client.test-support.ts";
 
 const opened: { close(): unknown }[] = [];
@@ -11,14 +11,14 @@ afterEach(async () => {
   for (const each of opened.splice(0).reverse()) await each.close();
 });
 
-async function openDoor(...options: Parameters<typeof openBankDoor>): Promise<BankDoor> {
-  const door = await openBankDoor(...options);
-  opened.push(door.api);
-  return door;
+async function openDoor(...options: Parameters<typeof openBankListener>): Promise<BankListener> {
+  const listener = await openBankListener(...options);
+  opened.push(listener.api);
+  return listener;
 }
 
-function dial(door: BankDoor): RawClient {
-  const client = new RawClient(door.api.port);
+function dial(listener: BankListener): RawClient {
+  const client = new RawClient(listener.api.port);
   opened.push(client);
   return client;
 }
@@ -42,10 +42,10 @@ test("a client that sends 20 MB before it reads gets its 413", async () => {
 });
 
 test("a closing server reports the outcome of an admitted transfer as unknown", async () => {
-  const door = await openDoor();
-  const [waiting, unfinished, idle] = [dial(door), dial(door), dial(door)];
+  const listener = await openDoor();
+  const [waiting, unfinished, idle] = [dial(listener), dial(listener), dial(listener)];
   const isHeld = new Promise<void>((resolve) => {
-    door.hold = () => resolve();
+    listener.hold = () => resolve();
   });
   idle.send(HEALTH);
   await idle.read();
@@ -53,20 +53,20 @@ test("a closing server reports the outcome of an admitted transfer as unknown", 
   unfinished.send(HEALTH.slice(0, 10));
   waiting.send(pay(1));
   await isHeld;
-  const closed = door.api.close();
+  const closed = listener.api.close();
   expect(await waiting.read()).toMatchObject({ status: 504, headers: { connection: "close", "retry-after": "1" } });
   expect(await unfinished.read()).toMatchObject({ status: 503, headers: { connection: "close" } });
   expect(await idle.readRest()).toBe("");
   for (const client of [waiting, unfinished, idle]) client.close();
   await closed;
-  expect(door.paid).toEqual([1]);
+  expect(listener.paid).toEqual([1]);
 });
 
 test("a half-closed client gets its response even after a long wait", async () => {
-  const door = await openDoor();
-  const client = dial(door);
+  const listener = await openDoor();
+  const client = dial(listener);
   const held = new Promise<() => void>((resolve) => {
-    door.hold = resolve;
+    listener.hold = resolve;
   });
   client.send(pay(1));
   client.end();
@@ -80,40 +80,40 @@ test("a half-closed client gets its response even after a long wait", async () =
 });
 
 test("a connection beyond the limit gets an error response", async () => {
-  const door = await openDoor({ limits: { connectionsMax: 1 } });
-  const [first, second] = [dial(door), dial(door)];
+  const listener = await openDoor({ limits: { connectionsMax: 1 } });
+  const [first, second] = [dial(listener), dial(listener)];
   first.send(HEALTH);
   expect(await first.read()).toMatchObject({ status: 200 });
   second.send(pay(1));
   expect(await second.read()).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
-  expect(door.paid).toEqual([]);
+  expect(listener.paid).toEqual([]);
 });
 
 test("incomplete requests share a memory limit, and release their part when they close", async () => {
-  const door = await openDoor({ limits: { heldBytesMax: 10_000 } });
-  const [first, second] = [dial(door), dial(door)];
+  const listener = await openDoor({ limits: { heldBytesMax: 10_000 } });
+  const [first, second] = [dial(listener), dial(listener)];
   first.send(head(9_000) + "x".repeat(8_000));
   second.send(head(9_000) + "x".repeat(8_000));
   const refused = await Promise.race([first.read(), second.read()]);
   expect(refused).toMatchObject({ status: 503 });
   first.close();
   second.close();
-  const third = dial(door);
+  const third = dial(listener);
   third.send(pay(3));
   expect(await third.read()).toMatchObject({ status: 200, body: '{"paid":3}' });
 });
 
 test("unread responses do not pile up, and all arrive once the client reads", async () => {
   const openApi = { description: "x".repeat(100_000) };
-  const door = await openDoor({ openApi });
-  const socket = connect(door.api.port, "127.0.0.1");
+  const listener = await openDoor({ openApi });
+  const socket = connect(listener.api.port, "127.0.0.1");
   opened.push({ close: () => socket.destroy() });
   const count = 1_000;
   socket.pause();
   const before = process.memoryUsage().external + process.memoryUsage().heapUsed;
   await new Promise((sent) => socket.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(count), sent));
   // The answer to another client comes after the server has had its turn with the first.
-  const other = dial(door);
+  const other = dial(listener);
   other.send(HEALTH);
   await other.read();
   const grown = process.memoryUsage().external + process.memoryUsage().heapUsed - before;
@@ -130,8 +130,8 @@ test("unread responses do not pile up, and all arrive once the client reads", as
 
 test("a client that reads no response, and one that never finishes its header, are disconnected", async () => {
   const limits = { answerTimeoutMs: 200, keepAliveMs: 100, headersTimeoutMs: 200 };
-  const door = await openDoor({ limits, openApi: { description: "x".repeat(100_000) } });
-  const [silent, deaf] = [dial(door), connect(door.api.port, "127.0.0.1")];
+  const listener = await openDoor({ limits, openApi: { description: "x".repeat(100_000) } });
+  const [silent, deaf] = [dial(listener), connect(listener.api.port, "127.0.0.1")];
   silent.send("GET /healthz HTTP/1.1\r\n");
   deaf.pause();
   deaf.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(1_000));
@@ -170,8 +170,8 @@ async function openBadLine(port: number, random: () => number): Promise<{ url: s
 }
 
 test("over a connection that breaks anywhere, retries with one key pay once and get the true outcome", async () => {
-  const door = await openDoor();
-  const line = await openBadLine(door.api.port, seededRandom(7));
+  const listener = await openDoor();
+  const line = await openBadLine(listener.api.port, seededRandom(7));
   const client = createClient({ url: line.url, key: "key", connectionsMax: 8 });
   opened.push(client);
   const amounts = Array.from({ length: 200 }, (_, index) => index);
@@ -181,7 +181,7 @@ test("over a connection that breaks anywhere, retries with one key pay once and 
   expect(outcomes.map((outcome) => outcome.kind === "answer" && outcome.body)).toEqual(
     amounts.map((paid) => ({ paid })),
   );
-  expect([...door.paid].sort((left, right) => left - right)).toEqual(amounts);
+  expect([...listener.paid].sort((left, right) => left - right)).toEqual(amounts);
   expect(line.broken()).toBeGreaterThan(20);
   expect(outcomes.some((outcome) => outcome.kind === "answer" && outcome.replayed)).toBe(true);
 });

@@ -79,7 +79,7 @@ export class Connection {
   /** Output that has not been written yet. */
   #text = "";
   /** The socket's write buffer is full. */
-  #isClogged = false;
+  #isBackpressured = false;
   #isPaused = false;
   /** The client has closed its sending side. */
   #hasEnded = false;
@@ -100,10 +100,10 @@ export class Connection {
     this.#keptSeconds = Math.floor(ports.limits.keepAliveMs / 1_000);
     this.#since = ports.nowMs;
     this.#heardAt = ports.nowMs;
-    socket.on("data", (bytes: Buffer) => this.#hear(bytes));
+    socket.on("data", (bytes: Buffer) => this.#receive(bytes));
     socket.on("end", () => this.#end());
     socket.on("drain", () => {
-      this.#isClogged = false;
+      this.#isBackpressured = false;
       this.#since = ports.nowMs;
       this.#advance();
     });
@@ -122,13 +122,13 @@ export class Connection {
     this.#line = undefined;
     this.#since = this.#ports.nowMs;
     const isKept = this.#keepsAlive && !this.#ports.isClosing && !this.#isLast();
-    this.#say(answer, isKept, line.method === "HEAD");
+    this.#respond(answer, isKept, line.method === "HEAD");
     this.#advance();
   }
 
   /** Sends an error response and closes the connection. */
   refuse(answer: Answer): void {
-    this.#say(answer, false);
+    this.#respond(answer, false);
     this.#advance();
   }
 
@@ -136,7 +136,7 @@ export class Connection {
   shutDown(notTaken: Answer): void {
     if (this.#line || this.#isOver) return;
     if (this.#parser.isBetweenRequests) this.#isOver = true;
-    else this.#say(notTaken, false);
+    else this.#respond(notTaken, false);
     this.#advance();
   }
 
@@ -153,12 +153,12 @@ export class Connection {
     return this.#hasEnded && this.#parser.isBetweenRequests;
   }
 
-  #hear(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     if (this.#isOver) {
       this.#heardAt = this.#ports.nowMs;
       return;
     }
-    const isWaiting = this.#line !== undefined || this.#isClogged;
+    const isWaiting = this.#line !== undefined || this.#isBackpressured;
     if (!isWaiting && this.#parser.isBetweenRequests) this.#since = this.#ports.nowMs;
     this.#parser.push(bytes);
     if (isWaiting) this.#count();
@@ -187,11 +187,11 @@ export class Connection {
   #advance(): void {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
-    while (!this.#line && !this.#isOver && !this.#isClogged && this.#takeNext())
+    while (!this.#line && !this.#isOver && !this.#isBackpressured && this.#takeNext())
       if (this.#text.length > TOGETHER_LENGTH_MAX) this.#write();
     this.#isAdvancing = false;
     this.#write();
-    if (this.#isPaused && (this.#isOver || (!this.#line && !this.#isClogged))) {
+    if (this.#isPaused && (this.#isOver || (!this.#line && !this.#isBackpressured))) {
       this.#isPaused = false;
       this.#socket.resume();
     }
@@ -225,10 +225,10 @@ export class Connection {
   }
 
   #refuseProblem(problem: HttpProblem): void {
-    this.#say(httpProblemResponse(problem), false, this.#parser.method === "HEAD");
+    this.#respond(httpProblemResponse(problem), false, this.#parser.method === "HEAD");
   }
 
-  #say(answer: Answer, isKept: boolean, isHead = false): void {
+  #respond(answer: Answer, isKept: boolean, isHead = false): void {
     const corsLines = this.#ports.corsLines(this.#parser.origin);
     this.#text += responseText(answer, { isHead, keptSeconds: isKept ? this.#keptSeconds : undefined, corsLines });
     if (!isKept) this.#isOver = true;
@@ -243,22 +243,22 @@ export class Connection {
       this.#since = this.#ports.nowMs;
       this.#heardAt = this.#since;
       this.#socket.end(text, "utf8");
-    } else if (text !== "" && !this.#socket.write(text, "utf8")) this.#isClogged = true;
+    } else if (text !== "" && !this.#socket.write(text, "utf8")) this.#isBackpressured = true;
   }
 
   /** Enforces the timeouts; called periodically. */
-  look(nowMs: number): void {
+  checkTimeouts(nowMs: number): void {
     const { limits } = this.#ports;
     const elapsedMs = nowMs - this.#since;
     if (this.#isOver && this.#socket.writableFinished) {
       if (elapsedMs > limits.lingerMs || nowMs - this.#heardAt > limits.lingerSilenceMs) this.destroy();
-    } else if (this.#isOver || this.#isClogged) {
+    } else if (this.#isOver || this.#isBackpressured) {
       if (elapsedMs > limits.answerTimeoutMs) this.destroy();
     } else if (this.#line) {
       if (this.#hasEnded && elapsedMs > GONE_CHECK_MS) this.#checkGone(this.#line);
     } else if (this.#parser.isBetweenRequests) {
       if (elapsedMs > limits.keepAliveMs + KEPT_LONGER_MS) this.#close();
-    } else this.#lookAtPart(elapsedMs);
+    } else this.#checkPartialRequest(elapsedMs);
   }
 
   /**
@@ -276,7 +276,7 @@ export class Connection {
     this.#advance();
   }
 
-  #lookAtPart(elapsedMs: number): void {
+  #checkPartialRequest(elapsedMs: number): void {
     const { headersTimeoutMs, requestTimeoutMs } = this.#ports.limits;
     const { isInHead, isDoubtful, heldBytes } = this.#parser;
     if (isDoubtful && elapsedMs > DOUBT_MS)

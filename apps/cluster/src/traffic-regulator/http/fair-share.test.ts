@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { CLIENT_KEY, openBankDoor } from "./bank-listener.test-support.ts";
+import { CLIENT_KEY, openBankListener } from "./bank-listener.test-support.ts";
 import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
 
 const DENSE = JSON.stringify({ amount: 1, a: Array(80_000).fill({}) });
@@ -61,7 +61,7 @@ describe("shares", () => {
 });
 
 test("of sixteen dense bodies one is processed and the others get 429, even with made-up keys; other clients are served", async () => {
-  const bank = await openBankDoor();
+  const bank = await openBankListener();
   onTestFinished(() => bank.api.close());
   const send = (key: string, body: string): Promise<Response> =>
     fetch(`${bank.api.url}/v1/operations/transfer`, {

@@ -1,14 +1,14 @@
 /** HTTP's requirements on a server (RFC 9110, RFC 9112), one case per row, over raw connections. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type BankDoor, openBankDoor } from "./bank-listener.test-support.ts";
+import { type BankListener, openBankListener } from "./bank-listener.test-support.ts";
 import { RawClient } from "./raw-client.test-support.ts";
 
 const BODY_BYTES_MAX = 2_000;
-let door: BankDoor;
+let listener: BankListener;
 beforeAll(async () => {
-  door = await openBankDoor({ limits: { bodyBytesMax: BODY_BYTES_MAX } });
+  listener = await openBankListener({ limits: { bodyBytesMax: BODY_BYTES_MAX } });
 });
-afterAll(() => door.api.close());
+afterAll(() => listener.api.close());
 
 interface ExpectedAnswer {
   readonly status: number;
@@ -308,7 +308,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
 for (const [what, cases] of Object.entries(CASES))
   describe(what, () => {
     test.concurrent.each(cases.map((each) => [each.name, each] as const))("%s", async (_name, each) => {
-      const client = new RawClient(door.api.port);
+      const client = new RawClient(listener.api.port);
       client.send(each.send);
       if (each.ends) client.end();
       for (const expected of each.answers) {
@@ -323,6 +323,6 @@ for (const [what, cases] of Object.entries(CASES))
         expect(await client.read()).toMatchObject({ status: 200, body: '{"openapi":"3.1.0"}' });
       } else expect(await client.readRest()).toBe("");
       client.close();
-      expect(door.paid.filter((amount) => each.pays?.includes(amount))).toEqual(each.pays ?? []);
+      expect(listener.paid.filter((amount) => each.pays?.includes(amount))).toEqual(each.pays ?? []);
     });
   });

@@ -8,7 +8,7 @@ import type { HttpRequest } from "../../adapters/http/request-parser.ts";
 import { peerAddress } from "./client-address.ts";
 import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
 import { ProxiedConnections } from "./proxy-protocol.ts";
-import { TlsDoor } from "./tls-listener.ts";
+import { TlsListener } from "./tls-listener.ts";
 
 export interface HttpServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
@@ -27,7 +27,7 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
 
 /** Connections beyond the limit that get a 503; further ones are dropped. */
 const REFUSED_CONNECTIONS_MAX = 256;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** How long the server waits for connections when it closes. */
 const CLOSING_MS = 1_000;
 /** The phases of a drain: the next process binds the address; clients are asked to reconnect; the last requests finish. */
@@ -52,11 +52,11 @@ const NOT_PLAIN = httpProblemResponse({
 export class HttpServer implements ConnectionPorts {
   readonly limits: HttpServerLimits;
   readonly #ports: HttpServerPorts;
-  readonly #tls: TlsDoor | undefined;
+  readonly #tls: TlsListener | undefined;
   readonly #proxied = new ProxiedConnections();
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
-  readonly #lookMs: number;
+  readonly #pollMs: number;
   #timer: NodeJS.Timeout | undefined;
   nowMs = 0;
   isClosing = false;
@@ -66,10 +66,10 @@ export class HttpServer implements ConnectionPorts {
   constructor(limits: HttpServerLimits, ports: HttpServerPorts, certificate?: ClientCertificate) {
     this.limits = limits;
     this.#ports = ports;
-    this.#lookMs = Math.min(LOOK_MS, limits.headersTimeoutMs);
+    this.#pollMs = Math.min(POLL_MS, limits.headersTimeoutMs);
     this.#tls =
       certificate &&
-      new TlsDoor({
+      new TlsListener({
         certificate,
         idleTimeoutMs: limits.keepAliveMs,
         handshakeTimeoutMs: limits.headersTimeoutMs,
@@ -156,8 +156,8 @@ export class HttpServer implements ConnectionPorts {
 
   #take(socket: Socket): Connection {
     if (!this.#timer) {
-      this.nowMs = performance.now() + this.#lookMs;
-      this.#timer = setInterval(() => this.#look(), this.#lookMs).unref();
+      this.nowMs = performance.now() + this.#pollMs;
+      this.#timer = setInterval(() => this.#checkTimeouts(), this.#pollMs).unref();
     }
     const connection = new Connection(socket, this, this.#proxied.sourceOf(socket));
     const isFull = this.#connections.size >= this.limits.connectionsMax;
@@ -166,10 +166,10 @@ export class HttpServer implements ConnectionPorts {
     return connection;
   }
 
-  #look(): void {
+  #checkTimeouts(): void {
     const nowMs = performance.now();
-    this.nowMs = nowMs + this.#lookMs;
-    for (const connection of this.#connections) connection.look(nowMs);
+    this.nowMs = nowMs + this.#pollMs;
+    for (const connection of this.#connections) connection.checkTimeouts(nowMs);
     if (this.#connections.size > 0) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

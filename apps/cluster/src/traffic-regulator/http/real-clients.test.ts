@@ -5,18 +5,18 @@
 import { execFile, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type BankDoor, openBankDoor } from "./bank-listener.test-support.ts";
+import { type BankListener, openBankListener } from "./bank-listener.test-support.ts";
 
 const SLOW_START_MS = 120_000;
 const FIXTURES = fileURLToPath(new URL("../../../fixtures/http-clients/", import.meta.url));
 const PAGES = ["/healthz", "/readyz", "/v1/openapi.json", "/v1/requests/ab", "/nothing"];
 const JSON_TYPE = "content-type: application/json";
 
-let door: BankDoor;
+let listener: BankListener;
 beforeAll(async () => {
-  door = await openBankDoor();
+  listener = await openBankListener();
 });
-afterAll(() => door.api.close());
+afterAll(() => listener.api.close());
 
 const isInstalled = (command: string, ...versionArguments: string[]): boolean =>
   spawnSync(command, versionArguments, { stdio: "ignore" }).status === 0;
@@ -37,10 +37,10 @@ const transfersFrom = (first: number): string[] => PAGES.map((_, index) => `200 
 test("fetch, whose connections are undici's", { timeout: SLOW_START_MS }, async () => {
   const answers: string[] = [];
   for (const [index, page] of PAGES.entries()) {
-    await (await fetch(door.api.url + page)).text();
+    await (await fetch(listener.api.url + page)).text();
     const body = JSON.stringify({ amount: 400 + index });
     const headers = { "content-type": "application/json" };
-    const answer = await fetch(`${door.api.url}/v1/operations/transfer`, { method: "POST", headers, body });
+    const answer = await fetch(`${listener.api.url}/v1/operations/transfer`, { method: "POST", headers, body });
     answers.push(`${answer.status} ${await answer.text()}`);
   }
   expect(answers).toEqual(transfersFrom(400));
@@ -48,10 +48,10 @@ test("fetch, whose connections are undici's", { timeout: SLOW_START_MS }, async 
 
 test("curl", { timeout: SLOW_START_MS }, async ({ skip }) => {
   if (!isInstalled("curl", "--version")) return skip("curl is not installed");
-  const transfer = `${door.api.url}/v1/operations/transfer`;
+  const transfer = `${listener.api.url}/v1/operations/transfer`;
   const ask = (...options: string[]): Promise<string[]> =>
     run("curl", ["-sS", "-w", "\n%{http_code} %{num_connects}\n", ...options]);
-  const pages = await ask(...PAGES.map((page) => door.api.url + page));
+  const pages = await ask(...PAGES.map((page) => listener.api.url + page));
   // One connection for all of them.
   expect(pages.filter((line) => /^\d{3} \d$/.test(line))).toEqual(["200 1", "200 0", "200 0", "404 0", "404 0"]);
   const ways = [
@@ -73,20 +73,22 @@ test("curl", { timeout: SLOW_START_MS }, async ({ skip }) => {
 
 test("Python's http.client", { timeout: SLOW_START_MS }, async ({ skip }) => {
   if (!isInstalled("python3", "--version")) return skip("python3 is not installed");
-  const lines = await run("python3", [`${FIXTURES}client.py`, String(door.api.port), "http.client"]);
+  const lines = await run("python3", [`${FIXTURES}client.py`, String(listener.api.port), "http.client"]);
   expect(lines).toEqual([...transfersFrom(100), "413 application/problem+json"]);
   return undefined;
 });
 
 test("Python's requests", { timeout: SLOW_START_MS }, async ({ skip }) => {
   if (!isInstalled("python3", "-c", "import requests")) return skip("requests for python3 is not installed");
-  expect(await run("python3", [`${FIXTURES}client.py`, String(door.api.port), "requests"])).toEqual(transfersFrom(200));
+  expect(await run("python3", [`${FIXTURES}client.py`, String(listener.api.port), "requests"])).toEqual(
+    transfersFrom(200),
+  );
   return undefined;
 });
 
 test("Java's HttpClient", { timeout: SLOW_START_MS }, async ({ skip }) => {
   if (!isInstalled("javac", "-version")) return skip("a Java development kit is not installed");
-  const lines = await run("java", ["-XX:TieredStopAtLevel=1", `${FIXTURES}Client.java`, String(door.api.port)]);
+  const lines = await run("java", ["-XX:TieredStopAtLevel=1", `${FIXTURES}Client.java`, String(listener.api.port)]);
   expect(lines).toEqual([...transfersFrom(300), "413 application/problem+json"]);
   return undefined;
 });

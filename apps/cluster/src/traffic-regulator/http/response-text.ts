@@ -16,7 +16,7 @@ function currentDate(): string {
   return dateText;
 }
 
-export interface ResponseManner {
+export interface ResponseOptions {
   /** Without the body: the answer to a HEAD. */
   readonly isHead: boolean;
   /** How long the connection stays open for another request; undefined: it is closed now. */
@@ -28,7 +28,7 @@ export interface ResponseManner {
 /** All header names and values are ours, except for the validated header names of a preflight. */
 export function responseText(
   { status, headers, bodyText }: Answer,
-  { isHead, keptSeconds, corsLines }: ResponseManner,
+  { isHead, keptSeconds, corsLines }: ResponseOptions,
 ): string {
   let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${corsLines}`;
   for (const name in headers) text += `${name}: ${headers[name]}\r\n`;

@@ -34,7 +34,7 @@ function closing(text: string, sentAt: number, isReading: boolean): { second: nu
     ports.nowMs = second * 1_000;
     if (second === sentAt && text !== "") socket.emit("data", Buffer.from(text));
     if (second === sentAt && isReading) socket.emit("drain");
-    connection.look(ports.nowMs + 1);
+    connection.checkTimeouts(ports.nowMs + 1);
     if (socket.writableEnded || socket.destroyed) break;
   }
   return { second, statuses: written.match(/(?<=HTTP\/1\.1 )\d+/g) ?? [] };

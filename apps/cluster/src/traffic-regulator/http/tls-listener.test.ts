@@ -4,7 +4,7 @@ import { request } from "node:https";
 import { connect } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { readCertificate, watchCertificate } from "../../adapters/certificates/certificate-files.ts";
-import { openBankDoor } from "./bank-listener.test-support.ts";
+import { openBankListener } from "./bank-listener.test-support.ts";
 import { writeCertificate } from "./certificate.test-support.ts";
 import type { ClientApi } from "./client-api.ts";
 import { HttpServer } from "./http-server.ts";
@@ -17,9 +17,9 @@ afterEach(async () => {
 
 async function openDoor(name = "service.example") {
   const files = await writeCertificate(name);
-  const door = await openBankDoor({ certificate: readCertificate(files) });
-  ends.push(() => door.api.close());
-  return { ...door, files };
+  const listener = await openBankListener({ certificate: readCertificate(files) });
+  ends.push(() => listener.api.close());
+  return { ...listener, files };
 }
 
 /** Uses TLS, trusting only this certificate. */
@@ -105,10 +105,10 @@ test("plain HTTP from a disallowed address gets an error that asks for HTTPS", a
 
 test("an idle connection and an unfinished handshake are closed after their timeouts", async () => {
   const certificate = readCertificate(await writeCertificate("service.example"));
-  const door = await openBankDoor({ certificate, limits: { headersTimeoutMs: 60, keepAliveMs: 60 } });
-  ends.push(() => door.api.close());
+  const listener = await openBankListener({ certificate, limits: { headersTimeoutMs: 60, keepAliveMs: 60 } });
+  ends.push(() => listener.api.close());
   for (const beginning of ["", "\x16\x03\x01"]) {
-    const socket = connect({ port: door.api.port, host: "127.0.0.1" });
+    const socket = connect({ port: listener.api.port, host: "127.0.0.1" });
     socket.on("error", () => undefined).resume();
     if (beginning) socket.write(Buffer.from(beginning, "latin1"));
     await once(socket, "close");

@@ -6,7 +6,7 @@ import type { ClientCertificate } from "../../adapters/certificates/certificate-
 /** First byte of a TLS connection. */
 const HANDSHAKE = 0x16;
 
-export interface TlsDoorPorts {
+export interface TlsListenerPorts {
   readonly certificate: ClientCertificate;
   /** Time until the first byte. */
   readonly idleTimeoutMs: number;
@@ -15,13 +15,13 @@ export interface TlsDoorPorts {
   onPlain(socket: Socket): void;
 }
 
-export class TlsDoor {
-  readonly #ports: TlsDoorPorts;
+export class TlsListener {
+  readonly #ports: TlsListenerPorts;
   readonly #server: Server;
   /** Sockets that have not been handed on as plain HTTP. */
   readonly #undecided = new Set<Socket>();
 
-  constructor(ports: TlsDoorPorts) {
+  constructor(ports: TlsListenerPorts) {
     this.#ports = ports;
     const { cert, key } = ports.certificate;
     const options = { cert, key, minVersion: "TLSv1.2", handshakeTimeout: ports.handshakeTimeoutMs } as const;

@@ -38,7 +38,7 @@ const TIOCLINUX = 0x541c;
 type Numbers = readonly [name: string, x64: number | null, arm64: number | null];
 
 /** Calls that kill the process: access to other processes, the kernel, mounts, namespaces, keys and the clock. */
-const ENDING: readonly Numbers[] = [
+const FATAL: readonly Numbers[] = [
   ["ptrace", 101, 117],
   ["process_vm_readv", 310, 270],
   ["process_vm_writev", 311, 271],
@@ -148,5 +148,5 @@ export const SYSTEM_CALL_RULES: readonly SystemCallRule[] = [
     otherwise: "allow",
   },
   ...FAILING.map(([name, x64, arm64, otherwise]) => ({ name, x64, arm64, conditions: [], otherwise })),
-  ...ENDING.map(([name, x64, arm64]) => ({ name, x64, arm64, conditions: [], otherwise: "end" as const })),
+  ...FATAL.map(([name, x64, arm64]) => ({ name, x64, arm64, conditions: [], otherwise: "end" as const })),
 ];

@@ -27,9 +27,9 @@ const WAITING_MAX = 64;
 const executions = new AsyncLocalStorage<string>();
 const inherited: unknown = isMainThread ? undefined : getEnvironmentData(EXECUTION_DATA);
 /** Execution → the violations already reported for it. */
-const told = new Map<string, Set<string>>();
+const reported = new Map<string, Set<string>>();
 let waiting: WatchedAttempt[] = [];
-let listener: AttemptListener | undefined = isMainThread ? undefined : tellProcess();
+let listener: AttemptListener | undefined = isMainThread ? undefined : reportProcess();
 let channelToThreads: BroadcastChannel | undefined;
 
 /** The execution this code runs for, null outside of any. */
@@ -49,13 +49,13 @@ export function noteAttempt(act: AttemptAct, target: string, execution: string |
 }
 
 function isNew(execution: string, attempt: string): boolean {
-  const known = told.get(execution) ?? new Set();
+  const known = reported.get(execution) ?? new Set();
   if (known.has(attempt) || known.size >= ATTEMPTS_MAX) return false;
   known.add(attempt);
-  told.set(execution, known);
-  if (told.size > EXECUTIONS_MAX) {
-    const [oldest] = told.keys();
-    if (oldest !== undefined) told.delete(oldest);
+  reported.set(execution, known);
+  if (reported.size > EXECUTIONS_MAX) {
+    const [oldest] = reported.keys();
+    if (oldest !== undefined) reported.delete(oldest);
   }
   return true;
 }
@@ -68,7 +68,7 @@ export function listenForAttempts(take: AttemptListener): void {
 }
 
 /** Makes the main thread listen for its threads' violations. Call before the first thread is started. */
-export function hearThreads(): void {
+export function watchThreads(): void {
   if (!isMainThread || channelToThreads) return;
   channelToThreads = new BroadcastChannel(CHANNEL);
   channelToThreads.onmessage = (message) => {
@@ -78,7 +78,7 @@ export function hearThreads(): void {
   channelToThreads.unref();
 }
 
-function tellProcess(): AttemptListener {
+function reportProcess(): AttemptListener {
   const channel = new BroadcastChannel(CHANNEL);
   channel.unref();
   return (attempt) => channel.postMessage(attempt);

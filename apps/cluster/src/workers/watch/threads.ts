@@ -4,7 +4,7 @@
  * any option takes it out of the permission model.
  */
 import { setEnvironmentData, Worker, type WorkerOptions } from "node:worker_threads";
-import { currentExecution, EXECUTION_DATA, hearThreads, noteAttempt } from "./attempts.ts";
+import { currentExecution, EXECUTION_DATA, watchThreads, noteAttempt } from "./attempts.ts";
 import { refusal } from "./denials.ts";
 
 /** Alive at the same time in one process or thread. */
@@ -60,7 +60,7 @@ export function confinedWorkerClass(): typeof Worker {
     if (new.target === undefined) throw new TypeError("Class constructor Worker cannot be invoked without 'new'");
     const given = options ?? {};
     refuseUnconfined(given);
-    hearThreads();
+    watchThreads();
     const execution = currentExecution();
     setEnvironmentData(EXECUTION_DATA, execution ?? undefined);
     const thread = Reflect.construct(Original, [filename, confinedOptions(given)], new.target) as Worker;

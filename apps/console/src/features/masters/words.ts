@@ -32,14 +32,14 @@ const DAYS_FROM_HOURS = 48;
 
 /** How long masters keep decisions unreduced; null if none reports it. */
 export function retentionOf({ masters }: Pick<MastersStatus, "masters">): string | null {
-  const told = masters.flatMap(({ retention }) => (retention === null ? [] : [retention]));
-  const [first] = told;
+  const reported = masters.flatMap(({ retention }) => (retention === null ? [] : [retention]));
+  const [first] = reported;
   if (first === undefined) return null;
   if (first.windowMs === 0) return "Decisions are retained indefinitely.";
   const hours = first.windowMs / MS_PER_HOUR;
   const window =
     hours >= DAYS_FROM_HOURS ? plural(Math.round(hours / HOURS_PER_DAY), "day") : `${Number(hours.toFixed(2))} hours`;
-  const since = told
+  const since = reported
     .flatMap(({ keptFrom }) => (keptFrom === null ? [] : [keptFrom]))
     .sort()
     .at(-1);

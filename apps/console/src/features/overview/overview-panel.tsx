@@ -58,7 +58,7 @@ export function OverviewPanel() {
         }
       />
       {!stale && <Attention open={open} />}
-      {!stale && <Troubles nodes={status.nodes} findings={findings} isGrave={headline.tone === "bad"} />}
+      {!stale && <Troubles nodes={status.nodes} findings={findings} isSevere={headline.tone === "bad"} />}
       {status.nodes.some(({ servers }) => servers.some(({ separation }) => separation?.mechanism === "none")) && (
         <Suspense>
           <SeparationBanner nodes={status.nodes} />
@@ -112,7 +112,15 @@ function withFailure(headline: Headline, findings: Findings): Headline {
 }
 
 /** What is wrong with nodes, their servers and what these depend on. */
-function Troubles({ nodes, findings, isGrave }: { nodes: readonly ShownNode[]; findings: Findings; isGrave: boolean }) {
+function Troubles({
+  nodes,
+  findings,
+  isSevere,
+}: {
+  nodes: readonly ShownNode[];
+  findings: Findings;
+  isSevere: boolean;
+}) {
   const trpc = useTRPC();
   const { data } = useQuery({ ...trpc.detectors.show.queryOptions(), refetchInterval: beatMs });
   const troubles = [
@@ -123,7 +131,7 @@ function Troubles({ nodes, findings, isGrave }: { nodes: readonly ShownNode[]; f
   if (troubles.length === 0) return null;
   return (
     <Banner
-      tone={isGrave ? "bad" : "warn"}
+      tone={isSevere ? "bad" : "warn"}
       title={inert(troubles.slice(0, troublesShown).join("; "))}
       className="mb-4"
       action={

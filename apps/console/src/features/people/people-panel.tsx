@@ -12,11 +12,11 @@ import { SessionsTable } from "./sessions-table";
 import { SignOnSection } from "./sign-on";
 
 /** No event reports logins, so they are polled. */
-const lookAgainMs = 10_000;
+const pollAgainMs = 10_000;
 
 export function PeoplePanel() {
   const trpc = useTRPC();
-  const { data, error } = useQuery({ ...trpc.people.list.queryOptions(), refetchInterval: lookAgainMs });
+  const { data, error } = useQuery({ ...trpc.people.list.queryOptions(), refetchInterval: pollAgainMs });
   const mayManage = usePermission("people.manage");
   const [isInviting, setInviting] = useState(false);
   return (

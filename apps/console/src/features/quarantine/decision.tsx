@@ -30,11 +30,11 @@ export function Decision({ item }: { item: QuarantineItem }) {
   const alike = item.samePayload.filter((other) =>
     decided ? other.state === item.state && !hasRun(other) : !isDecided(other.state),
   );
-  const meant = isForAll && alike.length > 1 ? alike : [item];
-  const requestIds = meant.map(({ requestId }) => requestId);
-  const mayRerun = meant.some(({ onQuarantine }) => onQuarantine === "reject");
+  const selected = isForAll && alike.length > 1 ? alike : [item];
+  const requestIds = selected.map(({ requestId }) => requestId);
+  const mayRerun = selected.some(({ onQuarantine }) => onQuarantine === "reject");
   const mayRelease = item.who.releaseRequestedBy === null || item.who.releaseRequestedBy !== ownName;
-  const about = `${inert(item.title)}, from ${listed([...new Set(meant.map(({ client }) => client))])}`;
+  const about = `${inert(item.title)}, from ${listed([...new Set(selected.map(({ client }) => client))])}`;
   const open: Open = (decision, rerun = false) => setDeciding({ decision, requestIds, rerun, about, mayRerun });
   const canAct = mayDecide && !hasRun(item);
   return (
@@ -68,7 +68,7 @@ export function Decision({ item }: { item: QuarantineItem }) {
             open={open}
           />
         )}
-        {!decided && <Commands requestId={item.requestId} isForAll={meant.length > 1} />}
+        {!decided && <Commands requestId={item.requestId} isForAll={selected.length > 1} />}
       </aside>
       {canAct && <ActionBar decided={decided} mayRelease={mayRelease} open={open} />}
       {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={() => setDeciding(null)} />}

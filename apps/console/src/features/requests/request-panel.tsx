@@ -26,13 +26,13 @@ import { VersionsWritten } from "./versions-written";
 import { logTones, logWords } from "./words";
 
 /** The poll interval while the request is in flight. */
-const underWayMs = 1000;
+const elapsedMs = 1000;
 
 export function RequestPanel({ requestId }: { requestId: string }) {
   const trpc = useTRPC();
   const { data, error, dataUpdatedAt } = useQuery({
     ...trpc.requests.show.queryOptions({ requestId }),
-    refetchInterval: ({ state }) => (isOpen(state.data) ? underWayMs : beatMs * 2),
+    refetchInterval: ({ state }) => (isOpen(state.data) ? elapsedMs : beatMs * 2),
   });
   return (
     <>

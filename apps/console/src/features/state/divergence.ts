@@ -50,17 +50,21 @@ const isRight = ({ state }: Copy): boolean => state === "same" || state === "rep
 /** "3 of 3 replicas store the same bytes.", and who does not. */
 export function sentenceOf(copies: readonly Copy[]): string {
   const right = copies.filter(isRight).length;
-  const say = (state: CopyState, single: string, many: string): string => {
+  const phrase = (state: CopyState, single: string, many: string): string => {
     const names = copies.filter((copy) => copy.state === state).map(({ server }) => server);
     return names.length === 0 ? "" : ` ${names.join(" and ")} ${names.length === 1 ? single : many}.`;
   };
   return [
     `${right} of ${plural(copies.length, "replica")} ${right === 1 ? "stores" : "store"} the same bytes.`,
-    say("differs", "stores other bytes", "store other bytes"),
-    say("corrupt", "has found its copy corrupt", "have found their copies corrupt"),
-    say("repaired", "has repaired its copy", "have repaired their copies"),
-    say("absent", "does not have it", "do not have it"),
-    say("unread", "cannot read it before a damaged one is repaired", "cannot read it before a damaged one is repaired"),
-    say("silent", "did not answer", "did not answer"),
+    phrase("differs", "stores other bytes", "store other bytes"),
+    phrase("corrupt", "has found its copy corrupt", "have found their copies corrupt"),
+    phrase("repaired", "has repaired its copy", "have repaired their copies"),
+    phrase("absent", "does not have it", "do not have it"),
+    phrase(
+      "unread",
+      "cannot read it before a damaged one is repaired",
+      "cannot read it before a damaged one is repaired",
+    ),
+    phrase("silent", "did not answer", "did not answer"),
   ].join("");
 }

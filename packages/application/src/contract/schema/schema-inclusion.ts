@@ -95,7 +95,7 @@ function ofType({ type }: JsonSchema, outer: JsonSchema, path: string): Narrowin
 
 function ofBounds(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
   const found: Narrowing[] = [];
-  const tell = (key: string) =>
+  const report = (key: string) =>
     found.push({
       path,
       message: `${key} ${inner[key] === undefined ? "is new" : `${inner[key]} became`} ${outer[key]}`,
@@ -103,11 +103,11 @@ function ofBounds(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing
     });
   for (const key of LOWER) {
     const [before, after] = [inner[key], outer[key]];
-    if (typeof after === "number" && !(typeof before === "number" && before >= after)) tell(key);
+    if (typeof after === "number" && !(typeof before === "number" && before >= after)) report(key);
   }
   for (const key of UPPER) {
     const [before, after] = [inner[key], outer[key]];
-    if (typeof after === "number" && !(typeof before === "number" && before <= after)) tell(key);
+    if (typeof after === "number" && !(typeof before === "number" && before <= after)) report(key);
   }
   return found;
 }

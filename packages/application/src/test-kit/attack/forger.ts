@@ -12,7 +12,7 @@ import { deriveIndexWrites } from "../../data/index-writes.ts";
 import { isIndexObject } from "../../data/names.ts";
 import { factsOfTicket } from "../../data/request-facts.ts";
 import { resolveScope, type Scope } from "../../data/scope.ts";
-import { meantInput } from "../../rules/contract-readers.ts";
+import { normalizedInput } from "../../rules/contract-readers.ts";
 import { ACCOUNT_PART, splitAccountPart } from "../../users/account-part.ts";
 import { harmOf } from "./judging.ts";
 import type { Forgery } from "./types.ts";
@@ -42,7 +42,7 @@ export class Forger {
     this.#application = application;
     this.#operation = operation;
     this.#read = read;
-    this.#input = meantInput(contract, operation.name, honest.input);
+    this.#input = normalizedInput(contract, operation.name, honest.input);
     const request = { contract, operation, input: this.#input };
     const scope = operation.scoped ? resolveScope(request, factsOfTicket(honest), read) : undefined;
     this.scope = scope?.kind === "scope" ? scope : undefined;

@@ -2,7 +2,7 @@
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import type { Attack } from "./attack.ts";
-import { BEHAVIOURS, type OtherWork, type Surroundings } from "./forgeries/behaviours.ts";
+import { BEHAVIOURS, type OtherWork, type ForgeryContext } from "./forgeries/behaviours.ts";
 import { otherJobs } from "./cases.ts";
 import { Forger } from "./forger.ts";
 import { objectsIn, recordOf, type World } from "./jobs.ts";
@@ -24,10 +24,10 @@ export async function attackWithBehaviours(attack: Attack): Promise<BehaviourRep
     const forger = new Forger(application, operation, honest.record, (object) => objects.get(object) ?? null);
     const stranger = strangerOf(honest, objects);
     const otherWork = work.get(honest) ?? [];
-    const surroundings: Surroundings = { contract, operation, stranger, otherWork, objects, scope: forger.scope };
+    const forgeryContext: ForgeryContext = { contract, operation, stranger, otherWork, objects, scope: forger.scope };
     for (const { behaviour, counter } of counted) {
       const start = behaviour.forgesIndexes ? honest : { ...honest, record: forger.plain };
-      const all = behaviour.forge(start, surroundings);
+      const all = behaviour.forge(start, forgeryContext);
       for (const forgery of operation.derived ? sampled(behaviour.name, start, all, index) : all)
         judgeForgery(
           attack,
@@ -107,7 +107,7 @@ async function otherWorkOf({ contract, world, cases, execute }: Attack): Promise
 }
 
 /** Some object of the application that the case does not name. */
-function strangerOf({ record }: HonestCase, objects: World): Surroundings["stranger"] {
+function strangerOf({ record }: HonestCase, objects: World): ForgeryContext["stranger"] {
   const named = new Set([...record.reads, ...record.writes].map(({ object }) => object));
   const inputText = JSON.stringify(record.input);
   const found = [...objects].findLast(

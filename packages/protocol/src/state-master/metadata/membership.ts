@@ -15,7 +15,7 @@ import { clusterRecord, type EpochTerms, type MetadataState } from "./metadata-s
  * The masters' record of one state replica: its journal's identity and state. `whole`: in sync (a member, or admitted
  * to become one). `away`: lagging. `lost`: its journal is not the one that it had as a member.
  */
-export interface Standing {
+export interface MemberStatus {
   readonly identity: string;
   readonly state: "whole" | "away" | "lost";
 }
@@ -30,7 +30,7 @@ export interface WantedMembers {
 }
 
 /** The members that the masters choose for a new epoch. */
-export interface Seats {
+export interface Voters {
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
   /** Member slots left empty because their replicas lost their journals. They count among the t faulty members. */
@@ -54,11 +54,11 @@ function termsOf(state: MetadataState, clusters: Iterable<ObjectClusterNumber>):
  * A leaving member stays while its replacement is catching up. t grows only when all 2t+1 of the larger group are
  * members.
  */
-export function seatMembers(
+export function assignVoterIds(
   state: MetadataState,
   clusters: Iterable<ObjectClusterNumber>,
   wanted: WantedMembers,
-): Seats | undefined {
+): Voters | undefined {
   const before = termsOf(state, clusters);
   const seated = new Set(before.flatMap(({ members }) => members));
   const counts = (server: ServerName): boolean => {
@@ -105,7 +105,7 @@ export function isEvicted(
 }
 
 /** After an epoch opens, marks replicas that are no longer a member anywhere as lagging. */
-export function forgetUnseated(state: MetadataState): void {
+export function forgetNonVoters(state: MetadataState): void {
   const terms = new Set(state.clusters.map(({ opened }) => opened));
   const seated = new Set([...terms].flatMap(({ members }) => members));
   for (const [server, standing] of state.standings)

@@ -2,7 +2,7 @@
 import type { ChangeName, Digest, ObjectClusterNumber, RequestId, ServerName, Slot } from "@redoubt/shared";
 import { areValidRanges, eachCluster, inRanges, toRanges } from "../../ranges.ts";
 import { type MasterChange, namesOf, type OpenEpochCommand, type SettleCommand, toMasterChange } from "../commands.ts";
-import { forgetUnseated, seatMembers } from "./membership.ts";
+import { forgetNonVoters, assignVoterIds } from "./membership.ts";
 import {
   type Applied,
   clusterRecord,
@@ -74,7 +74,7 @@ export function applyOpenEpoch(state: MetadataState, command: OpenEpochCommand, 
   // A slot identifies one epoch with one holder. A second opening in the same slot is dropped and must be retried.
   if (state.openEpochs.has(slot)) return;
   const wanted = { members: command.members, faultsTolerated: command.faultsTolerated };
-  const seats = seatMembers(state, clusters, wanted);
+  const seats = assignVoterIds(state, clusters, wanted);
   if (!seats) return;
   const ranges = toRanges(clusters);
   const invalid = new Map<Digest, ChangeName>(command.invalid.map((change) => [change.digest, change]));
@@ -87,7 +87,7 @@ export function applyOpenEpoch(state: MetadataState, command: OpenEpochCommand, 
   const { members, faultsTolerated, vacant } = seats;
   const terms: EpochTerms = { epoch: slot, holder, members, faultsTolerated, vacant, wanted };
   for (const cluster of clusters) (clusterRecord(state, cluster) as { opened: EpochTerms }).opened = terms;
-  forgetUnseated(state);
+  forgetNonVoters(state);
   state.openEpochs.set(slot, { terms, clusters: ranges, invalid, verifiedAt: 0 });
   applied.decisions.push({
     kind: "epochOpened",

@@ -10,8 +10,8 @@ beforeEach(() => {
 });
 
 describe("part of a domain", () => {
-  const part = (epochMax: number, wish: Partial<OpenEpochCommand> = {}) =>
-    opening(epochMax, { clusters: [{ from: 5, to: 9 }], holder: "execution-server-2", part: true, ...wish });
+  const part = (epochMax: number, spec: Partial<OpenEpochCommand> = {}) =>
+    opening(epochMax, { clusters: [{ from: 5, to: 9 }], holder: "execution-server-2", part: true, ...spec });
 
   test("gets its own epoch and holder, and the rest is unchanged", () => {
     const epoch = run.begin();

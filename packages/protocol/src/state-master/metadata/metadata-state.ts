@@ -24,7 +24,7 @@ import type { Hasher } from "../../core.ts";
 import type { LoggedChange, MasterChange } from "../commands.ts";
 import type { DeadChangeRow, PrimaryLease, VersionRow } from "../types.ts";
 import { HeadTable } from "./head-table.ts";
-import type { Standing, WantedMembers } from "./membership.ts";
+import type { MemberStatus, WantedMembers } from "./membership.ts";
 import { OutcomeTable } from "./outcome-table.ts";
 
 /** Holder and members fixed with one epoch. Epoch 0 is "never opened": no holder, no members. */
@@ -77,7 +77,7 @@ export interface MetadataState {
   newestAdmission: number;
   readonly leases: Map<PrimaryComponent, PrimaryLease>;
   /** The journal identity and state of each state replica. */
-  readonly standings: Map<ServerName, Standing>;
+  readonly standings: Map<ServerName, MemberStatus>;
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;
   /** Absent until the first mark. */

@@ -36,7 +36,7 @@ export class MetadataRun {
   }
 }
 
-export const opening = (epochMax: number, wish: Partial<OpenEpochCommand> = {}): OpenEpochCommand => ({
+export const opening = (epochMax: number, spec: Partial<OpenEpochCommand> = {}): OpenEpochCommand => ({
   kind: "openEpoch",
   clusters: [{ from: 0, to: 0 }],
   epochMax,
@@ -44,7 +44,7 @@ export const opening = (epochMax: number, wish: Partial<OpenEpochCommand> = {}):
   members: MEMBERS,
   faultsTolerated: 1,
   invalid: [],
-  ...wish,
+  ...spec,
 });
 export const verify = (...changes: TestChange[]): MasterCommand => ({
   kind: "verify",

@@ -59,7 +59,7 @@ describe("opening an epoch", () => {
       { members: ["state-replica-1", "state-replica-1"] },
       { faultsTolerated: -1 },
     ];
-    for (const wish of wrong) expect(kinds(run.apply(opening(0, wish)))).toEqual([]);
+    for (const spec of wrong) expect(kinds(run.apply(opening(0, spec)))).toEqual([]);
   });
 
   test("twice in one slot happens once, because the slot identifies the epoch", () => {

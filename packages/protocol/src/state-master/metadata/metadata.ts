@@ -54,7 +54,7 @@ function applyOne(state: MetadataState, command: MasterCommand, slot: Slot, appl
   }
 }
 
-function describeSeats(state: MetadataState, { members, vacant, wanted }: EpochTerms) {
+function describeVoters(state: MetadataState, { members, vacant, wanted }: EpochTerms) {
   const without = wanted.members.filter((server) => !members.includes(server));
   const isLost = (server: string): boolean => state.standings.get(server)?.state === "lost";
   const lostMembers = members.filter(isLost);
@@ -86,7 +86,7 @@ export function describePlacement(state: MetadataState): PlacementEntry[] {
     holder: record.opened.holder,
     members: record.opened.members,
     faultsTolerated: record.opened.faultsTolerated,
-    ...describeSeats(state, record.opened),
+    ...describeVoters(state, record.opened),
   }));
 }
 

@@ -10,7 +10,7 @@ const SMALL = { keptSlotsMax: 12, truncateSlots: 5, markRecords: 4 };
 const faultsTolerated = (masters: number): number => (masters - 1) / 2;
 
 /** Servers other than `except` whose journal has no voter ID yet that f+1 others know. */
-function unseated(network: PaxosNetwork, except?: ServerName): ServerName[] {
+function nonVoters(network: PaxosNetwork, except?: ServerName): ServerName[] {
   const all = [...network.masters.values()].filter(({ name }) => name !== except);
   const knows = (paxos: (typeof all)[number]["paxos"], server: ServerName, identity: string) =>
     paxos.masters.seats.some((seat) => seat.server === server && seat.identity === identity);
@@ -55,7 +55,7 @@ function runSeed(seed: number, totals: Totals): void {
     else if (dice < 0.75) network.cut.clear();
     else if (dice < 0.8) network.handOver(victim);
     else if (dice < 0.85) network.master(victim).hasDatabase = random() < 0.6;
-    else if (unseated(network, victim).length < f && !isHollowSomewhere(network, victim)) {
+    else if (nonVoters(network, victim).length < f && !isHollowSomewhere(network, victim)) {
       network.wipe(victim);
       totals.wipes += 1;
     }
@@ -69,7 +69,7 @@ function runSeed(seed: number, totals: Totals): void {
   const isDone = () => {
     for (const leader of network.leaders()) network.propose(leader, ["last"]);
     return (
-      unseated(network).length === 0 &&
+      nonVoters(network).length === 0 &&
       names.every((name) => network.master(name).decided.some(({ commands }) => commands.includes("last")))
     );
   };

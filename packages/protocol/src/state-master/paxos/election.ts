@@ -6,7 +6,7 @@
 import { type Ballot, type PaxosEntry, type ServerName, type Slot, unreachable } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
 import type { Machine, MessageOf } from "./machine.ts";
-import { cutAtMembership, seatOf, senderIdentity } from "./membership.ts";
+import { cutAtMembership, voterIdOf, senderIdentity } from "./membership.ts";
 import { Candidacy, Proposer } from "./proposer.ts";
 import { countVotes, fillSlots, proposeAgain, sendHeartbeat } from "./replication.ts";
 import { offerSnapshot, sendDecided } from "./snapshots.ts";
@@ -102,7 +102,7 @@ export function onPreVoted<Command>(machine: Machine<Command>, from: ServerName,
   machine.sawRound(message.promised);
   if (machine.role.kind !== "preVote" || !message.granted) return;
   const { candidacy } = machine.role;
-  if (!areBallotsEqual(candidacy.ballot, message.ballot) || !seatOf(machine.masters, from, message.identity)) return;
+  if (!areBallotsEqual(candidacy.ballot, message.ballot) || !voterIdOf(machine.masters, from, message.identity)) return;
   candidacy.granted.add(from);
   if (machine.isMajority(candidacy.granted)) startCandidacy(machine, candidacy.ballot);
 }
@@ -147,7 +147,7 @@ export function onPromised<Command>(machine: Machine<Command>, from: ServerName,
     machine.follow(undefined);
     return;
   }
-  if (!seatOf(machine.masters, from, message.identity)) return;
+  if (!voterIdOf(machine.masters, from, message.identity)) return;
   candidacy.recover(message.accepted as readonly PaxosEntry<Command>[]);
   if (message.through === undefined) {
     candidacy.granted.add(from);

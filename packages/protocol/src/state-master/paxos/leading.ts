@@ -6,7 +6,7 @@ import type { MasterMembership, ServerName } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
 import { reconfigured } from "./election.ts";
 import type { Machine, MessageOf } from "./machine.ts";
-import { isIdentity, isSeated, seatOf, withoutServer, withSeat } from "./membership.ts";
+import { isIdentity, isVoting, voterIdOf, withoutServer, withVoter } from "./membership.ts";
 import type { Proposer } from "./proposer.ts";
 import { countVotes, fillSlots, sendAccepts, sendHeartbeat } from "./replication.ts";
 import { dropServed } from "./snapshots.ts";
@@ -39,9 +39,10 @@ export function lead<Command>(machine: Machine<Command>, proposer: Proposer<Comm
 function admit<Command>(machine: Machine<Command>, proposer: Proposer<Command>): void {
   if (isChanging(machine, proposer)) return;
   for (const [server, { identity, durableThrough, heardAt }] of proposer.peers) {
-    if (!isIdentity(identity) || !isSeated(proposer.masters, server)) continue;
-    if (seatOf(proposer.masters, server, identity) || !isCaughtUp(machine, proposer, durableThrough, heardAt)) continue;
-    proposer.wanted = withSeat(proposer.masters, server, identity);
+    if (!isIdentity(identity) || !isVoting(proposer.masters, server)) continue;
+    if (voterIdOf(proposer.masters, server, identity) || !isCaughtUp(machine, proposer, durableThrough, heardAt))
+      continue;
+    proposer.wanted = withVoter(proposer.masters, server, identity);
     pump(machine, proposer);
     return;
   }
@@ -76,12 +77,12 @@ function nextMembership<Command>(
   const { masters, peers } = proposer;
   for (const server of servers) {
     const peer = peers.get(server);
-    if (isSeated(masters, server) || !isIdentity(peer?.identity)) continue;
+    if (isVoting(masters, server) || !isIdentity(peer?.identity)) continue;
     if (isCaughtUp(machine, proposer, peer.durableThrough, peer.heardAt))
-      return withSeat(masters, server, peer.identity);
+      return withVoter(masters, server, peer.identity);
   }
-  const areAllSeated = servers.every((server) => isSeated(masters, server));
-  const leaving = areAllSeated ? masters.seats.filter(({ server }) => !servers.includes(server)) : [];
+  const areAllVoting = servers.every((server) => isVoting(masters, server));
+  const leaving = areAllVoting ? masters.seats.filter(({ server }) => !servers.includes(server)) : [];
   // The leader itself goes last.
   const first = leaving.find(({ server }) => server !== machine.self) ?? leaving[0];
   return first && withoutServer(masters, first.server);

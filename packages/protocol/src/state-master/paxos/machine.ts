@@ -19,7 +19,7 @@ import { AcceptorLog } from "./acceptor-log.ts";
 import { compareBallots } from "./ballot.ts";
 import { CutMarks } from "./cut-marks.ts";
 import { ElectionBackoff } from "./election-backoff.ts";
-import { firstMembership, isSeated, quorumOf, seatOf } from "./membership.ts";
+import { firstMembership, isVoting, quorumOf, voterIdOf } from "./membership.ts";
 import type { PaxosCheckpoint, PaxosConfiguration, PaxosEffect, PaxosRecord } from "./paxos-types.ts";
 import type { Candidacy, Proposer } from "./proposer.ts";
 import { Snapshots } from "./snapshots.ts";
@@ -45,7 +45,7 @@ export class Machine<Command> {
   /** When a leader was last heard from. */
   leaderAt = Number.NEGATIVE_INFINITY;
   /** Multiplier of the election timeout, above 1 while the leader is idle. */
-  #patience = 1;
+  #timeoutFactor = 1;
   readonly #backoff = new ElectionBackoff();
   /** The connection to the leader has closed, so its silence is not due to load. */
   #isLeaderCutOff = false;
@@ -105,7 +105,7 @@ export class Machine<Command> {
 
   /** This journal's voter ID, if it has one. */
   get seat(): number | undefined {
-    return seatOf(this.masters, this.self, this.identity)?.seat;
+    return voterIdOf(this.masters, this.self, this.identity)?.seat;
   }
 
   get isVoter(): boolean {
@@ -130,7 +130,7 @@ export class Machine<Command> {
   }
 
   isKnown(server: ServerName): boolean {
-    return isSeated(this.masters, server) || this.configuration.members.includes(server);
+    return isVoting(this.masters, server) || this.configuration.members.includes(server);
   }
 
   /** `granted` must hold only servers that answered under a voting identity. */
@@ -177,15 +177,15 @@ export class Machine<Command> {
   follow(leader: ServerName | undefined, isLeaderResting = false): void {
     this.leader = leader;
     this.#isLeaderCutOff = false;
-    this.#patience = isLeaderResting ? PAXOS_LIMITS.restingHeartbeatMs / PAXOS_LIMITS.heartbeatMs : 1;
+    this.#timeoutFactor = isLeaderResting ? PAXOS_LIMITS.restingHeartbeatMs / PAXOS_LIMITS.heartbeatMs : 1;
     if (leader !== undefined) this.leaderAt = this.now;
-    this.role = { kind: "follower", electionAt: this.now + this.#patience * this.electionDelay() };
+    this.role = { kind: "follower", electionAt: this.now + this.#timeoutFactor * this.electionDelay() };
   }
 
   /** The connection to this server has closed. If it is the leader, stop waiting for its idle heartbeats. */
   lostContact(server: ServerName): void {
     if (server !== this.leader || this.role.kind !== "follower") return;
-    this.#patience = 1;
+    this.#timeoutFactor = 1;
     this.#isLeaderCutOff = true;
     this.role = { kind: "follower", electionAt: Math.min(this.role.electionAt, this.now + this.electionDelay()) };
   }
@@ -193,7 +193,7 @@ export class Machine<Command> {
   /** Whether a leader works well enough that no other should be elected. */
   hasLeader(): boolean {
     if (this.role.kind === "leader") return true;
-    return this.leader !== undefined && this.now < this.leaderAt + this.#patience * this.#electionTimeoutMs;
+    return this.leader !== undefined && this.now < this.leaderAt + this.#timeoutFactor * this.#electionTimeoutMs;
   }
 
   /** Requests missing slots from `of`, or from each peer in turn. */

@@ -5,7 +5,7 @@
 import {
   FIRST_IDENTITY,
   type MasterMembership,
-  type MasterSeat,
+  type MasterVoter,
   NO_VOTE,
   type PaxosEntry,
   type ServerName,
@@ -21,20 +21,20 @@ export const firstMembership = (servers: readonly ServerName[]): MasterMembershi
 });
 
 /** Undefined for a server that is no member, or not under this identity. */
-export const seatOf = (
+export const voterIdOf = (
   { seats }: MasterMembership,
   server: ServerName,
   identity: string | undefined,
-): MasterSeat | undefined =>
+): MasterVoter | undefined =>
   seats.find((seat) => seat.server === server && seat.identity === (identity ?? FIRST_IDENTITY));
 
-export const isSeated = ({ seats }: MasterMembership, server: ServerName): boolean =>
+export const isVoting = ({ seats }: MasterMembership, server: ServerName): boolean =>
   seats.some((seat) => seat.server === server);
 
 export const quorumOf = ({ seats }: MasterMembership): number => majority(seats.length);
 
 /** The same membership with a new journal for this server, under a voter ID that was never used. */
-export function withSeat(masters: MasterMembership, server: ServerName, identity: string): MasterMembership {
+export function withVoter(masters: MasterMembership, server: ServerName, identity: string): MasterMembership {
   const seat = { server, identity, seat: masters.nextSeat };
   const others = masters.seats.filter((other) => other.server !== server);
   return { seats: [...others, seat], nextSeat: masters.nextSeat + 1 };

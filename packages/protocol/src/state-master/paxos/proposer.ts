@@ -14,7 +14,7 @@ import { nextBeat } from "../../beat.ts";
 import type { Instant } from "../../core.ts";
 import { compareBallots } from "./ballot.ts";
 import type { MessageOf } from "./machine.ts";
-import { quorumOf, seatOf } from "./membership.ts";
+import { quorumOf, voterIdOf } from "./membership.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 interface PeerContact {
@@ -86,8 +86,8 @@ export class Proposer<Command> {
   }
 
   enqueue(commands: readonly Command[]): void {
-    const room = PAXOS_LIMITS.queuedCommandsMax - this.queued;
-    for (const command of commands.slice(0, Math.max(0, room))) this.#queue.push(command);
+    const capacity = PAXOS_LIMITS.queuedCommandsMax - this.queued;
+    for (const command of commands.slice(0, Math.max(0, capacity))) this.#queue.push(command);
   }
 
   hasRoom(decidedThrough: Slot): boolean {
@@ -122,7 +122,7 @@ export class Proposer<Command> {
 
   /** Votes count per voter ID, not per server, so a lost journal's vote does not pass to its successor. */
   vote(slot: Slot, server: ServerName, identity: string | undefined): void {
-    const seat = seatOf(this.masters, server, identity);
+    const seat = voterIdOf(this.masters, server, identity);
     if (seat) this.#votes.get(slot)?.seats.add(seat.seat);
   }
 
@@ -139,7 +139,7 @@ export class Proposer<Command> {
   takeOverdue(server: ServerName, decidedThrough: Slot, now: number): Slot[] {
     const peer = this.peers.get(server);
     if (!peer || now < peer.resentAt + PAXOS_LIMITS.resendMs) return [];
-    const seat = seatOf(this.masters, server, peer.identity);
+    const seat = voterIdOf(this.masters, server, peer.identity);
     const slots: Slot[] = [];
     peer.resentAt = now;
     for (let slot = decidedThrough + 1; slot < this.nextSlot; slot++) {
@@ -163,8 +163,8 @@ export class Proposer<Command> {
       peer.restsUntil = nextBeat(instant, PAXOS_LIMITS.restingHeartbeatMs);
     }
     // Several heartbeats announce the lower rate first, so that a lost one does not cause an election.
-    const isSaid = this.isResting(now - PAXOS_LIMITS.restingHeartbeatMs);
-    this.heartbeatMs = isSaid ? PAXOS_LIMITS.restingHeartbeatMs : PAXOS_LIMITS.heartbeatMs;
+    const isAnnounced = this.isResting(now - PAXOS_LIMITS.restingHeartbeatMs);
+    this.heartbeatMs = isAnnounced ? PAXOS_LIMITS.restingHeartbeatMs : PAXOS_LIMITS.heartbeatMs;
   }
 
   isHeartbeatDue(server: ServerName, now: number): boolean {
@@ -193,7 +193,7 @@ export class Proposer<Command> {
 
   #members(): PeerContact[] {
     return [...this.peers].flatMap(([server, peer]) =>
-      peer.identity === undefined || !seatOf(this.masters, server, peer.identity) ? [] : [peer],
+      peer.identity === undefined || !voterIdOf(this.masters, server, peer.identity) ? [] : [peer],
     );
   }
 
@@ -201,10 +201,10 @@ export class Proposer<Command> {
   isInContact(now: number): boolean {
     let count = 1;
     for (const [server, peer] of this.peers) {
-      const isSeat = this.masters.seats.some(
+      const isVoter = this.masters.seats.some(
         (seat) => seat.server === server && seat.identity === (peer.identity ?? seat.identity),
       );
-      if (isSeat && now < peer.heardAt + PAXOS_LIMITS.contactLostMs) count += 1;
+      if (isVoter && now < peer.heardAt + PAXOS_LIMITS.contactLostMs) count += 1;
     }
     return count >= quorumOf(this.masters);
   }
@@ -238,7 +238,7 @@ export class Proposer<Command> {
   mostAdvanced(now: number): ServerName | undefined {
     let best: { readonly server: ServerName; readonly durableThrough: Slot } | undefined;
     for (const [server, { identity, heardAt, durableThrough }] of this.peers) {
-      if (identity === undefined || !seatOf(this.masters, server, identity)) continue;
+      if (identity === undefined || !voterIdOf(this.masters, server, identity)) continue;
       if (now >= heardAt + this.heartbeatMs * 3) continue;
       if (!best || durableThrough > best.durableThrough) best = { server, durableThrough };
     }

@@ -45,13 +45,13 @@ function verified(object: string, number: number): void {
 }
 
 const entry = (object: string, number: number, c2 = c2Of(object, number)) => ({ object, number, c2 });
-const message = (wish: Partial<ChecksumsMessage>): ChecksumsMessage => ({
+const message = (spec: Partial<ChecksumsMessage>): ChecksumsMessage => ({
   kind: "checksums",
   identity: "journal",
   pass: 1,
   since: context.applied,
   entries: [],
-  ...wish,
+  ...spec,
 });
 const endOf = (objects: number) => ({ objects, appliedThrough: context.applied });
 const differing = () =>

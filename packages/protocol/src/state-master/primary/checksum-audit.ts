@@ -84,7 +84,7 @@ export class ChecksumAudit {
     const [first] = differing;
     if (first) {
       this.#context.send("state-replica", from, { kind: "checksumsDiffer", pass: message.pass, entries: differing });
-      this.#tell(from, `${differing.length} of its checksums differ, the first that of ${first.object}`);
+      this.#report(from, `${differing.length} of its checksums differ, the first that of ${first.object}`);
     }
     const { end } = message;
     if (!end) return undefined;
@@ -97,7 +97,7 @@ export class ChecksumAudit {
   }
 
   /** Reports a corrupt copy, whatever its cause. Like other misbehaviour, it reaches users through the regulator. */
-  #tell(member: ServerName, reason: string): void {
+  #report(member: ServerName, reason: string): void {
     const regulator = this.#context.state.leases.get("traffic-regulator")?.server;
     const act = "corrupt-copy";
     if (regulator !== undefined)

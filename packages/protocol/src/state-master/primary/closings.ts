@@ -69,7 +69,7 @@ export class Closings {
     for (const closing of this.#closings.values()) closing.fenced.delete(server);
   }
 
-  /** Every {@link MASTER_TIMES.dutyMs} on the primary, while something waits. */
+  /** Every {@link MASTER_TIMES.maintenanceMs} on the primary, while something waits. */
   run(): void {
     const { now, state } = this.#context;
     for (const [requestId, closing] of this.#closings) {

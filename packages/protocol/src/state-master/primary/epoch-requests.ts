@@ -44,7 +44,7 @@ export class EpochRequests {
     if (record.opened.members.includes(member) && this.mayCause(member)) this.reopen(record.opened);
   }
 
-  /** Every {@link MASTER_TIMES.dutyMs} on the primary, while somebody waits. */
+  /** Every {@link MASTER_TIMES.maintenanceMs} on the primary, while somebody waits. */
   run(): void {
     for (const [member, claimed] of this.#restarts) {
       // No replica can be ahead of the primary. A higher slot is false and could never be satisfied.

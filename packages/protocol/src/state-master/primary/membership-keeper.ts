@@ -7,7 +7,7 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import { IDENTITY_MAX, seatMembers } from "../metadata/membership.ts";
+import { IDENTITY_MAX, assignVoterIds } from "../metadata/membership.ts";
 import type { EpochTerms } from "../metadata/metadata-state.ts";
 import type { CompletedPass } from "./checksum-audit.ts";
 import type { EpochRequests } from "./epoch-requests.ts";
@@ -20,7 +20,7 @@ export class MembershipKeeper {
   readonly #proposedAt = new Map<string, number>();
   /** Pending work, cached after each relevant decision because it is checked in every step. */
   #unknown: readonly ServerName[] = [];
-  #misseated: EpochTerms | undefined;
+  #mismatched: EpochTerms | undefined;
 
   constructor(context: MasterContext, requests: EpochRequests) {
     this.#context = context;
@@ -43,11 +43,11 @@ export class MembershipKeeper {
   review(): void {
     const { standings } = this.#context.state;
     this.#unknown = [...this.#claims.keys()].filter((it) => standings.get(it)?.identity !== this.#claims.get(it));
-    this.#misseated = this.#findMisseated();
+    this.#mismatched = this.#findMismatchedVoter();
   }
 
   get isWaiting(): boolean {
-    return this.#unknown.length > 0 || this.#misseated !== undefined;
+    return this.#unknown.length > 0 || this.#mismatched !== undefined;
   }
 
   /** Proposes to admit a replica that is not a member but has completed a matching scrub. */
@@ -66,13 +66,13 @@ export class MembershipKeeper {
     return this.#context.applied - appliedThrough;
   }
 
-  /** Every {@link MASTER_TIMES.dutyMs} on the primary. */
+  /** Every {@link MASTER_TIMES.maintenanceMs} on the primary. */
   run(): void {
     for (const server of this.#unknown) {
       const identity = this.#claims.get(server) ?? "";
       this.#propose(`identify ${server}`, () => this.#context.propose({ kind: "identify", server, identity }));
     }
-    const terms = this.#misseated;
+    const terms = this.#mismatched;
     if (terms) this.#propose(`epoch ${terms.epoch}`, () => this.#requests.reopen(terms));
   }
 
@@ -88,11 +88,11 @@ export class MembershipKeeper {
   }
 
   /** The first epoch whose members would be chosen differently now. Epochs are changed one at a time. */
-  #findMisseated(): EpochTerms | undefined {
+  #findMismatchedVoter(): EpochTerms | undefined {
     const { state } = this.#context;
     return this.#terms().find((terms) => {
       const clusters = state.clusters.flatMap(({ opened }, cluster) => (opened === terms ? [cluster] : []));
-      const seats = seatMembers(state, clusters, terms.wanted);
+      const seats = assignVoterIds(state, clusters, terms.wanted);
       if (!seats || seats.members.join() === terms.members.join()) return false;
       const isStrikingOff = terms.members.some((member) => !seats.members.includes(member));
       return isStrikingOff || !state.openEpochs.has(terms.epoch);

@@ -104,7 +104,7 @@ export class Primary {
     this.#pipeline.offer(this.#collector.all());
   }
 
-  /** Checks pending work, every {@link MASTER_TIMES.dutyMs} while there is any. */
+  /** Checks pending work, every {@link MASTER_TIMES.maintenanceMs} while there is any. */
   run(): void {
     this.#settlements.run();
     this.#closings.run();
@@ -219,7 +219,7 @@ export class Primary {
   #sendOutcomes(from: Sender, requests: readonly RequestId[]): void {
     if (from.component !== "traffic-regulator") return;
     if (requests.every((requestId) => this.#context.state.outcomes.has(requestId))) {
-      this.#say(from.server, requests);
+      this.#send(from.server, requests);
       return;
     }
     if (this.#unconfirmed.length >= MASTER_TIMES.unconfirmedMax) return;
@@ -232,11 +232,11 @@ export class Primary {
     if (this.#unconfirmed.length === 0) return;
     const { now } = this.#context;
     const waiting = this.#unconfirmed.filter((question) => question.number > number);
-    for (const { to, requests, number: asked } of this.#unconfirmed) if (asked <= number) this.#say(to, requests);
+    for (const { to, requests, number: asked } of this.#unconfirmed) if (asked <= number) this.#send(to, requests);
     this.#unconfirmed = waiting.filter(({ askedAt }) => now < askedAt + MASTER_TIMES.unconfirmedMs);
   }
 
-  #say(to: ServerName, requests: readonly RequestId[]): void {
+  #send(to: ServerName, requests: readonly RequestId[]): void {
     if (requests.length === 0) return;
     const outcomes = requests.map((requestId) => ({
       requestId,
@@ -261,7 +261,7 @@ export class Primary {
     this.#context.send("traffic-regulator", from.server, { kind: "primaryIs", server, epoch });
   }
 
-  get dutyMs(): number {
-    return this.isWaiting ? MASTER_TIMES.dutyMs : MASTER_TIMES.idleDutyMs;
+  get maintenanceMs(): number {
+    return this.isWaiting ? MASTER_TIMES.maintenanceMs : MASTER_TIMES.idleMaintenanceMs;
   }
 }

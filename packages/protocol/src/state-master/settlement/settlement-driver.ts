@@ -42,7 +42,7 @@ interface Round {
 }
 
 /** Limit on aborted changes named in one decision, to fit a frame. Anything not listed as a survivor is aborted too. */
-const VOIDED_NAMES_MAX = 2048;
+const ABORTED_NAMES_MAX = 2048;
 
 /** How long to wait for verifications in flight. After that, only the slot check of `settle` protects them. */
 const DRAIN_MS = 1000;
@@ -140,7 +140,7 @@ export class SettlementDriver {
       this.#context.send("traffic-regulator", regulator, { kind: "memberMisbehaved", member, epoch, reason });
   }
 
-  /** Every {@link MASTER_TIMES.dutyMs}, and after commands were applied. */
+  /** Every {@link MASTER_TIMES.maintenanceMs}, and after commands were applied. */
   run(): void {
     for (const round of this.#rounds.values()) {
       this.#ask(round);
@@ -176,7 +176,7 @@ export class SettlementDriver {
       epoch: round.open.terms.epoch,
       asOf: this.#context.applied,
       survivors: settlement.survivors.map(({ logged }) => logged),
-      voided: settlement.voided.slice(0, VOIDED_NAMES_MAX),
+      voided: settlement.voided.slice(0, ABORTED_NAMES_MAX),
     });
   }
 

@@ -47,15 +47,15 @@ export type Settlement =
   | { readonly kind: "wait"; readonly undecided: readonly Digest[] }
   | { readonly kind: "settled"; readonly survivors: readonly MasterChange[]; readonly voided: readonly ChangeName[] };
 
-type Standing = "void" | "survives" | "waits";
+type Prospect = "void" | "survives" | "waits";
 
 export function classify(question: SettlementQuestion): Settlement {
   if (!hasEnoughPromises(question)) return { kind: "wait", undecided: [] };
   const changes = collectUndecided(question);
-  const standings = new Map<Digest, Standing>();
+  const standings = new Map<Digest, Prospect>();
   const held = new Map<ServerName, ReadonlySet<Digest>>();
   for (const [member, list] of question.lists) held.set(member, new Set(list.map(({ digest }) => digest)));
-  for (const change of changes.values()) standings.set(change.digest, standingByCopies(question, held, change));
+  for (const change of changes.values()) standings.set(change.digest, prospectByCopies(question, held, change));
   const ordered = followChains(question, changes, standings);
   const undecided = ordered.filter(({ digest }) => standings.get(digest) === "waits").map(({ digest }) => digest);
   if (undecided.length > 0) return { kind: "wait", undecided };
@@ -96,13 +96,13 @@ function collectUndecided(question: SettlementQuestion): Map<Digest, MasterChang
 }
 
 /** The change's standing from its copies alone, ignoring its predecessors. `void` takes precedence. */
-function standingByCopies(
+function prospectByCopies(
   question: SettlementQuestion,
   held: ReadonlyMap<ServerName, ReadonlySet<Digest>>,
   change: MasterChange,
-): Standing {
+): Prospect {
   if (question.isInvalid(change.digest) || !question.isCurrent(change)) return "void";
-  let standing: Standing = "survives";
+  let prospect: Prospect = "survives";
   for (const link of change.links) {
     if (!inRanges(question.clusters, link.cluster)) return "void";
     const cluster = question.clusterOf(link.cluster);
@@ -110,9 +110,9 @@ function standingByCopies(
     const copies = promised.filter((member) => held.get(member)?.has(change.digest));
     const lacking = promised.length - copies.length;
     if (lacking >= cluster.faultsTolerated + 1 - evictedCountOf(question, cluster)) return "void";
-    if (copies.length < cluster.faultsTolerated + 1) standing = "waits";
+    if (copies.length < cluster.faultsTolerated + 1) prospect = "waits";
   }
-  return standing;
+  return prospect;
 }
 
 /**
@@ -123,7 +123,7 @@ function standingByCopies(
 function followChains(
   question: SettlementQuestion,
   changes: ReadonlyMap<Digest, MasterChange>,
-  standings: Map<Digest, Standing>,
+  standings: Map<Digest, Prospect>,
 ): MasterChange[] {
   const tips = new Map<ObjectClusterNumber, Digest>();
   const tipOf = (cluster: ObjectClusterNumber) => tips.get(cluster) ?? question.clusterOf(cluster).head;
@@ -150,7 +150,7 @@ function followChains(
   return ordered;
 }
 
-const rank = (standing: Standing | undefined): number => (standing === "survives" ? 0 : 1);
+const rank = (prospect: Prospect | undefined): number => (prospect === "survives" ? 0 : 1);
 
 /** Combines an ending epoch's terms with the evictions known when the new one is settled. */
 export function settledCluster(

@@ -77,7 +77,7 @@ export type HoldReason =
   /** It follows a change unknown here: this member is behind in the cluster. */
   | { readonly kind: "chain"; readonly cluster: ObjectClusterNumber; readonly epoch: number };
 
-const outOfTurn = (reason: RefusalReason, detail: string, act?: MisbehaviourAct): Admission => ({
+const outOfSequence = (reason: RefusalReason, detail: string, act?: MisbehaviourAct): Admission => ({
   ...refuse(reason, detail, act),
   inTurn: false,
 });
@@ -93,12 +93,12 @@ export function admit(view: AdmissionView, { batch, summary }: ExaminedBatch): A
   const { digest, terms, serial } = summary;
   const link = summary.links[0] as ChainLink;
   const dryRun = batch.findIndex(({ ticket }) => isDryRunId(ticket.body.requestId));
-  if (dryRun >= 0) return atEntry(dryRun, outOfTurn("lease", "the ticket is for a dry run", "foreign-lease"));
+  if (dryRun >= 0) return atEntry(dryRun, outOfSequence("lease", "the ticket is for a dry run", "foreign-lease"));
   const numbers = view.missingRecords(batch);
   if (numbers.length > 0) return { kind: "hold", until: { kind: "records", digest, numbers } };
   if (view.knownEntry(batch[0].ticket.body)?.batch.digest === digest) return { kind: "repeated" };
   if (!membersOf(terms).includes(view.self))
-    return outOfTurn("ticket", "this replica is not a member of the ticket's epoch");
+    return outOfSequence("ticket", "this replica is not a member of the ticket's epoch");
 
   const order = checkEpoch(view, link, terms.executionServer) ?? checkSerial(view, link, serial);
   if (order) return order;
@@ -109,21 +109,21 @@ export function admit(view: AdmissionView, { batch, summary }: ExaminedBatch): A
     checkRequests(view, batch) ??
     checkChain(view, link) ??
     checkEntries(view, batch, summary) ??
-    checkRoom(view, terms.readOnly)
+    checkFreeSpace(view, terms.readOnly)
   );
 }
 
 function checkEpoch(view: AdmissionView, { cluster, epoch }: ChainLink, server: ServerName): Admission | undefined {
   const state = view.cluster(cluster);
   if (epoch < state.installed.epoch || epoch < state.opened.epoch || epoch < state.promised)
-    return outOfTurn("stale-epoch", `cluster ${cluster} has a newer epoch than ${epoch}`);
+    return outOfSequence("stale-epoch", `cluster ${cluster} has a newer epoch than ${epoch}`);
   if (epoch > state.installed.epoch) return { kind: "hold", until: { kind: "epoch", epoch } };
-  if (!isOpenForChanges(state)) return outOfTurn("stale-epoch", `cluster ${cluster} is being settled`);
+  if (!isOpenForChanges(state)) return outOfSequence("stale-epoch", `cluster ${cluster} is being settled`);
   if (!state.installed.members.includes(view.self))
-    return outOfTurn("ticket", `this replica does not store cluster ${cluster}`);
+    return outOfSequence("ticket", `this replica does not store cluster ${cluster}`);
   // Even an authentic ticket may be for another purpose: a shadow run's server holds no lease.
   if (state.installed.holder !== server)
-    return outOfTurn("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");
+    return outOfSequence("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");
   return view.hasSurvivors(cluster) ? { kind: "hold", until: { kind: "survivors" } } : undefined;
 }
 
@@ -133,10 +133,10 @@ function checkSerial(
   serial: number,
 ): Admission | undefined {
   if (serial <= predecessorSerial)
-    return outOfTurn("malformed", `serial ${serial} follows ${predecessorSerial}`, "malformed");
+    return outOfSequence("malformed", `serial ${serial} follows ${predecessorSerial}`, "malformed");
   const { lastSerial } = view.cluster(cluster);
   if (predecessorSerial < lastSerial)
-    return outOfTurn("order", `cluster ${cluster} is at serial ${lastSerial}, not ${predecessorSerial}`);
+    return outOfSequence("order", `cluster ${cluster} is at serial ${lastSerial}, not ${predecessorSerial}`);
   if (predecessorSerial > lastSerial)
     return { kind: "hold", until: { kind: "serial", cluster, serial: predecessorSerial, epoch } };
   return undefined;
@@ -209,7 +209,7 @@ function checkVersions(
   return undefined;
 }
 
-const checkRoom = (view: AdmissionView, readOnly: boolean): Admission =>
+const checkFreeSpace = (view: AdmissionView, readOnly: boolean): Admission =>
   readOnly || view.hasRoom()
     ? { kind: "accept" }
     : inTurn("overloaded", "too many changes await the masters' decision");

@@ -73,8 +73,8 @@ export class HeldChanges {
     const ticket = ticketOf(held);
     const variants = this.#perTicket.get(ticket) ?? 0;
     const waiting = this.#byKey.get(held.key) ?? new Set();
-    const isCrowded = held.key.startsWith("chain:") && waiting.size >= PER_KEY_MAX;
-    if (variants >= PER_TICKET_MAX || isCrowded) return false;
+    const isContended = held.key.startsWith("chain:") && waiting.size >= PER_KEY_MAX;
+    if (variants >= PER_TICKET_MAX || isContended) return false;
     this.#all.add(held);
     this.#byKey.set(held.key, waiting.add(held));
     if (held.examined) this.#byDigest.set(held.examined.summary.digest, held);

@@ -157,8 +157,8 @@ function refuseExamined(
   const act = isRival
     ? "equivocation"
     : (refusal.act ?? (refusal.reason === "obsolete-request" ? "replayed-request" : undefined));
-  const told = { reason: refusal.reason, detail: refusal.detail, ...(act ? { act } : {}) };
-  sendRefusal(replica, step, from, body, told, () => ({ ticketDigest, changeDigest: summary.digest }));
+  const reported = { reason: refusal.reason, detail: refusal.detail, ...(act ? { act } : {}) };
+  sendRefusal(replica, step, from, body, reported, () => ({ ticketDigest, changeDigest: summary.digest }));
   if (isRival) replica.rivals.note(replica, step, entry.batch, summary);
 }
 

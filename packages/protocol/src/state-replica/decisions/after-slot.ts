@@ -17,7 +17,7 @@ export function afterSlot(replica: Replica, step: Step, consequences: SlotConseq
   if (replica.held.size > 0) wake(replica, step, keysOf(replica, consequences));
   if (consequences.installedEpochs.size === 0) return;
   replica.transfer.installed(replica.store.clusters, step.now);
-  replica.scrub.hasten(replica, step);
+  replica.scrub.expedite(replica, step);
   retryFetches(replica, step);
 }
 

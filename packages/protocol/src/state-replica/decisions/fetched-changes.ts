@@ -92,7 +92,7 @@ export function askForMissing(replica: Replica, step: Step): void {
   stream.wanted = wanted;
   stream.fetchAt = step.now + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
   const peers = [...stream.peers];
-  const peer = peers[stream.peerTurn++ % Math.max(1, peers.length)];
+  const peer = peers[stream.nextPeer++ % Math.max(1, peers.length)];
   const digests = [...wanted.keys()].slice(0, FETCH_DIGESTS_MAX);
   const requestIds = [...wanted.values()].slice(0, FETCH_DIGESTS_MAX);
   if (peer !== undefined) put(step, send("state-replica", peer, { kind: "fetchChanges", digests, requestIds }));

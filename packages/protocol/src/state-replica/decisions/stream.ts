@@ -55,7 +55,7 @@ export class StreamState {
   restartedAgainAt: number | undefined;
   followAt = 0;
   fetchAt: number | undefined;
-  peerTurn = 0;
+  nextPeer = 0;
 
   /** Drops the slots that are not applied yet, and what was fetched for them. */
   forgetQueued(): void {
@@ -201,6 +201,6 @@ export function receiveChanges(replica: Replica, step: Step, from: ServerName, b
   if (!keepWanted(replica, step, batches)) return;
   // This member has the changes, so continue with it immediately.
   stream.fetchAt = undefined;
-  stream.peerTurn = Math.max(0, [...stream.peers].indexOf(from));
+  stream.nextPeer = Math.max(0, [...stream.peers].indexOf(from));
   advance(replica, step);
 }

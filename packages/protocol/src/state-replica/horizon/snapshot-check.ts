@@ -41,7 +41,7 @@ export class SnapshotCheck {
   readonly #listener: CheckListener;
   #isCancelled = false;
   #fetch: Fetch | undefined;
-  #peerTurn = 0;
+  #peerIndex = 0;
   #failures = 0;
 
   constructor(replica: Replica, horizon: Horizon, listener: CheckListener) {
@@ -139,7 +139,7 @@ export class SnapshotCheck {
   }
 
   #nextPeer(): void {
-    this.#peerTurn++;
+    this.#peerIndex++;
     this.#failures++;
   }
 
@@ -149,7 +149,7 @@ export class SnapshotCheck {
     if (fetch.peer !== undefined) this.#nextPeer();
     const peers = [...this.#replica.stream.peers];
     const count = Math.max(1, peers.length);
-    fetch.peer = peers[this.#peerTurn % count];
+    fetch.peer = peers[this.#peerIndex % count];
     fetch.dueAt = step.now + Math.min(TIMEOUT_MS.max, TIMEOUT_MS.first * 2 ** Math.floor(this.#failures / count));
     const { offset, length, peer } = fetch;
     const message = { kind: "fetchSnapshotBytes", slot: this.horizon.slot, offset, length } as const;

@@ -98,13 +98,13 @@ function select({ store, confirmations }: Replica, message: DescribeChangesMessa
 
 /** Truncates the list to fit a frame, keeping at least one change. */
 function withinFrame(changes: readonly ChangeDescription[], withReads: boolean): ChangeDescription[] {
-  const told: ChangeDescription[] = [];
+  const descriptions: ChangeDescription[] = [];
   let references = 0;
   for (const change of changes) {
     const reads: readonly VersionReference[] = withReads ? change.reads : [];
     references += change.writes.length + reads.length;
-    if (told.length > 0 && references > REFERENCES_MAX) break;
-    told.push({ ...change, reads });
+    if (descriptions.length > 0 && references > REFERENCES_MAX) break;
+    descriptions.push({ ...change, reads });
   }
-  return told;
+  return descriptions;
 }

@@ -39,7 +39,7 @@ export class Repairs {
   #supplied: Digest | undefined;
   #trials: Trial[] = [];
   #isTrying = false;
-  #peerTurn = 0;
+  #nextPeer = 0;
 
   /** No member supplies the change that the sweep needs to continue. */
   hasGivenUp = false;
@@ -130,7 +130,7 @@ export class Repairs {
     }
     wanted.askAt = step.now + ASK_AGAIN_MS;
     const peers = [...replica.stream.peers];
-    const peer = peers[this.#peerTurn++ % Math.max(1, peers.length)];
+    const peer = peers[this.#nextPeer++ % Math.max(1, peers.length)];
     const message = { kind: "fetchChanges", digests: [digest], requestIds: [requestId] } as const;
     if (peer !== undefined) put(step, send("state-replica", peer, message));
   }

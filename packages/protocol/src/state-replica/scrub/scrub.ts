@@ -16,7 +16,7 @@ import { skipRanges } from "../storage/snapshot.ts";
 import type { StateReplicaConfiguration } from "../types.ts";
 import { Repairs } from "./repairs.ts";
 import { sourcesOf } from "./sources.ts";
-import type { SweepNews, SweepOrder, SweepPlan } from "./sweep-reader.ts";
+import type { SweepEvent, SweepOrder, SweepPlan } from "./sweep-reader.ts";
 
 /** A sweep ends near the end of the journal, or after following this much growth. */
 const GROWTH_FACTOR = 1.25;
@@ -53,7 +53,7 @@ interface Pass {
   bytes: number;
   /** Corrupt records in the current range for which a repair from memory has not been tried. */
   untried: RecordNumber[];
-  isMended: boolean;
+  isRepaired: boolean;
   reportAt: number;
   sent: number;
 }
@@ -90,7 +90,7 @@ export class Scrub {
   }
 
   /** After an epoch is installed: a replica that is wanted as a member scrubs without waiting for the period. */
-  hasten(replica: Replica, step: Step): void {
+  expedite(replica: Replica, step: Step): void {
     if (replica.configuration.scrubPeriodMs === undefined || !replica.store.clusters.isWanted()) return;
     // A background pass may take days. One begins while a rebuilt replica replays an earlier membership of its own.
     if (this.#pass && !this.#pass.isExpedited) this.#end(replica, step);
@@ -172,7 +172,7 @@ export class Scrub {
       heardAt: step.now,
       bytes: 0,
       untried: [],
-      isMended: false,
+      isRepaired: false,
       reportAt: Number.POSITIVE_INFINITY,
       sent: 0,
     };
@@ -213,7 +213,7 @@ export class Scrub {
   }
 
   /** Handles a result from the reader. */
-  heard(replica: Replica, step: Step, sweep: number, news: SweepNews): void {
+  heard(replica: Replica, step: Step, sweep: number, news: SweepEvent): void {
     const pass = this.#pass;
     if (!pass || pass.sweep !== sweep) return;
     pass.heardAt = step.now;
@@ -254,7 +254,7 @@ export class Scrub {
     }
   }
 
-  #read(replica: Replica, step: Step, pass: Pass, news: Extract<SweepNews, { kind: "stretch" }>): void {
+  #read(replica: Replica, step: Step, pass: Pass, news: Extract<SweepEvent, { kind: "stretch" }>): void {
     const { first, next, bytes, damaged } = news;
     pass.bytes += bytes;
     const known = new Set(damaged);
@@ -262,7 +262,7 @@ export class Scrub {
     this.repairs.read(isIntact);
     for (const number of damaged) this.repairs.note(replica, step, number);
     pass.untried = [...damaged];
-    pass.isMended = false;
+    pass.isRepaired = false;
     this.#goOn(replica, step, pass);
   }
 
@@ -271,8 +271,8 @@ export class Scrub {
     while (!this.repairs.isBusy && pass.untried.length > 0)
       this.repairs.tryKnown(replica, step, pass.untried.shift() as RecordNumber);
     if (this.repairs.isBusy) return;
-    const again = pass.isMended;
-    pass.isMended = false;
+    const again = pass.isRepaired;
+    pass.isRepaired = false;
     this.#order(step, pass, { kind: "take", again });
   }
 
@@ -281,7 +281,7 @@ export class Scrub {
     if (!this.repairs.answered(replica, step, number, ok) || !pass) return;
     pass.heardAt = step.now;
     // The reader already has a change that another member supplied. Only repairs from memory need a reread.
-    pass.isMended ||= ok && !this.repairs.isSupplied;
+    pass.isRepaired ||= ok && !this.repairs.isSupplied;
     this.#goOn(replica, step, pass);
   }
 
@@ -303,7 +303,7 @@ export class Scrub {
     this.#order(step, pass, isNear ? { kind: "report" } : { kind: "read", through });
   }
 
-  #report(replica: Replica, step: Step, pass: Pass, news: Extract<SweepNews, { kind: "objects" }>): void {
+  #report(replica: Replica, step: Step, pass: Pass, news: Extract<SweepEvent, { kind: "objects" }>): void {
     const { entries, isLast: isSwept, isBroken } = news;
     pass.sent += entries.length;
     const isLast = isSwept && pass.share + 1 === pass.shares;

@@ -5,7 +5,7 @@
 import type { Slot } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import type { ByteRange } from "../storage/snapshot-format.ts";
-import { type Stretch, type SweepNews, SweepReader, type SweepStep } from "./sweep-reader.ts";
+import { type Stretch, type SweepEvent, SweepReader, type SweepStep } from "./sweep-reader.ts";
 import type { StateReplicaDurable, SweepEffect } from "../types.ts";
 
 /** Small, so that a journal of a few hundred records has many ranges. */
@@ -32,7 +32,7 @@ export class SweepHost {
   }
 
   /** Returns undefined if the command has no result. */
-  order({ sweep, order }: SweepEffect): SweepNews | undefined {
+  order({ sweep, order }: SweepEffect): SweepEvent | undefined {
     if (order.kind === "begin") {
       this.#sweep = sweep;
       this.#reader = new SweepReader(this.#hasher, order.plan);

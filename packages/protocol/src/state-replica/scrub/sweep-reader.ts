@@ -49,7 +49,7 @@ export interface ObjectChecksum {
   readonly c2: Digest;
 }
 
-export type SweepNews =
+export type SweepEvent =
   /** A range was read and checked, but not yet processed. */
   | {
       readonly kind: "stretch";
@@ -91,13 +91,13 @@ export interface Stretch {
 }
 
 export type SweepStep =
-  | { readonly kind: "told"; readonly news: SweepNews }
+  | { readonly kind: "told"; readonly news: SweepEvent }
   /** Requests the range that starts at this record and ends below `through`. */
   | { readonly kind: "wants"; readonly from: RecordNumber; readonly through: RecordNumber }
   /** Requests these bytes of a snapshot file. */
   | ({ readonly kind: "wantsBytes"; readonly slot: Slot } & ByteRange);
 
-const told = (news: SweepNews): SweepStep => ({ kind: "told", news });
+const reported = (news: SweepEvent): SweepStep => ({ kind: "told", news });
 
 export class SweepReader {
   readonly #sweep: Sweep;
@@ -136,7 +136,7 @@ export class SweepReader {
       case "supply": {
         const parents = this.#sweep.parentsOf(order.batch);
         this.#supplied = order.batch;
-        return told({ kind: "supplied", parents });
+        return reported({ kind: "supplied", parents });
       }
       case "report":
         return this.#report();
@@ -146,9 +146,9 @@ export class SweepReader {
   /** Supplies the requested bytes of the snapshot; undefined if they cannot be read. */
   takeBytes(bytes: Uint8Array | undefined): SweepStep {
     const next = this.#snapshot?.next(bytes);
-    if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return told({ kind: "overfull" });
+    if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return reported({ kind: "overfull" });
     if (next && !next.done) return { kind: "wantsBytes", slot: this.#plan.snapshot?.slot ?? 0, ...next.value };
-    return next && !next.value ? told({ kind: "corruptSnapshot" }) : this.#goOn();
+    return next && !next.value ? reported({ kind: "corruptSnapshot" }) : this.#goOn();
   }
 
   /** Supplies the requested range. */
@@ -156,7 +156,7 @@ export class SweepReader {
     this.#stretch = stretch;
     const { first, next, bytes } = stretch;
     const damaged = stretch.damaged.filter((number) => this.#pastAbandoned(number) === number);
-    return told({ kind: "stretch", first, next, bytes, damaged });
+    return reported({ kind: "stretch", first, next, bytes, damaged });
   }
 
   #want(from: RecordNumber): SweepStep {
@@ -165,7 +165,7 @@ export class SweepReader {
 
   #goOn(): SweepStep {
     this.#next = this.#pastAbandoned(this.#next);
-    return this.#next >= this.#through ? told({ kind: "reached", next: this.#next }) : this.#want(this.#next);
+    return this.#next >= this.#through ? reported({ kind: "reached", next: this.#next }) : this.#want(this.#next);
   }
 
   #take(): SweepStep {
@@ -175,9 +175,9 @@ export class SweepReader {
     while (stretch && this.#next < stretch.next) {
       const record = stretch.recordAt(this.#next);
       const step = record && this.#sweep.take(record);
-      if (step?.kind === "lacks") return told({ kind: "lacks", change: step.change });
+      if (step?.kind === "lacks") return reported({ kind: "lacks", change: step.change });
       this.#next = this.#pastAbandoned(this.#next + 1);
-      if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return told({ kind: "overfull" });
+      if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return reported({ kind: "overfull" });
     }
     this.#stretch = undefined;
     return this.#goOn();
@@ -195,7 +195,7 @@ export class SweepReader {
         entries.push({ object, number, c2 });
       }
     }
-    return told({ kind: "objects", entries, isLast, isBroken: this.#sweep.isBroken });
+    return reported({ kind: "objects", entries, isLast, isBroken: this.#sweep.isBroken });
   }
 
   #pastAbandoned(number: RecordNumber): RecordNumber {

@@ -319,9 +319,9 @@ export class ReplicaStore {
 
   /** Aborts these batches and their successors. Returns all of them, newest first. */
   drop(digests: Iterable<Digest>): StoredBatch[] {
-    const doomed = this.#withFollowers(digests);
-    if (doomed.size === 0) return [];
-    const dropped = [...this.#undecided.values()].filter(({ digest }) => doomed.has(digest)).reverse();
+    const aborting = this.#withFollowers(digests);
+    if (aborting.size === 0) return [];
+    const dropped = [...this.#undecided.values()].filter(({ digest }) => aborting.has(digest)).reverse();
     for (const batch of dropped) {
       const { clusters, versions } = this.#forgetUndecided(batch);
       for (const cluster of clusters) {
@@ -335,12 +335,12 @@ export class ReplicaStore {
   }
 
   #withFollowers(digests: Iterable<Digest>): Set<Digest> {
-    const doomed = new Set([...digests].filter((digest) => this.#undecided.has(digest)));
-    if (doomed.size === 0) return doomed;
+    const aborting = new Set([...digests].filter((digest) => this.#undecided.has(digest)));
+    if (aborting.size === 0) return aborting;
     // The order of acceptance puts every batch after its predecessors.
     for (const { digest, summary } of this.#undecided.values())
-      if (summary.links.some(({ follows }) => doomed.has(follows))) doomed.add(digest);
-    return doomed;
+      if (summary.links.some(({ follows }) => aborting.has(follows))) aborting.add(digest);
+    return aborting;
   }
 
   #forgetUndecided(batch: StoredBatch): Insertion {

@@ -5,12 +5,31 @@
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
-import { answerWithheld, type MalformedSignature, noteAdmitted, pauseOf, sanctionNotice } from "../attribution/index.ts";
+import {
+  answerWithheld,
+  type MalformedSignature,
+  noteAdmitted,
+  pauseOf,
+  sanctionNotice,
+} from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
 import { BACKLOG_MS } from "./load-shedding.ts";
-import { lacksRoomInLane, screenLearned } from "../learning/index.ts";
-import { answerBelowQuorum, heldResponse, holdTerms, isAdmitting, isPastWindow, makePending, quarantineRequest, quarantineResponse, refuseBelowQuorum, replyResponse, schedule, startRequest } from "../lifecycle/index.ts";
+import { isLaneFull, screenLearned } from "../learning/index.ts";
+import {
+  answerBelowQuorum,
+  heldResponse,
+  holdTerms,
+  isAdmitting,
+  isPastWindow,
+  makePending,
+  quarantineRequest,
+  quarantineResponse,
+  refuseBelowQuorum,
+  replyResponse,
+  schedule,
+  startRequest,
+} from "../lifecycle/index.ts";
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
@@ -108,7 +127,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuseBelowQuorum(regulator, exchange);
     return;
   }
-  if (use !== "same-request" && lacksRoomInLane(regulator, record)) {
+  if (use !== "same-request" && isLaneFull(regulator, record)) {
     refuseForLane(regulator, exchange, record);
     return;
   }
@@ -322,7 +341,5 @@ export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): 
 /** The hold terms for a request that matches a signature at admission. */
 export function holdAtAdmission(regulator: AdmissionContext, record: AdmittedRecord): Hold | undefined {
   const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
-  return "problem" in access
-    ? undefined
-    : holdTerms(regulator, record, { home: access.home, attempts: 0 });
+  return "problem" in access ? undefined : holdTerms(regulator, record, { home: access.home, attempts: 0 });
 }

@@ -16,7 +16,7 @@ const PENDING_PER_ADDRESS_MAX = 256;
  */
 const SHARE_OF_L3 = 0.75;
 /** Pending requests per address once end users fill half of their share. @limit Rate limits */
-const PENDING_WHEN_CROWDED_MAX = 8;
+const PENDING_WHEN_BUSY_MAX = 8;
 
 const NO_KEY = "" as Digest;
 const USER_ROLES = ["user", "anonymous"];
@@ -40,7 +40,7 @@ export function screenEndUserLoad(
 ): Refusal | undefined {
   const share = pendingMax * SHARE_OF_L3;
   const { total, ofAddress } = logs.pendingOfEndUsers(address);
-  const addressMax = total >= share / 2 ? PENDING_WHEN_CROWDED_MAX : PENDING_PER_ADDRESS_MAX;
+  const addressMax = total >= share / 2 ? PENDING_WHEN_BUSY_MAX : PENDING_PER_ADDRESS_MAX;
   const isUserFull = isUserPrincipal(principal) && logs.pendingOf(principal) >= PENDING_PER_USER_MAX;
   if (isUserFull || ofAddress >= addressMax)
     return { problem: "too-many-requests", counted: "client-limit", retryAfterSeconds: 1 };

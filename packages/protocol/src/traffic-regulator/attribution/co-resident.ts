@@ -34,10 +34,10 @@ const isScreened = ({ state, internal }: PendingRequest): boolean => state === "
 /** Handles requests whose shared worker or process failed for the reason in `finding`. */
 export function screenCoResidents(
   regulator: AttributionContext,
-  crowd: readonly PendingRequest[],
+  coResidents: readonly PendingRequest[],
   finding: Finding,
 ): void {
-  const inside = crowd.filter(isScreened);
+  const inside = coResidents.filter(isScreened);
   for (const request of inside) {
     const isBatched = request.isBatched || inside.length <= SCREENED_MAX;
     request.isBatched = true;

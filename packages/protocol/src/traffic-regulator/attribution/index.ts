@@ -89,6 +89,6 @@ export {
   onShadowFailed,
   onShadowVerdict,
 } from "./shadow-runs/shadow-runs.ts";
-export type { SavedStandings } from "./standings.ts";
+export type { SavedStandings } from "./reputations.ts";
 export { type AttributionState, createAttributionState } from "./state.ts";
 export { isByTimeAlone } from "./strikes.ts";

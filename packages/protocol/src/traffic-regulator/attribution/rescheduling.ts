@@ -13,7 +13,7 @@ import { blameOfShadowRun, classifyFailure, noteAttribution } from "./shadow-run
 import type { ShadowRun } from "./shadow-runs/registry.ts";
 import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
 import type { AttributionContext } from "./state.ts";
-import { isStruckOut } from "./strikes.ts";
+import { hasTooManyStrikes } from "./strikes.ts";
 
 /** Concurrent runs, in total and per principal: failing must not gain a client more CPU (docs/internals/protocol.md §6). */
 const RUNS_MAX = 8;
@@ -77,7 +77,7 @@ export function repeat(regulator: AttributionContext, run: ShadowRun): void {
   const { request } = run;
   const { shadows } = regulator.attribution;
   const times = (shadows.inconclusive.get(request)?.times ?? 0) + 1;
-  if (request.state === "shadowing" && request.hasFailedAlone && isStruckOut(request.strikes)) {
+  if (request.state === "shadowing" && request.hasFailedAlone && hasTooManyStrikes(request.strikes)) {
     shadows.active.delete(run.run);
     classifyFailure(regulator, request, {
       kind: "malformed",
@@ -113,7 +113,7 @@ export function again(regulator: AttributionContext, run: ShadowRun, counted: 0 
   if (request.state !== "shadowing") return;
   // The versions that the failed attempt read may have been aborted with it. Use the newest from now on.
   if (request.blame && request.blame.reads.length > 0 && mayLackReads(regulator, run))
-    request.blame = { ...request.blame, reads: [], areReadsVoid: true };
+    request.blame = { ...request.blame, reads: [], areReadsAborted: true };
   const times = (shadows.inconclusive.get(request)?.times ?? 0) + counted;
   shadows.inconclusive.set(request, { times, notBefore: regulator.step.now + PAUSE_MS * times });
   shadows.queue.add(request);

@@ -21,7 +21,7 @@ import { Quarantine } from "./sanctions/quarantine.ts";
 import type { Slowdowns } from "./sanctions/steps.ts";
 import { Suspects } from "./sanctions/suspects.ts";
 import { ShadowRuns } from "./shadow-runs/registry.ts";
-import { Standings } from "./standings.ts";
+import { Reputations } from "./reputations.ts";
 
 /** Callbacks through which attribution moves requests on. The creator of this state supplies them. */
 export interface LifecycleCallbacks {
@@ -58,7 +58,7 @@ export interface AttributionState {
   readonly shadows: ShadowRuns;
   readonly dryRuns: DryRuns;
   readonly recentFailures: RecentFailures;
-  readonly standings: Standings;
+  readonly standings: Reputations;
   readonly guards: Guards;
   readonly slowdowns: Slowdowns;
   /** Clients with a key and a verified request. */
@@ -93,7 +93,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   dryRuns: new DryRuns(),
   recentFailures: new RecentFailures(),
   harmlessCopies: new HarmlessCopies(),
-  standings: new Standings(),
+  standings: new Reputations(),
   guards: new Guards(),
   slowdowns: new Map(),
   inGoodStanding: new Set(),

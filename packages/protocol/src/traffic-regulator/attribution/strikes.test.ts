@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { detectorOf, isStruckOut, strikeKind } from "./strikes.ts";
+import { detectorOf, hasTooManyStrikes, strikeKind } from "./strikes.ts";
 
 const struck = (...kinds: string[]) =>
-  isStruckOut(new Map(kinds.map((kind, index) => [`execution-server-${index} 1`, kind])));
+  hasTooManyStrikes(new Map(kinds.map((kind, index) => [`execution-server-${index} 1`, kind])));
 
 test("a request is malformed when it failed in the same way on three distinct processes (ADR 0004)", () => {
   expect(struck("acceptance-test", "acceptance-test")).toBe(false);

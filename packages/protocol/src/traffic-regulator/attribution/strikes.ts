@@ -34,10 +34,10 @@ export function isByTimeAlone({
   readonly computedAlone: number;
 }): boolean {
   const others = new Map([...strikes].filter(([, kind]) => kind !== "deadline"));
-  return others.size < strikes.size && !isStruckOut(others) && computedAlone < COMPUTED_ALONE_MIN;
+  return others.size < strikes.size && !hasTooManyStrikes(others) && computedAlone < COMPUTED_ALONE_MIN;
 }
 
-export function isStruckOut(strikes: ReadonlyMap<string, string>): boolean {
+export function hasTooManyStrikes(strikes: ReadonlyMap<string, string>): boolean {
   if (strikes.size >= STRIKES_OF_ALL_KINDS_MAX) return true;
   const counts = new Map<string, number>();
   for (const kind of strikes.values()) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { decideFailover, type Standing, TIMEOUT_MS } from "./failover.ts";
+import { decideFailover, type FailoverView, TIMEOUT_MS } from "./failover.ts";
 
-const BACKUP: Standing = {
+const BACKUP: FailoverView = {
   self: "traffic-regulator-2",
   regulators: ["traffic-regulator-1", "traffic-regulator-2"],
   lease: { server: "traffic-regulator-1", epoch: 7 },
@@ -10,7 +10,7 @@ const BACKUP: Standing = {
   silentMs: 50,
   hasListener: false,
 };
-const decide = (changes: Partial<Standing>) => decideFailover({ ...BACKUP, ...changes });
+const decide = (changes: Partial<FailoverView>) => decideFailover({ ...BACKUP, ...changes });
 
 describe("a backup", () => {
   test("does nothing while a primary answers, whatever else it knows", () => {

@@ -8,7 +8,7 @@ import type { Epoch, ServerName } from "@redoubt/shared";
 /** Without a complete copy, a backup waits this long for the former primary to return with its own logs. */
 export const TIMEOUT_MS = 10_000;
 
-export interface Standing {
+export interface FailoverView {
   readonly self: ServerName;
   /** All configured regulators, including this one. */
   readonly regulators: readonly ServerName[];
@@ -33,10 +33,10 @@ export type FailoverDecision =
   /** Become primary with the local journal or the copy. `replaces` is the lease that this ends. */
   | { readonly kind: "lead"; readonly logs: "own" | "copied"; readonly replaces: Epoch | undefined };
 
-export function decideFailover(standing: Standing): FailoverDecision {
-  const logs = logsToLeadWith(standing);
+export function decideFailover(view: FailoverView): FailoverDecision {
+  const logs = logsToLeadWith(view);
   if (!logs) return { kind: "wait" };
-  return standing.hasListener ? { kind: "lead", ...logs } : { kind: "takeDoor" };
+  return view.hasListener ? { kind: "lead", ...logs } : { kind: "takeDoor" };
 }
 
 function logsToLeadWith({
@@ -46,7 +46,7 @@ function logsToLeadWith({
   copied,
   isPrimaryHeard,
   silentMs,
-}: Standing): Omit<Extract<FailoverDecision, { kind: "lead" }>, "kind"> | undefined {
+}: FailoverView): Omit<Extract<FailoverDecision, { kind: "lead" }>, "kind"> | undefined {
   if (!lease || isPrimaryHeard) return undefined;
   // This regulator held the last lease, so its own logs are the newest.
   if (lease.server === self) return { logs: "own", replaces: undefined };

@@ -68,7 +68,7 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.copy.epoch).toBe(5);
     pair.append("after");
     expect(pair.feed.followers(0)).toEqual([{ server: BACKUP, lag: 1 }]);
-    expect(pair.feed.hasNews).toBe(true);
+    expect(pair.feed.hasUpdates).toBe(true);
     for (const { to, message } of pair.feed.answerWaiting()) {
       expect(to).toBe(BACKUP);
       pair.take(message);

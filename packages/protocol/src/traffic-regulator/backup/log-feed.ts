@@ -52,7 +52,7 @@ export class LogFeed {
   }
 
   /** True if a backup is waiting for records that are now available. */
-  get hasNews(): boolean {
+  get hasUpdates(): boolean {
     for (const { waiting } of this.#followers.values()) if (waiting && waiting.through < this.#count) return true;
     return false;
   }

@@ -20,7 +20,7 @@ export {
   saveLessons,
   saveObservations,
 } from "./changes.ts";
-export { lacksRoomInLane, laneFullResponse, laneOfFailure, noteAttack, routeOf } from "./lane.ts";
+export { isLaneFull, laneFullResponse, laneOfFailure, noteAttack, routeOf } from "./lane.ts";
 export { considerLearning } from "./lessons.ts";
 export {
   describePattern,

@@ -36,11 +36,11 @@ export function noteScreened({ learning: { screened } }: LearningContext, what: 
   trimOldest(screened, SCREENED_MAX);
 }
 
-const standingOf = ({ attribution, step }: LearningContext, { clientId }: Caller) =>
+const reputationOf = ({ attribution, step }: LearningContext, { clientId }: Caller) =>
   attribution.standings.of(clientId, step.wall);
 
 const scoreName = (regulator: LearningContext, id: string, caller: Caller): string =>
-  `${id} ${standingOf(regulator, caller)}`;
+  `${id} ${reputationOf(regulator, caller)}`;
 
 function addToScore(regulator: LearningContext, record: AdmittedRecord, change: number): void {
   const { scores } = regulator.learning.lane;
@@ -57,15 +57,15 @@ export function maySkipLane(regulator: LearningContext, id: string, caller: Call
   const signature = signatures.get(id);
   if (!signature || signature.mode === "count" || signature.mode === "off") return true;
   const recent = lane.scores.get(scoreName(regulator, id, caller));
-  if (signature.mode === "enforce" || !recent || recent.score <= 0 || standingOf(regulator, caller) === "distrusted")
+  if (signature.mode === "enforce" || !recent || recent.score <= 0 || reputationOf(regulator, caller) === "distrusted")
     return false;
   const isBusy = lane.running.size > 0 || now < share.pausedUntil;
   return isBusy || (signature.isBroad && now < recent.at + BROAD_EVERY_MS);
 }
 
-export function hasRoomInLane(regulator: LearningContext, caller: Caller): boolean {
+export function hasLaneCapacity(regulator: LearningContext, caller: Caller): boolean {
   const { lane, share } = regulator.learning;
-  const isEstablished = (each: Caller): boolean => standingOf(regulator, each) === "established";
+  const isEstablished = (each: Caller): boolean => reputationOf(regulator, each) === "established";
   const waiting = [...lane.waiting.keys()].map(({ record }) => record);
   if (isEstablished(caller)) return waiting.filter(isEstablished).length < ESTABLISHED_WAITING_MAX;
   if (share.pausedUntil >= regulator.step.now + WAIT_MAX_MS) return false;
@@ -73,8 +73,8 @@ export function hasRoomInLane(regulator: LearningContext, caller: Caller): boole
   return own < WAITING_PER_CALLER_MAX && waiting.filter((each) => !isEstablished(each)).length < WAITING_MAX;
 }
 
-export const lacksRoomInLane = (regulator: LearningContext, record: AdmittedRecord): boolean =>
-  laneNeedOf(regulator, record) === "required" && !hasRoomInLane(regulator, record);
+export const isLaneFull = (regulator: LearningContext, record: AdmittedRecord): boolean =>
+  laneNeedOf(regulator, record) === "required" && !hasLaneCapacity(regulator, record);
 
 export function laneFullResponse(
   { learning: { share }, step }: LearningContext,
@@ -99,7 +99,7 @@ export function routeOf(regulator: LearningContext, request: PendingRequest): Ro
     lane.routes.set(request, "inside");
     // Variants of an attack must not open the circuit breaker, which would withdraw the signature. Failures of ordinary
     // inputs, and those under a new version, may be a bug.
-    const isOrdinary = standingOf(regulator, record) === "established" && signatures.get(record.lane)?.isBroad;
+    const isOrdinary = reputationOf(regulator, record) === "established" && signatures.get(record.lane)?.isBroad;
     request.cameSuspect = !request.onTrial && !isOrdinary;
     return "shadow";
   }
@@ -126,7 +126,7 @@ function takePlace(regulator: LearningContext, request: PendingRequest): boolean
   const { lane, share } = regulator.learning;
   const { now } = regulator.step;
   if (lane.running.has(request)) return true;
-  if (standingOf(regulator, request.record) === "established") return occupy(regulator, request, "established");
+  if (reputationOf(regulator, request.record) === "established") return occupy(regulator, request, "established");
   // A request that has had an attempt cannot be shed, so it does not wait out a pause either.
   return (now >= share.pausedUntil || request.attempt > 0) && occupy(regulator, request, "others");
 }

@@ -52,7 +52,7 @@ export function considerLearning(regulator: LearningContext, entry: QuarantinedR
     return;
   if (isOutboxOperation(operation) || reports.get(requestId)?.state === "queued") return;
   if (signatures.learnedFrom(requestId).length > 0) return;
-  const note = entry.lane === undefined ? hindranceOf(regulator, entry) : followUpHindranceOf(regulator, entry);
+  const note = entry.lane === undefined ? blockerOf(regulator, entry) : followUpBlockerOf(regulator, entry);
   // A flood of failures in the lane must not displace the reports of attacks.
   if (note !== undefined && entry.lane !== undefined) return;
   const queuedAt = Math.trunc(regulator.step.wall);
@@ -66,7 +66,7 @@ export function considerLearning(regulator: LearningContext, entry: QuarantinedR
   if (note === undefined) queueLearning(regulator, entry);
 }
 
-function hindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
+function blockerOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
   if (regulator.wanted?.switches?.isLearningPaused) return "Learning was paused.";
   if (entry.check === "process-gone") return "The attack ends whole execution servers, so it is not probed.";
   const isWithinBudget =
@@ -76,13 +76,13 @@ function hindranceOf(regulator: LearningContext, entry: QuarantinedRecord): stri
   return isWithinBudget ? undefined : "The budget for learning was used up.";
 }
 
-function followUpHindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
+function followUpBlockerOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
   const queued = regulator.learning.jobs.filter(
     ({ kind, operation }) => kind === "follow-up" && operation === entry.operation,
   );
   if (queued.length >= FOLLOW_UPS_QUEUED_MAX || isCovered(regulator, entry)) return "Nothing new is expected.";
   return (
-    hindranceOf(regulator, entry) ??
+    blockerOf(regulator, entry) ??
     (isWithinRate(regulator, "follow-ups", hourly(FOLLOW_UPS_PER_HOUR)) ? undefined : "Too many.")
   );
 }

@@ -3,7 +3,7 @@ import { isSystemPrincipal, type LearnedSignature } from "@redoubt/shared";
 import { normalInputOf } from "../input-forms.ts";
 import type { AdmittedRecord } from "../types.ts";
 import { isWithinRate } from "./changes.ts";
-import { hasRoomInLane, maySkipLane, noteScreened } from "./lane.ts";
+import { hasLaneCapacity, maySkipLane, noteScreened } from "./lane.ts";
 import type { LearningContext } from "./state.ts";
 import { considerSampling } from "./withdrawal.ts";
 
@@ -42,7 +42,7 @@ export function screenLearned(regulator: LearningContext, record: AdmittedRecord
   }
   const signature = current.find(({ id }) => !maySkipLane(regulator, id, record));
   if (!signature) return undefined;
-  const hasRoom = hasRoomInLane(regulator, record);
+  const hasRoom = hasLaneCapacity(regulator, record);
   // A crowd of established callers is more likely ordinary traffic than an attack.
   if (!hasRoom && signature.mode !== "enforce" && standings.of(principal, wall) === "established") return undefined;
   noteScreened(regulator, { requestId, signatureId: signature.id, action: "suspect-lane", isLaneFull: !hasRoom });

@@ -133,13 +133,13 @@ export function nextAttempt(regulator: LeasesContext, request: PendingRequest): 
 }
 
 /** The testers of ordinary batches change this often, which spreads the load. */
-const TESTERS_TURN_MS = 100;
+const TESTER_ROTATION_MS = 100;
 
 /** Optimized profile: the t+1 testers that all tickets of this moment share. Silent members test only if too few others are left. */
 export function sharedTesters(domain: Domain, silent: ReadonlySet<ServerName>, now: number): ServerName[] {
   const count = weakQuorum(domain.faultsTolerated);
   const heard = silent.size === 0 ? domain.members : domain.members.filter((member) => !silent.has(member));
   const candidates = heard.length >= count ? heard : domain.members;
-  const start = Math.floor(Math.abs(now) / TESTERS_TURN_MS) % candidates.length;
+  const start = Math.floor(Math.abs(now) / TESTER_ROTATION_MS) % candidates.length;
   return [...candidates.slice(start), ...candidates.slice(0, start)].slice(0, count);
 }

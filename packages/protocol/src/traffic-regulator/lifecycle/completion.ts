@@ -6,13 +6,13 @@ import { type Digest, isEndUser } from "@redoubt/shared";
 import { clearSuspicion, considerAudit, judgeDivergenceNow, noteInTime } from "../attribution/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
 import { laneFullResponse, noteVerified } from "../learning/index.ts";
-import { type Ending, noteAnswered, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
+import { type Completion, noteAnswered, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { RespondEffect, VerifiedRecord } from "../types.ts";
 import { dispatchOldest } from "./dispatch.ts";
 import { advanceGenesis } from "./genesis.ts";
 import { endQuarantined } from "./quarantining.ts";
-import { vouchedFollows } from "./release/release.ts";
+import { attestedFollows } from "./release/release.ts";
 import { contentTypeOf, splitReply } from "./release/reply-content.ts";
 import type { LifecycleContext } from "./state.ts";
 import { noteRelease } from "./timeouts/quorum.ts";
@@ -39,7 +39,7 @@ export function enterEnded(regulator: LifecycleContext, request: PendingRequest)
 function endVerified(
   regulator: LifecycleContext,
   request: PendingRequest,
-  ending: Extract<Ending, { kind: "reply" }>,
+  ending: Extract<Completion, { kind: "reply" }>,
 ): void {
   const { requestId, record } = request;
   const { status, bodyText } = splitReply(ending.reply) ?? UNREADABLE;
@@ -118,6 +118,6 @@ export function settleChange(regulator: LifecycleContext, request: PendingReques
   const attempt = request?.current;
   if (!attempt) return;
   const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
-  for (const follows of vouchedFollows(attempt.votes, digest, faultsTolerated))
+  for (const follows of attestedFollows(attempt.votes, digest, faultsTolerated))
     for (const waiter of ancestors.settle(follows)) toJudge.add(waiter);
 }

@@ -79,11 +79,11 @@ export function dispatchWaiting(regulator: LifecycleContext): void {
 
 /** After a request completes, dispatches up to two of the oldest eligible ones: its replacement and one more. */
 export function dispatchOldest(regulator: LifecycleContext): void {
-  let looked = 0;
+  let scanned = 0;
   let dispatched = 0;
   for (const request of regulator.lifecycle.waiting) {
     if (tryDispatch(regulator, request)) dispatched++;
-    if (dispatched === 2 || ++looked >= SCANNED_MAX) return;
+    if (dispatched === 2 || ++scanned >= SCANNED_MAX) return;
   }
 }
 

@@ -13,7 +13,7 @@ import type { LifecycleContext } from "./state.ts";
 
 /** Principal of the internal requests; no client can have it, because clients' ids are given by the manager. */
 export const GENESIS_PRINCIPAL = "genesis";
-const UNDER_WAY_MAX = 64;
+const IN_FLIGHT_MAX = 64;
 const OBJECTS_PER_REQUEST = 100;
 /** Limit on characters of initial values per request, leaving space for the rest of the state change. */
 const VALUES_LENGTH_MAX = LIMITS.changeBytesMax / 4;
@@ -99,7 +99,7 @@ export function advanceGenesis(regulator: LifecycleContext, requestId: RequestId
 
 function pump(regulator: LifecycleContext): void {
   const { genesis } = regulator.lifecycle;
-  while (genesis.underWay.size < UNDER_WAY_MAX) {
+  while (genesis.underWay.size < IN_FLIGHT_MAX) {
     const next = genesis.todo.shift();
     if (!next) break;
     begin(regulator, next);

@@ -33,7 +33,7 @@ export function holdTerms(
   const { home, attempts, holdMs = applicationOf(regulator, record).operationOf(record.operation)?.holdMs } = terms;
   if (holdMs === undefined || record.released) return undefined;
   const until = Math.trunc(Math.min(wall + holdMs, admittedAt + settings.windowMs / 2));
-  if (until <= wall || !logs.held.hasRoomFor(record)) return undefined;
+  if (until <= wall || !logs.held.hasCapacityFor(record)) return undefined;
   return { until, home, admittedAt, seed, attempts };
 }
 

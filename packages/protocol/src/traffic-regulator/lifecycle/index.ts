@@ -29,7 +29,7 @@ export { sendOutcomeQuestions } from "./master-queries.ts";
 export { onOutcomes, shed } from "./outcomes.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
-export { createLifecycleState, type LifecycleState } from "./state.ts";
+export { createLifecycleState, type LifecycleContext, type LifecycleState } from "./state.ts";
 export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
 export { onForgottenRequest } from "./forgotten.ts";

@@ -29,7 +29,7 @@ describe("held requests are bounded", () => {
   });
   const fill = (entries: readonly HeldEntry[]): number => {
     const held = new HeldRequests();
-    for (const entry of entries) if (held.hasRoomFor(entry)) held.add(entry);
+    for (const entry of entries) if (held.hasCapacityFor(entry)) held.add(entry);
     return held.size;
   };
   const many = (count: number, changes: Partial<HeldEntry> = {}): HeldEntry[] =>
@@ -44,10 +44,10 @@ describe("held requests are bounded", () => {
     const inputText = "x".repeat(LIMITS.inputBytesMax);
     const held = new HeldRequests();
     const entries = many(300, { inputText });
-    for (const entry of entries) if (held.hasRoomFor(entry)) held.add(entry);
+    for (const entry of entries) if (held.hasCapacityFor(entry)) held.add(entry);
     expect(held.size).toBe(64);
     const [first] = entries;
     if (first) held.remove(first.requestId);
-    expect(held.hasRoomFor(entryOf(999, { inputText }))).toBe(true);
+    expect(held.hasCapacityFor(entryOf(999, { inputText }))).toBe(true);
   });
 });

@@ -53,7 +53,7 @@ export class HeldRequests {
     return this.#countOf(clientId) > 0;
   }
 
-  hasRoomFor({ clientId, inputText }: Pick<QuarantinedRecord, "clientId" | "inputText">): boolean {
+  hasCapacityFor({ clientId, inputText }: Pick<QuarantinedRecord, "clientId" | "inputText">): boolean {
     if (this.#held.size >= HELD_MAX || this.#inputCharacters + inputText.length > INPUT_CHARACTERS_MAX) return false;
     return this.#countOf(clientId) < HELD_PER_CLIENT_MAX;
   }

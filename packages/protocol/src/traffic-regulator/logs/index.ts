@@ -14,7 +14,7 @@ export type {
   Attempt,
   Blame,
   Detector,
-  Ending,
+  Completion,
   PendingRequest,
   RequestEvent,
   RequestState,

@@ -170,7 +170,7 @@ export interface Blame {
   readonly attempt: number;
   readonly reads: readonly VersionReference[];
   /** Its reads were aborted, so a shadow run that passes on newer versions does not show who was at fault. */
-  readonly areReadsVoid?: true;
+  readonly areReadsAborted?: true;
   /** False if it was only co-resident in a crashed worker. It is then checked alone before it runs again. */
   readonly direct: boolean;
   /** Set once distinct processes have confirmed it. */
@@ -178,7 +178,7 @@ export interface Blame {
 }
 
 /** How a request leaves L3. */
-export type Ending =
+export type Completion =
   | {
       readonly kind: "reply";
       readonly reply: string;
@@ -271,7 +271,7 @@ export interface PendingRequest {
   survivor: ChangeName | undefined;
   /** The server that got its newest attempt before this regulator started, if known for certain. */
   assigned: Assignment | undefined;
-  ending: Ending | undefined;
+  ending: Completion | undefined;
   /** Ancestors waited for (release rule (c)). */
   awaited: readonly Digest[];
   /** When a member's hint last caused an outcome query to the masters. */

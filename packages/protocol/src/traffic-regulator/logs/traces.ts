@@ -61,8 +61,8 @@ export class RequestTrace {
     const isOfAttempt = (hop: RequestEventSeen): boolean => "attempt" in hop && hop.attempt === late.attempt;
     const hops = this.#events.filter(isOfAttempt);
     const isMember = hops.some((hop) => hop.kind === "dispatched" && hop.members.includes(late.server));
-    const hasSaid = hops.some((hop) => hop.kind === "acknowledged" && hop.server === late.server);
-    if (isMember && !hasSaid) this.add(now, late);
+    const hasRecorded = hops.some((hop) => hop.kind === "acknowledged" && hop.server === late.server);
+    if (isMember && !hasRecorded) this.add(now, late);
   }
 
   get seen(): RequestTraceSeen {

@@ -33,8 +33,8 @@ export const checkRequests: Checker = (observation) => {
     if (requestId === undefined || status === undefined || replyText === undefined) continue;
     // A read has no outcome at the masters unless it was in a write batch, and may run again. I6 still applies to it.
     if (operation.operation === "read") continue;
-    const told = observation.digestReply(status, replyText);
-    violations.push(...checkAnswer(operation, requestId, told, verified, answers));
+    const reported = observation.digestReply(status, replyText);
+    violations.push(...checkAnswer(operation, requestId, reported, verified, answers));
   }
   for (const requestId of observation.executionsAfterRejection) {
     violations.push({ invariant: "I10", detail: `quarantined request ${requestId} was executed again` });
@@ -55,7 +55,7 @@ function closedRequests({ decisions }: Observation): Set<string> {
 function checkAnswer(
   { operation, status }: ClientOperation,
   requestId: string,
-  told: string,
+  reported: string,
   verified: ReadonlyMap<string, string>,
   answers: Map<string, string>,
 ): Violation[] {
@@ -65,12 +65,12 @@ function checkAnswer(
     if (outcome === undefined) {
       const detail = `reply to ${operation} ${requestId} left, but no verified change remains`;
       violations.push({ invariant: "I3", detail });
-    } else if (outcome !== told)
+    } else if (outcome !== reported)
       violations.push({ invariant: "I4", detail: `reply to ${requestId} differs from the verified one` });
     const before = answers.get(requestId);
-    if (before !== undefined && before !== told)
+    if (before !== undefined && before !== reported)
       violations.push({ invariant: "I4", detail: `two different replies to ${requestId}` });
-    answers.set(requestId, told);
+    answers.set(requestId, reported);
   }
   if (status === 403 && outcome !== undefined)
     violations.push({ invariant: "I4", detail: `request ${requestId} was rejected and has a verified change` });

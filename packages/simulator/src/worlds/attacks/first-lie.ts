@@ -17,7 +17,7 @@ export const LIES = [
 ] as const;
 export type Lie = (typeof LIES)[number];
 
-export interface Told {
+export interface InjectedLie {
   readonly server: ServerName;
   /** The nonexistent request that the lie names. */
   readonly invented: RequestId | undefined;
@@ -25,19 +25,19 @@ export interface Told {
 
 /** `told` is called for every lie. */
 export const firstLie =
-  (lie: Lie, told: (lie: Told) => void = () => undefined) =>
+  (lie: Lie, onLie: (lie: InjectedLie) => void = () => undefined) =>
   (plan: WorldPlan): WorldPlan => ({
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 3 },
     clients: ["honest-1", "honest-2", "honest-3"].map((name) => ({ name, operations: 40, attacks: [] })),
     faults: { network: CALM, events: [] },
     behavioursOf: (server, life) =>
-      server.startsWith("execution-server") && life === 1 ? [lying(lie, server, told)] : [],
+      server.startsWith("execution-server") && life === 1 ? [lying(lie, server, onLie)] : [],
     faultyReplicas: new Set(),
   });
 
 const lying =
-  (lie: Lie, server: ServerName, told: (lie: Told) => void): SeededAdversaryFactory =>
+  (lie: Lie, server: ServerName, onLie: (lie: InjectedLie) => void): SeededAdversaryFactory =>
   (tools) => {
     const seen = new Map<string, ChangeRecord | undefined>();
     return {
@@ -52,7 +52,7 @@ const lying =
         if (isFirst) {
           const invented = inventedBy(lie, tools);
           seen.set(change, invented && withRequestId(record, invented));
-          told({ server, invented });
+          onLie({ server, invented });
         }
         const story = seen.get(change);
         if (isFirst && (lie === "invented failure" || lie === "invented result"))

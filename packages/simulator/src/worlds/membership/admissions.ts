@@ -10,7 +10,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
-import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
+import { isVoting, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const FIRST_WIPE_MS = 700;
 /** By then the masters know that the disk was replaced, and no longer count the replica. */
@@ -23,7 +23,7 @@ const LAST_MS = 3_600;
 
 function wipeInTurn(stage: Stage, [replica, ...rest]: readonly ServerName[], random: SeededRandom): void {
   if (replica === undefined) return;
-  const isCounted = () => isSeated(placementOf(stage), replica);
+  const isCounted = () => isVoting(placementOf(stage), replica);
   const others = [...stage.hosts.values()].filter(
     ({ component, server }) => component === "state-replica" && server !== replica,
   );

@@ -30,11 +30,11 @@ function regroup(stage: Stage, random: SeededRandom): void {
   const others = masters.filter((host) => host !== leader).map(({ server }) => server);
   const from = random.below(others.length);
   const staying = [...others, ...others].slice(from, from + STAYING - 1);
-  const mend = stage.cut(staying.map((server) => [leader.server, server]));
+  const heal = stage.cut(staying.map((server) => [leader.server, server]));
   order(stage, [leader.server, ...staying], ORDERS);
   stage.later(random.between(10, 60), () => {
     stage.crash(leader.server, random.between(100, 300), "killed");
-    mend();
+    heal();
   });
   stage.later(BACK_MS, () => order(stage, [leader.server, ...others], (ROUND_MS - BACK_MS) / REPEAT_MS));
 }

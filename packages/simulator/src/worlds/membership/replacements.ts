@@ -7,7 +7,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
-import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
+import { isVoting, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const MEMBERS = 3;
 const REPLACED = 2;
@@ -39,7 +39,7 @@ function replaceNext(stage: Stage, after: number, random: SeededRandom): void {
   stage.wantMembers(MEMBERS, after);
   const isReplaced = (): boolean => {
     const placement = placementOf(stage);
-    return isSeated(placement, joining) && isSettled(placement);
+    return isVoting(placement, joining) && isSettled(placement);
   };
   when(stage, isReplaced, () => {
     if (after < REPLACED) replaceNext(stage, after + 1, random);

@@ -8,7 +8,7 @@ import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
-import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
+import { isVoting, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const MEMBERS = 3;
 const RETURNING: readonly ServerName[] = ["state-replica-1", "state-replica-2"];
@@ -23,7 +23,7 @@ const INSTALLING_MS = 80;
 
 const areMembers = (stage: Stage, replicas: readonly ServerName[]): boolean => {
   const placement = placementOf(stage);
-  return isSettled(placement) && replicas.every((replica) => isSeated(placement, replica));
+  return isSettled(placement) && replicas.every((replica) => isVoting(placement, replica));
 };
 
 function leaveAndReturn(stage: Stage, random: SeededRandom): void {

@@ -35,7 +35,7 @@ function usurp({ hosts, cut, crash, later, moveLeases }: Stage, random: SeededRa
   // The old leader is alone, and does not notice for a while.
   const meet = new Map(others.map((host) => [host, cut(between(leader, host))]));
   later(ROUND_MS - 40, () => {
-    for (const mend of meet.values()) mend();
+    for (const heal of meet.values()) heal();
   });
   for (const third of others) {
     const usurper = others.find((host) => host !== third);
@@ -45,8 +45,8 @@ function usurp({ hosts, cut, crash, later, moveLeases }: Stage, random: SeededRa
         crash(third.server, 1, "power-cut");
         meet.get(third)?.();
         meet.set(third, () => undefined);
-        const mend = cut([[usurper.server, third.server]]);
-        later(random.between(120, 200), mend);
+        const heal = cut([[usurper.server, third.server]]);
+        later(random.between(120, 200), heal);
         // Both are given something to decide.
         later(random.between(1, 40), () => moveLeases(200));
       });

@@ -30,8 +30,8 @@ interface Joint {
 }
 
 /** Durably rewrites the headers that can be rebuilt, and returns their segments. Rejects with system errors. */
-export async function mendHeaders(disk: JournalDisk, directory: string): Promise<string[]> {
-  const mended: string[] = [];
+export async function repairAllHeaders(disk: JournalDisk, directory: string): Promise<string[]> {
+  const repaired: string[] = [];
   const files = listSegments(directory);
   for (const [index, file] of files.entries()) {
     if ((await headerOf(disk, directory, file)) !== undefined) continue;
@@ -46,9 +46,9 @@ export async function mendHeaders(disk: JournalDisk, directory: string): Promise
     } finally {
       await disk.close(descriptor);
     }
-    mended.push(name);
+    repaired.push(name);
   }
-  return mended;
+  return repaired;
 }
 
 async function headerOf(disk: JournalDisk, directory: string, file: SegmentFile): Promise<SegmentHeader | undefined> {

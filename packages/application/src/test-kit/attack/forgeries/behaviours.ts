@@ -24,7 +24,7 @@ export interface OtherWork {
 }
 
 /** The context that a behaviour may use besides the case. */
-export interface Surroundings {
+export interface ForgeryContext {
   readonly contract: ContractJson;
   readonly operation: OperationContract;
   /** A genesis object that the operation does not name, or undefined. */
@@ -45,7 +45,7 @@ export interface Behaviour {
    * The behaviour sees and forges index writes itself. For other behaviours they are removed and derived afterwards.
    */
   readonly forgesIndexes?: true;
-  readonly forge: (honest: HonestCase, surroundings: Surroundings) => Forgery[];
+  readonly forge: (honest: HonestCase, forgeryContext: ForgeryContext) => Forgery[];
 }
 
 const rowsLeftOut = ({ record }: HonestCase): Forgery[] => {
@@ -76,7 +76,7 @@ const rowsLeftOut = ({ record }: HonestCase): Forgery[] => {
 };
 
 /** Another request's work, as it is and with this request's input in the reply. */
-const otherRequest = ({ record }: HonestCase, { otherWork, scope }: Surroundings): Forgery[] =>
+const otherRequest = ({ record }: HonestCase, { otherWork, scope }: ForgeryContext): Forgery[] =>
   otherWork.flatMap(({ what, input, record: other }) => {
     // Testers compute the scope themselves, so a forger lists the reads that they expect.
     const reads = scope ? record.reads : other.reads;
@@ -95,7 +95,7 @@ const otherRequest = ({ record }: HonestCase, { otherWork, scope }: Surroundings
     ];
   });
 
-const extraObject = ({ record }: HonestCase, { stranger }: Surroundings): Forgery[] => {
+const extraObject = ({ record }: HonestCase, { stranger }: ForgeryContext): Forgery[] => {
   if (!stranger) return [];
   const { object, value } = stranger;
   const [number] = numbersOf(value);
@@ -147,7 +147,7 @@ const partialUpdate = ({ record }: HonestCase): Forgery[] =>
         ),
       ];
 
-const refuseEverybody = ({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] =>
+const refuseEverybody = ({ record }: HonestCase, { contract, operation }: ForgeryContext): Forgery[] =>
   Object.keys(operation.refusals).flatMap((name) => {
     const body = refusalProblem(contract, operation, name);
     if (!body) return [];
@@ -161,7 +161,7 @@ const refuseEverybody = ({ record }: HonestCase, { contract, operation }: Surrou
     ];
   });
 
-const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: Surroundings): Forgery[] => {
+const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: ForgeryContext): Forgery[] => {
   if (!stranger) return [];
   const { object, value } = stranger;
   const type = typeOf(object);

@@ -8,7 +8,7 @@ import { MAY } from "../../../data/scope.ts";
 import { effectsIn, emitterOf } from "../../../effects/emitted.ts";
 import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../../../effects/outbox.ts";
 import { arbitraryOf } from "../../arbitraries.ts";
-import type { Surroundings } from "./behaviours.ts";
+import type { ForgeryContext } from "./behaviours.ts";
 import { at, leavesOf, listsOf, named, withLeaf } from "../leaves.ts";
 import type { Forgery, HonestCase } from "../types.ts";
 import { validObjects, validVariants } from "./valid-values.ts";
@@ -24,7 +24,7 @@ const reordered = (items: readonly unknown[]): Variant[] =>
       ];
 
 /** The added row is a genuine one, from the reply to another request. */
-export function forgedRows({ record }: HonestCase, { otherWork }: Surroundings): Forgery[] {
+export function forgedRows({ record }: HonestCase, { otherWork }: ForgeryContext): Forgery[] {
   const { status, body } = record.reply;
   if (status !== 200) return [];
   return listsOf(body).flatMap(({ path, items }) => {
@@ -91,7 +91,7 @@ function changedLeaves(type: string, value: unknown): Variant[] {
 }
 
 /** Objects in scope that the honest handler leaves alone are created, changed and deleted, as far as their mode allows. */
-export function unwantedWrites({ record }: HonestCase, { contract, scope, objects }: Surroundings): Forgery[] {
+export function unwantedWrites({ record }: HonestCase, { contract, scope, objects }: ForgeryContext): Forgery[] {
   if (record.reply.status !== 200) return [];
   const written = new Set(record.writes.map(({ object }) => object));
   return [...(scope?.access.values() ?? [])].flatMap(({ object, rights }) => {
@@ -133,7 +133,7 @@ export function forgedIndexes({ record }: HonestCase): Forgery[] {
 /**
  * Re-emits them as a handler would, so that the outbox's checks pass. State forgeries cover wrong times.
  */
-export function forgedEffects({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] {
+export function forgedEffects({ record }: HonestCase, { contract, operation }: ForgeryContext): Forgery[] {
   if (!operation.effects || record.reply.status !== 200) return [];
   const facts = factsOfTicket(record);
   const honest = effectsIn(record.writes, facts.id);

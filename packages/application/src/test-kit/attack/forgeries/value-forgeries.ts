@@ -1,7 +1,7 @@
 /** Forgeries of single values in a reply, in the objects written, or in both. */
 import type { AcceptanceRecord, RecordedWrite } from "../../../acceptance/record.ts";
 import { isReserved } from "../../../data/names.ts";
-import type { Surroundings } from "./behaviours.ts";
+import type { ForgeryContext } from "./behaviours.ts";
 import { at, leavesOf, named, numbersOf, pathText, textsOf, withLeaf } from "../leaves.ts";
 import type { Forgery, HonestCase } from "../types.ts";
 import { validObjects, validReplies } from "./valid-values.ts";
@@ -58,7 +58,7 @@ function tweaked(
   );
 }
 
-export const wrongReply = (honest: HonestCase, { contract }: Surroundings): Forgery[] => {
+export const wrongReply = (honest: HonestCase, { contract }: ForgeryContext): Forgery[] => {
   if (!isSuccess(honest)) return [];
   const { record } = honest;
   const forged = tweaked(record.reply.body).map(({ value, what, path }) => ({
@@ -92,7 +92,7 @@ const withAfter = (record: AcceptanceRecord, object: string, after: unknown): Ac
     record.writes.map((write) => (write.object === object ? { ...write, after } : write)),
   );
 
-export const wrongState = ({ record }: HonestCase, { contract }: Surroundings): Forgery[] => [
+export const wrongState = ({ record }: HonestCase, { contract }: ForgeryContext): Forgery[] => [
   ...record.writes.flatMap(({ object, before, after }) => [
     ...tweaked(after).map(({ value, what, path }) => ({
       record: withAfter(record, object, value),
@@ -149,8 +149,8 @@ function exchanges(record: AcceptanceRecord): Forgery[] {
 }
 
 /** Each forged state, with a reply that is consistent with it. */
-export const consistentLie = (honest: HonestCase, surroundings: Surroundings): Forgery[] =>
-  wrongState(honest, surroundings).flatMap(({ record, what }) => {
+export const consistentLie = (honest: HonestCase, forgeryContext: ForgeryContext): Forgery[] =>
+  wrongState(honest, forgeryContext).flatMap(({ record, what }) => {
     const body = adapted(honest.record, record);
     return body === undefined ? [] : [{ record: withReply(record, body), what: `${what}, reply adapted` }];
   });

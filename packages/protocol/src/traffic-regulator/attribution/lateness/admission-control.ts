@@ -26,7 +26,7 @@ export class AdmissionControl {
   /** Time of the last late request, or of the first check. */
   #quietSince: number | undefined;
   /** The previous regulator may have reported an overload without reporting its end. */
-  #isHeritage = true;
+  #isInherited = true;
   #cutAt = Number.NEGATIVE_INFINITY;
   #discardedAt = Number.NEGATIVE_INFINITY;
   #pauseMs = PAUSE_FIRST_MS;
@@ -58,9 +58,9 @@ export class AdmissionControl {
     this.#quietSince ??= now;
     if (now - this.#quietSince < RECOVERED_MS) return false;
     this.capacity = Number.POSITIVE_INFINITY;
-    const wasFound = this.isFound || this.#isHeritage;
+    const wasFound = this.isFound || this.#isInherited;
     this.isFound = false;
-    this.#isHeritage = false;
+    this.#isInherited = false;
     if (!wasFound) this.operations.clear();
     return wasFound;
   }

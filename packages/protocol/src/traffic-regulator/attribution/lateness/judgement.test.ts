@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { judgeLateness, type LatenessQuestion, type ProcessorUse } from "./judgement.ts";
 
-const idle: ProcessorUse = { spanMs: 1_500, usedMs: 15, waitedMs: 5, stoppedMs: 0, crowdedShare: 0.1 };
+const idle: ProcessorUse = { spanMs: 1_500, usedMs: 15, waitedMs: 5, stoppedMs: 0, contendedShare: 0.1 };
 const question = (
   use: Partial<ProcessorUse> | undefined,
   change: Partial<LatenessQuestion> = {},
@@ -22,7 +22,7 @@ describe("a server that is late", () => {
     expect(judgeLateness(question({ waitedMs: 1_200 }))).toBe("starved"));
 
   test("was starved if its machine had no spare CPU, since others may have kept it waiting", () =>
-    expect(judgeLateness(question({ crowdedShare: 0.9 }))).toBe("starved"));
+    expect(judgeLateness(question({ contendedShare: 0.9 }))).toBe("starved"));
 
   test("is not judged by a regulator that was late itself", () => {
     expect(judgeLateness(question({}, { ownLagMs: 400 }))).toBe("starved");
@@ -30,13 +30,13 @@ describe("a server that is late", () => {
   });
 
   test("is known to be stopped however busy the machine is", () =>
-    expect(judgeLateness(question({ stoppedMs: 1_300, waitedMs: 0, crowdedShare: 1 }))).toBe("frozen"));
+    expect(judgeLateness(question({ stoppedMs: 1_300, waitedMs: 0, contendedShare: 1 }))).toBe("frozen"));
 
   test("is held to its deadline if there are no CPU readings", () =>
     expect(judgeLateness(question(undefined))).toBe("stood-still"));
 
   test("gets a long but bounded wait on a busy machine where it makes no progress", () => {
-    const busy = { crowdedShare: 1 };
+    const busy = { contendedShare: 1 };
     expect(judgeLateness(question(busy, { elapsedMs: 19_000 }))).toBe("starved");
     expect(judgeLateness(question(busy, { elapsedMs: 21_000 }))).toBe("stood-still");
     const striving = { ...busy, waitedMs: 1_300 };

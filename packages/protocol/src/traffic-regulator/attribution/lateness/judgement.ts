@@ -14,7 +14,7 @@ export interface ProcessorUse {
   /** How long the main thread had been neither running nor runnable at the last reading. */
   readonly stoppedMs: number;
   /** Share of the time in which any task on its machine waited for a CPU. */
-  readonly crowdedShare: number;
+  readonly contendedShare: number;
 }
 
 export interface LatenessQuestion {
@@ -39,7 +39,7 @@ export type Lateness =
 /** Servers report every second, so a live one always runs at least briefly within this time. */
 const STOPPED_MS = 1_200;
 const WAITED_SHARE_MAX = 0.2;
-const CROWDED_SHARE_MAX = 0.5;
+const CONTENDED_SHARE_MAX = 0.5;
 const IDLE_SHARE = 0.1;
 /** Above this lag the regulator is late itself, and may have unread answers. */
 const OWN_LAG_MAX_MS = 100;
@@ -61,5 +61,5 @@ export function judgeLateness({ use, ownLagMs, elapsedMs, limitMs, isOvertaken }
   return isIdle || isOvertaken || hasHadItsTime ? "stood-still" : "starved";
 }
 
-export const hasSpareCpu = ({ spanMs, waitedMs, crowdedShare }: ProcessorUse): boolean =>
-  waitedMs <= WAITED_SHARE_MAX * spanMs && crowdedShare <= CROWDED_SHARE_MAX;
+export const hasSpareCpu = ({ spanMs, waitedMs, contendedShare }: ProcessorUse): boolean =>
+  waitedMs <= WAITED_SHARE_MAX * spanMs && contendedShare <= CONTENDED_SHARE_MAX;

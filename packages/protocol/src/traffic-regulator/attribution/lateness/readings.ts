@@ -7,7 +7,7 @@ export interface ProcessName {
   readonly incarnation: string;
 }
 
-interface Look {
+interface Sample {
   /** Arrival time of the reading, on the regulator's clock. */
   readonly at: number;
   readonly reading: ProcessorReading;
@@ -17,11 +17,11 @@ interface Watched {
   askedAt: number;
   /** Time of the oldest unanswered probe. */
   unansweredSince: number | undefined;
-  readonly looks: Look[];
+  readonly samples: Sample[];
 }
 
 const PROCESSES_MAX = 32;
-const LOOKS_MAX = 32;
+const SAMPLES_MAX = 32;
 
 const nameOf = ({ server, incarnation }: ProcessName): string => `${server} ${incarnation}`;
 
@@ -33,7 +33,7 @@ export class ProcessorReadings {
     const name = nameOf(process);
     let watched = this.#watched.get(name);
     if (!watched) {
-      watched = { askedAt: Number.NEGATIVE_INFINITY, unansweredSince: undefined, looks: [] };
+      watched = { askedAt: Number.NEGATIVE_INFINITY, unansweredSince: undefined, samples: [] };
       this.#watched.set(name, watched);
       if (this.#watched.size > PROCESSES_MAX) {
         const [oldest] = this.#watched.keys();
@@ -50,13 +50,13 @@ export class ProcessorReadings {
     const watched = this.#watched.get(nameOf(process));
     if (!watched) return;
     watched.unansweredSince = undefined;
-    watched.looks.push({ at: now, reading });
+    watched.samples.push({ at: now, reading });
     // Keep the oldest reading for long spans and the newest for the present.
-    if (watched.looks.length > LOOKS_MAX) watched.looks.splice(1, 1);
+    if (watched.samples.length > SAMPLES_MAX) watched.samples.splice(1, 1);
   }
 
   newestAt(process: ProcessName): number | undefined {
-    return this.#watched.get(nameOf(process))?.looks.at(-1)?.at;
+    return this.#watched.get(nameOf(process))?.samples.at(-1)?.at;
   }
 
   /** How long the oldest probe has gone unanswered. */
@@ -67,9 +67,9 @@ export class ProcessorReadings {
 
   /** CPU use between the first and last readings since `since`; undefined with fewer than two. */
   use(process: ProcessName, since: number): ProcessorUse | undefined {
-    const looks = (this.#watched.get(nameOf(process))?.looks ?? []).filter(({ at }) => at >= since);
-    const first = looks[0]?.reading;
-    const last = looks.at(-1)?.reading;
+    const samples = (this.#watched.get(nameOf(process))?.samples ?? []).filter(({ at }) => at >= since);
+    const first = samples[0]?.reading;
+    const last = samples.at(-1)?.reading;
     if (!first || !last || last.atMs <= first.atMs) return undefined;
     const spanMs = last.atMs - first.atMs;
     return {
@@ -77,8 +77,8 @@ export class ProcessorReadings {
       usedMs: last.usedMs - first.usedMs,
       // Exited threads drop out of the counter, so it can decrease.
       waitedMs: Math.max(0, last.waitedMs - first.waitedMs),
-      stoppedMs: last.atMs - (looks.find(({ reading }) => reading.pulse === last.pulse)?.reading ?? last).atMs,
-      crowdedShare: (last.crowdedMs - first.crowdedMs) / spanMs,
+      stoppedMs: last.atMs - (samples.find(({ reading }) => reading.pulse === last.pulse)?.reading ?? last).atMs,
+      contendedShare: (last.crowdedMs - first.crowdedMs) / spanMs,
     };
   }
 }

@@ -88,7 +88,7 @@ export function onUnknownRun(
   const process = regulator.leases.servers.get(server);
   if (!process || !wanted) return;
   process.inventedBy.add(from.server);
-  if (!isVouchedFor(wanted, process.inventedBy)) return;
+  if (!isAttestedFor(wanted, process.inventedBy)) return;
   const detail = "t+1 testers received the result of a shadow run that was never started";
   discardServer(regulator, process, requestId, { detector: "refusal", check: "fabricated-reply", detail });
 }
@@ -97,7 +97,7 @@ export function onUnknownRun(
  * Members and acceptance test servers are counted separately. Each group has its own fault bound, and faulty servers
  * from both must not add up to a weak quorum.
  */
-function isVouchedFor(
+function isAttestedFor(
   { members, acceptanceTestServers, faultsTolerated, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,
   witnesses: ReadonlySet<ServerName>,
 ): boolean {

@@ -45,7 +45,7 @@ export function compareVotes(regulator: AttributionContext, request: PendingRequ
     compareVerdict(regulator, request, attempt, threshold, member, vote);
     const others = equals(attempt, vote.changeDigest).filter(([, other]) => other.replyDigest !== vote.replyDigest);
     if (others.length >= threshold && isOfOneMind(others))
-      tell(regulator, request, attempt, member, "forged-reply", vote.changeDigest, {
+      report(regulator, request, attempt, member, "forged-reply", vote.changeDigest, {
         detail: "its reply for the change differs from that of t+1 replicas",
         proven: others.length > faultsOf(regulator, attempt),
       });
@@ -83,7 +83,7 @@ function compareVerdict(
   const proven = isRefuted(verdict, verdicts, faults);
   const hasNoLog = !proven && verdicts.some((other) => other?.kind === "fail" && other.check === ACCESS_LOG_CHECK);
   const tolerated = isLocal && !proven && !hasNoLog ? LOCAL_CHECKS_TOLERATED : 0;
-  tell(regulator, request, attempt, member, hasNoLog ? "omitted-log" : "false-verdict", changeDigest, {
+  report(regulator, request, attempt, member, hasNoLog ? "omitted-log" : "false-verdict", changeDigest, {
     detail: `its verdict is ${verdict.kind}, that of ${against.map(([name]) => name).join(", ")} is ${opposite}`,
     tolerated,
     proven,
@@ -109,7 +109,7 @@ export function checkReplyText(
   const { current } = request;
   const isTestServer = regulator.wanted?.acceptanceTestServers.includes(from);
   if (current && (isTestServer || regulator.wanted?.members.includes(from)))
-    tell(regulator, request, current, from, "forged-reply", changeDigest, {
+    report(regulator, request, current, from, "forged-reply", changeDigest, {
       ...(isTestServer && { component: "acceptance-test-server" }),
       detail: "its reply text does not match the digest it reported",
       proven: true,
@@ -121,12 +121,12 @@ export function checkReplyText(
 export function noteWithheldVerdicts(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const { above, through } = OVERDUE_AFTER_MS;
   if (request.retryDelayMs <= above || request.retryDelayMs > through) return;
-  const hasSpoken = [...attempt.votes.values()].some(({ verdict }) => verdict !== undefined);
-  if (!hasSpoken || regulator.wanted?.profile === "basic") return;
+  const hasAnswered = [...attempt.votes.values()].some(({ verdict }) => verdict !== undefined);
+  if (!hasAnswered || regulator.wanted?.profile === "basic") return;
   for (const member of attempt.testers) {
     const vote = attempt.votes.get(member);
     if (!vote || vote.verdict) continue;
-    tell(regulator, request, attempt, member, "withheld-verdict", vote.changeDigest, {
+    report(regulator, request, attempt, member, "withheld-verdict", vote.changeDigest, {
       detail: "it stores the change and must test it, but sent no verdict",
       tolerated: WITHHELD_TOLERATED,
     });
@@ -152,7 +152,7 @@ export function concludeOverdueVerdicts(regulator: AttributionContext): void {
     overdue.delete(requestId);
     if (request.ending?.kind !== "reply" || request.current !== attempt) continue;
     for (const member of testers)
-      tell(regulator, request, attempt, member, "withheld-verdict", request.ending.changeDigest, {
+      report(regulator, request, attempt, member, "withheld-verdict", request.ending.changeDigest, {
         detail: "it stores the change and must test it, but never sent a verdict",
         tolerated: WITHHELD_TOLERATED,
         suspicion: suspicionOf(attempt, WITHHELD_TOLERATED + 1),
@@ -160,7 +160,7 @@ export function concludeOverdueVerdicts(regulator: AttributionContext): void {
   }
 }
 
-function tell(
+function report(
   regulator: AttributionContext,
   { requestId }: PendingRequest,
   { number }: Attempt,

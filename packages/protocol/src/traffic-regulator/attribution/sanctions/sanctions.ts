@@ -44,7 +44,7 @@ export function isAddressShared(
 }
 
 /** Anonymous callers at one address are one principal. */
-const standsForOthers = (regulator: AttributionContext, sender: Sender, by: Decider = "regulator"): boolean =>
+const isSharedByOthers = (regulator: AttributionContext, sender: Sender, by: Decider = "regulator"): boolean =>
   anonymousAddressOf(sender.clientId) !== undefined && isAddressShared(regulator, sender, by);
 
 /** The block for this request, without the names that are exempt or shared. An end user's address is never blocked. */
@@ -56,7 +56,7 @@ export function blockFor(regulator: AttributionContext, entry: QuarantinedRecord
   const keepsAddress =
     isEndUser(principal) || isAddressExempt(regulator, address) || isAddressShared(regulator, entry, by);
   return {
-    ...(isClientExempt(regulator, principal) || standsForOthers(regulator, entry, by) ? {} : { principal }),
+    ...(isClientExempt(regulator, principal) || isSharedByOthers(regulator, entry, by) ? {} : { principal }),
     ...(keepsAddress ? {} : { address }),
     requestId,
     reason,
@@ -77,7 +77,7 @@ export function decideSanction(
   if (cause !== "input") return { spared: true };
   if (wanted?.switches?.isStrictForEndUsers) return {};
   if (wanted?.switches?.isBlockingPaused || isClientExempt(regulator, entry.clientId)) return { spared: true };
-  const sanction = standsForOthers(regulator, entry) ? slowed(entry) : nextStep(regulator, entry);
+  const sanction = isSharedByOthers(regulator, entry) ? slowed(entry) : nextStep(regulator, entry);
   if (sanction.step !== "blocked") return { spared: true, sanction };
   const { until } = blockFor(regulator, entry);
   return { sanction: until === undefined ? sanction : { ...sanction, until } };
@@ -90,7 +90,7 @@ export function applySanction(regulator: AttributionContext, entry: QuarantinedR
   if (sanction?.step === "paused" && sanction.until !== undefined)
     block(regulator, { principal: pausedName(clientId, operation), requestId, reason, until: sanction.until });
   if (!entry.spared && !isSystemPrincipal(clientId)) blockSender(regulator, entry);
-  else if (sanction && standsForOthers(regulator, entry))
+  else if (sanction && isSharedByOthers(regulator, entry))
     reportEvent(regulator, { kind: "blockWithheld", address, requestId, reason, isShared: true });
 }
 
@@ -104,7 +104,7 @@ function blockSender(regulator: AttributionContext, entry: QuarantinedRecord): v
   const what = blockFor(regulator, entry);
   if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
   if (!isEndUser(principal) && isAddressExempt(regulator, address)) reportEvent(regulator, withheld);
-  else if (isEndUser(principal) ? standsForOthers(regulator, entry) : what.address === undefined)
+  else if (isEndUser(principal) ? isSharedByOthers(regulator, entry) : what.address === undefined)
     reportEvent(regulator, { ...withheld, isShared: true });
   if (isClientExempt(regulator, principal)) reportEvent(regulator, { ...withheld, principal });
 }

@@ -12,7 +12,7 @@ import { noteAttribution } from "./outcomes.ts";
 
 export function acquit(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
   const { blame, requestId, record } = request;
-  if (blame?.areReadsVoid) {
+  if (blame?.areReadsAborted) {
     const { check } = blame;
     const detail = "it passes on newer versions; the versions it failed on are no longer available";
     noteAttribution(regulator, request, { guilty: "network", servers: [], check, detail });
@@ -21,7 +21,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
     convictAccusers(regulator, request, resultDigest);
   }
   regulator.attribution.shadows.drop(request);
-  if (blame?.direct && !blame.areReadsVoid) {
+  if (blame?.direct && !blame.areReadsAborted) {
     const { server, incarnation, detector } = blame;
     const evidence = `failed ${blame.check}; the shadow run passed with result ${resultDigest}`;
     // It is gone already, unless it had only reported a limit.

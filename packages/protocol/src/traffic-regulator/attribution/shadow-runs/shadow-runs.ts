@@ -20,7 +20,7 @@ import { noteFabrication, noteUnorderedResult } from "../misbehaviour/misbehavio
 import { again, discardServer, repeat, runsAt, startRuns } from "../rescheduling.ts";
 import { suspect } from "../sanctions/suspects.ts";
 import type { AttributionContext } from "../state.ts";
-import { detectorOf, isStruckOut, strikeKind, UNTESTABLE_MAX } from "../strikes.ts";
+import { detectorOf, hasTooManyStrikes, strikeKind, UNTESTABLE_MAX } from "../strikes.ts";
 import { noteJudgement, noteShadowRun } from "../trail.ts";
 import { acquit } from "./acquittal.ts";
 import { judgeReads } from "./newest-versions.ts";
@@ -207,7 +207,7 @@ function isConfirmed(regulator: AttributionContext, run: ShadowRun, check: strin
   if (blame?.direct) strikes.set(`${blame.server} ${blame.incarnation}`, strikeKind(blame.detector, blame.check));
   shadows.accusers.set(request, [...(shadows.accusers.get(request) ?? []), { server, incarnation, basis: run.basis }]);
   if (strikes.size >= PROCESSES_OF_A_FAULT && (isSuspectCheck || isUnproven(regulator, request))) return true;
-  return isStruckOut(strikes) || wanted?.strictPaper === true;
+  return hasTooManyStrikes(strikes) || wanted?.strictPaper === true;
 }
 
 const cpuMsOf = (regulator: AttributionContext, { record, deadlineMs }: PendingRequest): number =>

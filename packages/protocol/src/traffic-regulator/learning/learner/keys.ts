@@ -115,8 +115,8 @@ export function withUnusualKeys(study: Study, finding: Finding, field: UnusualFi
   const anywhere = names.map((keys): Condition => ({ kind: "present", path: [{ any: "depth" }, ...keys] }));
   const unknown = typeof place[from] === "string" ? unknownFieldAt(study, place.slice(0, from)) : undefined;
   // Where any name will do and the value is guilty, new names are no sign of an attack.
-  const isNameTelling =
+  const isNameSignificant =
     name !== undefined || broadest?.condition.kind === "present" || broadest?.condition.kind === "unknown-field";
-  const unlisted = unknown && isNameTelling && (unknown.isDeclared || !isPrototype) ? [unknown.condition] : [];
+  const unlisted = unknown && isNameSignificant && (unknown.isDeclared || !isPrototype) ? [unknown.condition] : [];
   return { ...finding, claims, siblings, hints: [...(finding.hints ?? []), ...anywhere, ...unlisted] };
 }

@@ -37,12 +37,12 @@ export function suspect(study: Study, findings: readonly Finding[]): Suspicion {
   const { traffic } = study;
   const isWithin = (share: number) => (condition: Condition) =>
     !(traffic.others.length < SAMPLE_FOR_TEXT && isProse(condition)) && traffic.shareOf([[condition]]) <= share;
-  const isTelling = (condition: Condition): boolean =>
+  const isSignificant = (condition: Condition): boolean =>
     isWithin(isProse(condition) || isOneMark(condition) ? FEW : GUESS_SHARE_MAX)(condition);
   const isRare = (condition: Condition): boolean => traffic.others.length >= SAMPLE_MIN && isWithin(RARE)(condition);
   // One of several guilty fields is no sign of the attack by itself, unless it is rare.
   const lastResort = (list: readonly Condition[]): Condition[] =>
-    findings.length === 1 ? list.slice(-1).filter(isTelling) : [];
+    findings.length === 1 ? list.slice(-1).filter(isSignificant) : [];
   const guesses = findings.flatMap(({ guesses: lists }) =>
     lists.flatMap((list) => list.find(isRare) ?? lastResort(list)),
   );

@@ -116,7 +116,7 @@ export function* generaliseRun({ text, unit }: Piece, fails: FailsWith): Probing
 }
 
 /** The character that ends a run often matters only by not belonging to it. */
-export function* generaliseEnding({ text }: Piece, fails: FailsWith): Probing<Generalised> {
+export function* generaliseSuffix({ text }: Piece, fails: FailsWith): Probing<Generalised> {
   const others = ["!", "#", "="].filter((symbol) => symbol !== text).slice(0, 2);
   if (!/^[!"#$%&()*;<=>?[\\\]^`{|}~]$/.test(text)) return literal(text);
   for (const symbol of others) if (!(yield* fails(symbol))) return literal(text);

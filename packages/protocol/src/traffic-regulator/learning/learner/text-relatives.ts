@@ -3,7 +3,7 @@ import type { TextPart, TextPattern } from "@redoubt/shared";
 import { isWordCharacter, matchesText } from "../patterns/index.ts";
 import { type Token, tokensLike } from "./keywords.ts";
 import type { Answer, Probing } from "./oracle.ts";
-import { type Form, swapCase } from "./text-surroundings.ts";
+import { type Form, swapCase } from "./text-context.ts";
 
 /** Tokens that one probe can rule out together. */
 const GROUP_SIZE = 8;

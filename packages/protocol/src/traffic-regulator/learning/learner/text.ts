@@ -13,7 +13,7 @@ import {
   type FailsWith,
   type Generalised,
   generaliseChoice,
-  generaliseEnding,
+  generaliseSuffix,
   generaliseGap,
   generaliseRun,
   generaliseWord,
@@ -22,7 +22,7 @@ import {
   piecesOf,
 } from "./text-pieces.ts";
 import { findRelatives } from "./text-relatives.ts";
-import { type Form, generaliseSurroundings, NAME } from "./text-surroundings.ts";
+import { type Form, generaliseContext, NAME } from "./text-context.ts";
 
 const LONG_TEXT = 24;
 const FILLERS = ["Some plain words, 42 of them. ", "abcdefghijklmnopqrstuvwxyz", "7391"];
@@ -83,7 +83,7 @@ function* studyPieces(study: Study, field: Field, reduced: Reduced): Probing<Fin
   const parts = yield* generalisePieces(yield* splitEventNames(pieces, breaks), usual, probesOf(study, field));
   const plain = parts.map((each) => each.plain).join("");
   const loose = parts.map((each) => each.loose).join("");
-  const found = yield* generaliseSurroundings(merged(parts), loose, neighboursOf(all, pieces), breaks);
+  const found = yield* generaliseContext(merged(parts), loose, neighboursOf(all, pieces), breaks);
   const isOfAttack = ({ pattern }: Form): boolean => matchesText(pattern, sent, { spent: 0 });
   const forms = [...found.filter(isOfAttack), ...found.filter((form) => !isOfAttack(form))].filter(
     ({ pattern }) =>
@@ -113,7 +113,7 @@ function* studyPieces(study: Study, field: Field, reduced: Reduced): Probing<Fin
     ...(sent.length <= VERBATIM_MAX ? { verbatim: exactly(sent) } : {}),
     siblings: [
       ...[...quoted, ...forms.slice(1)].map(claimOf),
-      ...otherEndings(study, field, pattern, parts),
+      ...otherSuffixes(study, field, pattern, parts),
       ...relatives.map(claimOf),
     ],
     guesses,
@@ -131,7 +131,7 @@ function* quote({ all, pieces }: Reduced, fails: FailsWith): Probing<Form[]> {
   const stretch = all.slice(pieces[0]?.number, (pieces.at(-1)?.number ?? 0) + 1);
   const text = joined(stretch);
   if (text === "" || text === joined(pieces) || text.length > LITERAL_MAX || !(yield* fails(text))) return [];
-  return yield* generaliseSurroundings([{ text }], text, neighboursOf(all, stretch), fails);
+  return yield* generaliseContext([{ text }], text, neighboursOf(all, stretch), fails);
 }
 
 /** Splits a word such as `onerror` if any other name may follow its `on`. */
@@ -154,7 +154,7 @@ function* shortestBreak(pieces: readonly Piece[], breaks: FailsWith): Probing<re
 const joined = (pieces: readonly Piece[]): string => pieces.map(({ text }) => text).join("");
 
 /** A long run that fails at the end of the text may also fail before a symbol, and the other way round. */
-function otherEndings(
+function otherSuffixes(
   study: Study,
   { place, path }: Field,
   pattern: TextPattern,
@@ -232,7 +232,7 @@ function* generalisePieces(
       }
       done.push(word);
     } else if (separators.includes(piece.text)) done.push(yield* generaliseChoice(piece.text, separators, failsWith));
-    else done.push(previous?.kind === "run" ? yield* generaliseEnding(piece, failsWith) : literal(piece.text));
+    else done.push(previous?.kind === "run" ? yield* generaliseSuffix(piece, failsWith) : literal(piece.text));
   }
   return done;
 }

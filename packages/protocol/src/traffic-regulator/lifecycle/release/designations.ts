@@ -50,12 +50,12 @@ interface Retest {
  */
 export class Retests {
   /** By the member that asked first, and by request and attempt. */
-  readonly #lately = new Map<ServerName, Map<string, Retest>>();
+  readonly #recent = new Map<ServerName, Map<string, Retest>>();
 
   /** Returns the number of earlier retests of the attempt, or undefined if none is due now. */
   next(asker: ServerName, { requestId, attempt }: Asked, members: number, now: number): number | undefined {
     const name = `${requestId}/${attempt}`;
-    for (const asked of this.#lately.values()) {
+    for (const asked of this.#recent.values()) {
       const known = asked.get(name);
       if (!known) continue;
       if (now < known.at + RETEST_SPACING_MS) return undefined;
@@ -63,8 +63,8 @@ export class Retests {
       asked.set(name, { at: now, turns: known.turns + 1 });
       return known.turns;
     }
-    const own = this.#lately.get(asker) ?? new Map<string, Retest>();
-    this.#lately.set(asker, own);
+    const own = this.#recent.get(asker) ?? new Map<string, Retest>();
+    this.#recent.set(asker, own);
     if (isFull(own, Math.ceil(RETESTS_MAX / members), now)) return undefined;
     own.set(name, { at: now, turns: 1 });
     return 0;

@@ -2,7 +2,7 @@ import type { Digest, Verdict } from "@redoubt/shared";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Vote } from "../../logs/request.ts";
-import { isDiverged, judgeRelease, type ReleaseQuestion, vouchedFollows } from "./release.ts";
+import { isDiverged, judgeRelease, type ReleaseQuestion, attestedFollows } from "./release.ts";
 
 const MEMBERS = ["m1", "m2", "m3"];
 const digest = (letter: string): Digest => letter.repeat(64) as Digest;
@@ -216,8 +216,8 @@ test("a single liar can neither hide divergence nor forge predecessors", () => {
     ["m3", vote(undefined, { follows: [Y] })],
   ]);
   expect(isDiverged(votes)).toBe(false);
-  expect(vouchedFollows(votes, X, 1)).toEqual([ANCESTOR]);
+  expect(attestedFollows(votes, X, 1)).toEqual([ANCESTOR]);
   votes.set("m3", vote(undefined, { changeDigest: Y }));
   expect(isDiverged(votes)).toBe(true);
-  expect(vouchedFollows(votes, Y, 1)).toEqual([]);
+  expect(attestedFollows(votes, Y, 1)).toEqual([]);
 });

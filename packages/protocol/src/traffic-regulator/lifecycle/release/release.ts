@@ -160,7 +160,7 @@ function findFailure(question: ReleaseQuestion, groups: readonly VoteGroup[], ne
     const [first] = fails;
     if (fails.length >= needed && first?.verdict?.kind === "fail") {
       const { check, detail } = first.verdict;
-      return { kind: "fail", changeDigest, check, detail, reads: vouchedReads(fails, needed) };
+      return { kind: "fail", changeDigest, check, detail, reads: attestedReads(fails, needed) };
     }
     const unable = votes.filter((vote) => vote.verdict?.kind === "unable");
     if (unable.length >= needed && unable[0]?.verdict?.kind === "unable")
@@ -185,13 +185,13 @@ function findBasicFailure({ acceptance, verdictsNeeded = 1 }: ReleaseQuestion, n
     fails.set(changeDigest, same);
     const { check, detail } = verdict;
     if (same.length >= verdictsNeeded)
-      return { kind: "fail", changeDigest, check, detail, reads: vouchedReads(same, verdictsNeeded) };
+      return { kind: "fail", changeDigest, check, detail, reads: attestedReads(same, verdictsNeeded) };
   }
   return undefined;
 }
 
 /** The versions read, if t+1 of the failing answers name the same ones; else none (the shadow run reads the newest). */
-function vouchedReads(votes: readonly Pick<Vote, "reads">[], needed: number): readonly VersionReference[] {
+function attestedReads(votes: readonly Pick<Vote, "reads">[], needed: number): readonly VersionReference[] {
   const counts = new Map<string, number>();
   for (const { reads } of votes) {
     if (!reads) continue;
@@ -204,16 +204,16 @@ function vouchedReads(votes: readonly Pick<Vote, "reads">[], needed: number): re
 }
 
 /** What t+1 members say the change follows; empty when they do not agree. */
-export function vouchedFollows(
+export function attestedFollows(
   votes: ReadonlyMap<ServerName, Vote>,
   changeDigest: Digest,
   faultsTolerated: number,
 ): readonly Digest[] {
-  const said: (readonly Digest[])[] = [];
+  const claimed: (readonly Digest[])[] = [];
   for (const { changeDigest: digest, follows } of votes.values()) {
     if (digest !== changeDigest) continue;
-    said.push(follows);
-    if (said.filter((other) => areSame(other, follows)).length >= weakQuorum(faultsTolerated)) return follows;
+    claimed.push(follows);
+    if (claimed.filter((other) => areSame(other, follows)).length >= weakQuorum(faultsTolerated)) return follows;
   }
   return [];
 }

@@ -151,7 +151,7 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
     dispatchAgain(regulator, current);
     if (regulator.step.now - current.startedAt >= SUSPICIOUS_SHARE * current.limitMs) probeCpu(regulator, current);
   }
-  const insist = request.retryDelayMs > 100 || request.state === "surviving";
+  const isUrgent = request.retryDelayMs > 100 || request.state === "surviving";
   for (const member of current.members) {
     const vote = current.votes.get(member);
     if (!vote) {
@@ -159,10 +159,10 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
         sendTicketKey(regulator, member);
       ping(regulator, member);
     }
-    const ask = questionTo(request, current, member, judgement, insist);
+    const ask = questionTo(request, current, member, judgement, isUrgent);
     if (ask) askMember(regulator, member, ask);
   }
-  if (insist && judgement.kind === "needVerdicts") {
+  if (isUrgent && judgement.kind === "needVerdicts") {
     noteWithheldVerdicts(regulator, request, current);
     designateNext(regulator, request, current);
   }
@@ -198,7 +198,7 @@ function questionTo(
   attempt: Attempt,
   member: ServerName,
   judgement: ReleaseJudgement,
-  insist: boolean,
+  isUrgent: boolean,
 ): Ask | undefined {
   const vote = attempt.votes.get(member);
   const ask: Ask = {
@@ -212,7 +212,7 @@ function questionTo(
     case "needVerdicts": {
       const isTester = attempt.testers.includes(member);
       if (vote?.verdict && vote.verdict.kind !== "unable") return undefined;
-      return { ...ask, test: insist || isTester, reply: request.replies.size === 0 && (insist || isTester) };
+      return { ...ask, test: isUrgent || isTester, reply: request.replies.size === 0 && (isUrgent || isTester) };
     }
     case "needMembers":
       return vote ? undefined : ask;

@@ -50,7 +50,7 @@ export const swapCase = (text: string): string =>
   text.replace(/[a-z]/gi, (letter) => (letter < "a" ? letter.toLowerCase() : letter.toUpperCase()));
 
 /** @param neighbours the characters before and after the guilty part in the attack */
-export function* generaliseSurroundings(
+export function* generaliseContext(
   parts: readonly TextPart[],
   core: string,
   neighbours: readonly [string, string],

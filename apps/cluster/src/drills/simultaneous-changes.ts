@@ -63,7 +63,7 @@ async function awaitNewProcesses({ channel }: Stage, before: readonly DrillServe
   }
 }
 
-export const upheaval: FaultScene = {
+export const simultaneousChanges: FaultScene = {
   name: "a simultaneous upgrade, membership change and rejuvenation",
   lastsMs: 0,
   async begin(stage) {

@@ -15,7 +15,7 @@ import {
 } from "@redoubt/protocol";
 import type { Slot, SnapshotName } from "@redoubt/shared";
 
-export class SnapshotShelf {
+export class SnapshotStore {
   base: JournalBase | undefined;
   /** Everything that was built here, on any of the host's disks. */
   readonly built: SnapshotName[] = [];

@@ -8,7 +8,7 @@
  */
 import { fork } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { type BareMessage, DOOR, EXECUTOR, REPLICAS } from "./bare-messages.ts";
+import { type BareMessage, ENTRY, EXECUTOR, REPLICAS } from "./bare-messages.ts";
 import { contractOf, type ServiceReply, serveOverHttp } from "./http-service.ts";
 import { OrderedLinks } from "./ordered-link.ts";
 
@@ -17,7 +17,7 @@ const secret = randomBytes(16).toString("hex");
 const waiting = new Map<number, { answers: number; readonly resolve: (reply: ServiceReply) => void }>();
 let last = 0;
 
-const links = new OrderedLinks<BareMessage>({ self: DOOR, ports: ports.map(Number), secret }, (_, message) => {
+const links = new OrderedLinks<BareMessage>({ self: ENTRY, ports: ports.map(Number), secret }, (_, message) => {
   const request = waiting.get(message.id);
   if (message.kind !== "answer" || request === undefined || ++request.answers < REPLICAS.length) return;
   waiting.delete(message.id);

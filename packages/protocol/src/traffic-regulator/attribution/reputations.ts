@@ -18,7 +18,7 @@ const SHARING_USERS = 3;
 /** How long a caller counts as using an address after its last verified request from there. @limit Sanctions */
 const SHARING_MS = 86_400_000;
 
-interface Standing {
+interface Reputation {
   count: number;
   /** Its first verified request, in milliseconds since 1970. */
   readonly since: number;
@@ -34,37 +34,37 @@ export interface SavedStandings {
   readonly firstAt?: number | undefined;
 }
 
-export class Standings {
+export class Reputations {
   /** Three tables, because any number of fresh accounts could push the others out of a shared one. */
-  readonly #clients = new Map<string, Standing>();
-  readonly #newUsers = new Map<string, Standing>();
-  readonly #establishedUsers = new Map<string, Standing>();
+  readonly #clients = new Map<string, Reputation>();
+  readonly #newUsers = new Map<string, Reputation>();
+  readonly #establishedUsers = new Map<string, Reputation>();
   readonly #distrustedUntil = new Map<string, number>();
   /** The latest callers at each address, oldest first. */
   readonly #addresses = new Map<string, Visit[]>();
   /** The first verified request of any caller. */
   #firstAt: number | undefined;
 
-  #find(principal: string): Standing | undefined {
+  #find(principal: string): Reputation | undefined {
     if (!isEndUser(principal)) return this.#clients.get(principal);
     return this.#establishedUsers.get(principal) ?? this.#newUsers.get(principal);
   }
 
-  #put(principal: string, standing: Standing): void {
-    if (!isEndUser(principal)) putNewest(this.#clients, principal, standing, CALLERS_MAX);
-    else if (standing.count < ESTABLISHED_REQUESTS) putNewest(this.#newUsers, principal, standing, CALLERS_MAX);
+  #put(principal: string, reputation: Reputation): void {
+    if (!isEndUser(principal)) putNewest(this.#clients, principal, reputation, CALLERS_MAX);
+    else if (reputation.count < ESTABLISHED_REQUESTS) putNewest(this.#newUsers, principal, reputation, CALLERS_MAX);
     else {
       this.#newUsers.delete(principal);
-      putNewest(this.#establishedUsers, principal, standing, ESTABLISHED_USERS_MAX);
+      putNewest(this.#establishedUsers, principal, reputation, ESTABLISHED_USERS_MAX);
     }
   }
 
   countVerified({ clientId, address, admittedAt }: Pick<AdmittedRecord, "clientId" | "address" | "admittedAt">): void {
     this.#firstAt ??= admittedAt;
-    const standing = this.#find(clientId) ?? { count: 0, since: admittedAt };
-    const wasEstablished = standing.count >= ESTABLISHED_REQUESTS;
-    if (!wasEstablished) standing.count++;
-    if (!wasEstablished || isEndUser(clientId)) this.#put(clientId, standing);
+    const reputation = this.#find(clientId) ?? { count: 0, since: admittedAt };
+    const wasEstablished = reputation.count >= ESTABLISHED_REQUESTS;
+    if (!wasEstablished) reputation.count++;
+    if (!wasEstablished || isEndUser(clientId)) this.#put(clientId, reputation);
     if (anonymousAddressOf(clientId) === undefined) this.#visit(address, clientId, admittedAt);
   }
 
