@@ -99,7 +99,7 @@ Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describ
 
 \`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
-Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](access.md#servers-on-other-hosts).
+Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](../operate/remote.md#servers-on-other-hosts).
 
 ${detected} detected, ${survived} survived, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 

@@ -142,7 +142,7 @@ ${table(
     ["`--data <dir>`", "The cluster's data folder. Default: `REDOUBT_DATA`, or `.redoubt` if that is not set."],
     [
       "`--url <url>`",
-      "The address of a [remote cluster](../security/access.md#remote-administration); several with commas. Default: `REDOUBT_API_URL`.",
+      "The address of a [remote cluster](../operate/remote.md); several with commas. Default: `REDOUBT_API_URL`.",
     ],
     ["`--token-file <file>`", "Wherever `--url` is accepted: a file that contains an API token."],
     ["`--ca-file <file>`", "With `--url`: the certificate of the authority to trust."],

@@ -79,7 +79,7 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_API_URL: [
     "none",
-    "The address of a [remote cluster](../security/access.md#remote-administration); several with commas. Needs an API token. `--url` and `--data` take precedence.",
+    "The address of a [remote cluster](../operate/remote.md); several with commas. Needs an API token. `--url` and `--data` take precedence.",
   ],
   REDOUBT_API_TOKEN_FILE: [
     "none",

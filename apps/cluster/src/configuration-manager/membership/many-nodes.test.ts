@@ -1,4 +1,4 @@
-/** What many nodes cost the manager. docs/operate/hosts.md quotes the figures, which `--reporter verbose` shows. */
+/** What many nodes cost the manager. bench/README.md quotes the figures, which `--reporter verbose` shows. */
 import { DEFAULT_NODE_ROLES, type HealthReportMessage, type NodeRecord } from "@redoubt/shared";
 import { expect, onTestFinished, test } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";

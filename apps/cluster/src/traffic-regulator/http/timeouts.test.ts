@@ -1,4 +1,4 @@
-/** The connection timeouts that docs/operate/clients.md states, with the default limits and a scripted clock. */
+/** The connection timeouts that docs/reference/limits.md states, with the default limits and a scripted clock. */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { expect, test } from "vitest";
