@@ -1,7 +1,7 @@
 /**
  * Upgrades a running cluster to this build. Agents go first, because they start everything else, and the manager is next.
  * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
- * (configuration-manager/degrees/rejuvenation.ts). Otherwise they all restart together, which pauses replies for seconds.
+ * (configuration-manager/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies for seconds.
  */
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";
@@ -14,7 +14,7 @@ import {
   readProcessRecord,
   stop,
 } from "../adapters/supervisor/index.ts";
-import type { ServerAge } from "../configuration-manager/administration/data/cluster.ts";
+import type { ServerAge } from "../configuration-manager/overview/types.ts";
 import { agentStart } from "../node-agent/agent-start.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";

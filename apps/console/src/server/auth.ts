@@ -23,7 +23,7 @@ import { accessControl, people } from "./roles";
 import { withCookiesFor } from "./secure-cookies";
 import { singleSignOn } from "./single-sign-on";
 
-/** Must match apps/cluster/src/configuration-manager/administration/authentication.ts. */
+/** Must match apps/cluster/src/configuration-manager/api/authentication.ts. */
 const tokenIssuer = "redoubt-console";
 const tokenAudience = "redoubt-administration";
 const sessionSeconds = 12 * 60 * 60;

@@ -5,24 +5,24 @@
  * other error is a bug, and is shown without details.
  */
 
-import { ApiTokens } from "../access/api-tokens.ts";
-import type { People } from "../access/people.ts";
-import { SingleSignOnDesk } from "../access/single-sign-on.ts";
+import { ApiTokens } from "../tokens/api-tokens.ts";
+import type { People } from "../people/people.ts";
+import { SingleSignOnDesk } from "../people/single-sign-on.ts";
 import type { Manager } from "../manager.ts";
 import { readMembershipKey } from "../membership/certificates.ts";
-import { AuditLog } from "./audit/audit.ts";
-import { AuditHead } from "./audit/audit-head.ts";
-import { ClusterView } from "./cluster.ts";
-import { IncidentRecords } from "./incident-records.ts";
-import { Quarantine } from "./quarantine.ts";
-import { Replays } from "./replay/replays.ts";
-import { Requests } from "./requests/request-history.ts";
-import { Servers } from "./servers.ts";
-import { Corruption } from "./state/corruption.ts";
-import { Masters } from "./state/masters.ts";
-import { ObjectValues } from "./state/object-values.ts";
-import { StateExplorer } from "./state/state.ts";
-import { VersionSearch } from "./state/version-search.ts";
+import { AuditLog } from "../audit/audit.ts";
+import { AuditHead } from "../audit/audit-head.ts";
+import { ClusterView } from "../overview/cluster-view.ts";
+import { IncidentRecords } from "../incidents/incident-records.ts";
+import { Quarantine } from "../quarantine/quarantine.ts";
+import { Replays } from "../quarantine/replays.ts";
+import { Requests } from "../requests/request-history.ts";
+import { Servers } from "../servers/servers.ts";
+import { Corruption } from "../state-explorer/corruption.ts";
+import { Masters } from "../masters/masters.ts";
+import { ObjectValues } from "../state-explorer/object-values.ts";
+import { StateExplorer } from "../state-explorer/state-explorer.ts";
+import { VersionSearch } from "../state-explorer/version-search.ts";
 
 export function openAdministrationPort(manager: Manager, people: People) {
   const {

@@ -7,12 +7,12 @@ import { hasAlertmanager, startAlertmanager } from "../../adapters/testing/debia
 import { openHttpReceiver } from "../../adapters/testing/http-receiver.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import type { Actor, NewSubscription } from "../administration/index.ts";
-import { administrationRouter } from "../administration/router.ts";
+import { administrationRouter } from "../router.ts";
 import type { AdministrationPort } from "../administration-port/port.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import { Alerts } from "./alerts.ts";
-import { Incidents } from "./incidents.ts";
+import { Incidents } from "../incidents/incidents.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const cleanUps: (() => unknown)[] = [];

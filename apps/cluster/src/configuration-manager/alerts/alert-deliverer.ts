@@ -5,8 +5,8 @@ import type { Logger } from "pino";
 import type { WebhookOutcome } from "../../adapters/webhook/index.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
-import type { AlertSenders } from "./senders/alert-senders.ts";
-import type { DeadChannels } from "./senders/dead-channels.ts";
+import type { AlertSenders } from "./alert-senders.ts";
+import type { DeadChannels } from "./dead-channels.ts";
 
 /** An outbox message. E-mail uses the subject and text; a webhook gets all fields. */
 export type AlertContent = {

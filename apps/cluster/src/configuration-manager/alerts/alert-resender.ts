@@ -5,8 +5,8 @@
 import type { AlertSubscription } from "@redoubt/database";
 import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";
-import type { AlertmanagerSender } from "./senders/alertmanager-sender.ts";
-import type { DeadChannels } from "./senders/dead-channels.ts";
+import type { AlertmanagerSender } from "./alertmanager-sender.ts";
+import type { DeadChannels } from "./dead-channels.ts";
 
 export interface ResenderParts {
   readonly database: ManagerDatabase;

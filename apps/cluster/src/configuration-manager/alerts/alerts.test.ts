@@ -8,8 +8,8 @@ import type { Actor } from "../administration/index.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { retryDelayMs } from "./alert-deliverer.ts";
 import { Alerts } from "./alerts.ts";
-import { Incidents } from "./incidents.ts";
-import { DeadChannels } from "./senders/dead-channels.ts";
+import { Incidents } from "../incidents/incidents.ts";
+import { DeadChannels } from "./dead-channels.ts";
 import { unsubscribeUrl } from "./unsubscribe.ts";
 
 let manager: TestDatabase;

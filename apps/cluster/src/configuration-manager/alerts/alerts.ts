@@ -15,18 +15,18 @@ import {
   type NewSubscription,
   type Subscription,
 } from "../administration/index.ts";
-import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
+import { type AuditLog, audited } from "../audit/audit.ts";
 import { hasSeveralMachines, type LayoutParts } from "../placement/layout.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
 import { AlertResender } from "./alert-resender.ts";
 import { DirectAlerts } from "./direct-alerts.ts";
-import type { Incidents } from "./incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
-import { type AlertSenderParts, AlertSenders } from "./senders/alert-senders.ts";
-import { Answers } from "./senders/answers.ts";
-import { DeadChannels } from "./senders/dead-channels.ts";
+import { type AlertSenderParts, AlertSenders } from "./alert-senders.ts";
+import { Answers } from "./answers.ts";
+import { DeadChannels } from "./dead-channels.ts";
 import { Silences } from "./silences.ts";
 import { isUnsubscribeToken } from "./unsubscribe.ts";
 

@@ -8,7 +8,7 @@ import { type IncidentFact, subjectLine } from "@redoubt/protocol";
 import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
-import type { AlertSenders } from "./senders/alert-senders.ts";
+import type { AlertSenders } from "./alert-senders.ts";
 
 const REFRESH_MS = 60_000;
 /** An incident this recent may not have reached the outbox before the database failed. */

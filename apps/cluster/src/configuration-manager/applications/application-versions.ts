@@ -20,7 +20,7 @@ import {
   type ApplicationVersion,
   type RollbackOffer,
 } from "../administration/index.ts";
-import type { Registry } from "../health/registry.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ManagerDatabase } from "../storage/database.ts";

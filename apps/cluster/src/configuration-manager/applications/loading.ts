@@ -1,7 +1,7 @@
 /** Finds out which servers have loaded an application version. */
 import type { ServerName } from "@redoubt/shared";
 import { AdministrationError } from "../administration/index.ts";
-import type { Registry } from "../health/registry.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 
 const POLL_MS = 50;

@@ -8,7 +8,7 @@ import { messageOf } from "../../archive/file-errors.ts";
 import { AGENT_OPERATIONS, handOverRun, readMemory, relayedCallSchema } from "../../archive/host-operations.ts";
 import type { Calls } from "../../runtime/calls/calls.ts";
 import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
-import type { Actor } from "../administration/data/actor.ts";
+import type { Actor } from "../api/actor.ts";
 
 const REQUEST_BYTES_MAX = 256 * 1024;
 

@@ -36,8 +36,8 @@ import {
   type BackupStatus,
   type BackupSummary,
 } from "../administration/index.ts";
-import type { AuditLog } from "../administration-port/audit/audit.ts";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { AuditLog } from "../audit/audit.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import { runBackupProcess } from "./backup-process.ts";
 import { isOverdue, nextStartAt } from "./due-times.ts";
 

@@ -2,7 +2,7 @@ import type { HealthReportMessage, ServerHealthMessage } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { Registry } from "../health/registry.ts";
+import { Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { JournalReports } from "./journal-reports.ts";

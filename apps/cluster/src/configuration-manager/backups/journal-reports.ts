@@ -4,7 +4,7 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Degrees } from "../degrees/degrees.ts";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { PlacementAnswer, StateLink } from "../links/state-link.ts";
 import type { JournalReport, MemoryFile } from "../storage/memory.ts";

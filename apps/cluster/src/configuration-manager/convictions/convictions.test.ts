@@ -2,7 +2,7 @@ import type { ManagerStore } from "@redoubt/database";
 import type { FeedFact, RegulatorFact } from "@redoubt/shared";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Actor } from "../administration/index.ts";
-import type { ServerView } from "../health/registry.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { PlacedServer } from "../membership/orders.ts";
 import { Convictions } from "./convictions.ts";

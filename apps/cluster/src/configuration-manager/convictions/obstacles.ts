@@ -1,5 +1,5 @@
 /** The reasons for which a convicted server is not replaced now. Each is a sentence for its incident. */
-import { isLive } from "../health/registry.ts";
+import { isLive } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { type ConvictionRecord, isOpen } from "../storage/conviction-records.ts";
 import type { ConvictionParts } from "./parts.ts";

@@ -1,11 +1,11 @@
 /** What the replacement of convicted servers needs from the rest of the manager. */
-import type { Incidents } from "../alerts/incidents.ts";
-import type { RestartTarget } from "../degrees/restart-check.ts";
-import type { Registry } from "../health/registry.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import type { RestartTarget } from "../rejuvenation/restart-check.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
-import type { Isolation } from "../quarantine/isolation.ts";
+import type { Isolation } from "../isolation/isolation.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";

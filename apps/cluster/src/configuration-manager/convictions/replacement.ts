@@ -2,7 +2,7 @@
 import { nameText } from "@redoubt/protocol";
 import { BY_DRILL } from "../../isolation/archives.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
-import { newArchiveId } from "../quarantine/isolation.ts";
+import { newArchiveId } from "../isolation/isolation.ts";
 import type { ConvictionRecord } from "../storage/conviction-records.ts";
 import type { ConvictionParts } from "./parts.ts";
 

@@ -23,8 +23,8 @@ import {
   type DegreeDetail,
   type FailureStatistics,
 } from "../administration/index.ts";
-import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
-import type { Incidents } from "../alerts/incidents.ts";
+import { type AuditLog, audited } from "../audit/audit.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import { sumFailures } from "../health/failure-sums.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { maximumOf, planSummary } from "./degree-answers.ts";

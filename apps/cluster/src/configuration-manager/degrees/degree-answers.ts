@@ -4,7 +4,7 @@ import { type DegreePlanning, keepsState, type ServerComponent } from "@redoubt/
 import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { serversMax } from "../../runtime/ports.ts";
-import { componentTitle } from "../administration/component-title.ts";
+import { componentTitle } from "./component-title.ts";
 import { AdministrationError, type DegreePlan } from "../administration/index.ts";
 
 const COUNT_MAX = 16;

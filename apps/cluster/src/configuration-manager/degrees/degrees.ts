@@ -29,8 +29,8 @@ import {
   type DegreePlan,
   type DegreeStatus,
 } from "../administration/index.ts";
-import type { Incidents } from "../alerts/incidents.ts";
-import type { Registry } from "../health/registry.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { Pods } from "../kubernetes/pods.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ManagerDatabase } from "../storage/database.ts";

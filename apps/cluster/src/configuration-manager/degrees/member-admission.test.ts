@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Registry } from "../health/registry.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import { Seating } from "./member-admission.ts";

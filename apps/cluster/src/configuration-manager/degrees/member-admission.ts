@@ -6,7 +6,7 @@
 import { keepsState, type ServerComponent } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";

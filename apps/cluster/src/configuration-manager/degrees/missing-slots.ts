@@ -1,6 +1,6 @@
 /** Keeps an "Additional nodes needed" incident open while desired servers have no free slot. */
 import { noSuitableNode, type PlacementFailure } from "@redoubt/protocol";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 
 /** @param needed undefined if every server has a slot */
 export function tellMissingSlots(

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { z } from "zod";
 import { AdministrationError, type EffectDestination } from "../administration/index.ts";
-import { SecretSettings } from "../alerts/senders/secret-settings.ts";
+import { SecretSettings } from "../storage/secret-settings.ts";
 
 const FILE = "effects.json";
 /** After a rotation webhooks also carry a signature by the previous secret for this long. */

@@ -3,8 +3,8 @@ import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState
 import type { ControlMessage, ServerHealthMessage, SystemRequestMessage } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError, type EffectDeliveries, type EffectStatus } from "../administration/index.ts";
-import type { Incidents } from "../alerts/incidents.ts";
-import type { MailServer } from "../alerts/senders/mail-server.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import type { MailServer } from "../senders/mail-server.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";

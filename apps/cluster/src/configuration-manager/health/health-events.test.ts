@@ -1,11 +1,11 @@
 import type { FeedEvent } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { describe, expect, it } from "vitest";
-import { Incidents } from "../alerts/incidents.ts";
+import { Incidents } from "../incidents/incidents.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { tellServerState, tellViolations } from "./health-events.ts";
-import type { ServerView } from "./registry.ts";
+import type { ServerView } from "../membership/registry.ts";
 
 interface Row {
   readonly id: string;

@@ -1,9 +1,9 @@
 /** Turns state changes of nodes and servers into events, and opens and closes their incidents. */
 import { SERVER_REMOVED, STOPPED_BY_ORDER } from "@redoubt/protocol";
 import type { NodeState, ServerCondition, ServerName, ServerState } from "@redoubt/shared";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
-import type { NodeView, ServerView } from "./registry.ts";
+import type { NodeView, ServerView } from "../membership/registry.ts";
 
 const LINK_VIOLATION = "link-violation";
 

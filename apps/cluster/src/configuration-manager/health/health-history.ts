@@ -21,7 +21,7 @@ import type { Logger } from "pino";
 import type { HealthHistoryView } from "../administration/index.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { healthMarks } from "./health-marks.ts";
-import type { Registry } from "./registry.ts";
+import type { Registry } from "../membership/registry.ts";
 
 const MINUTE_MS = 60_000;
 const CONDENSED_EVERY_MINUTES = 10;

@@ -4,7 +4,7 @@
  * number.
  */
 import { type DamageEvent, type ServerName, trimOldest } from "@redoubt/shared";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
 const KNOWN_MAX = 10_000;

@@ -1,6 +1,6 @@
 /** When a pod counts as ready. Rolling updates and disruption budgets wait for that before they stop the next pod. */
 import type { ServerName } from "@redoubt/shared";
-import { isLive, type Registry, type ServerView } from "../health/registry.ts";
+import { isLive, type Registry, type ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 

@@ -7,7 +7,7 @@ import { type NodeRecord, SERVER_COMPONENTS, type ServerComponent } from "@redou
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import type { KubernetesApi } from "../../adapters/kubernetes/index.ts";
 import { type HelmRelease, podOf, statefulSetOf } from "../../runtime/configuration/helm-release.ts";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 

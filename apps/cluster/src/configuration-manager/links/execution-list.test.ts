@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { loadedBy } from "../applications/loading.ts";
-import { Registry } from "../health/registry.ts";
+import { Registry } from "../membership/registry.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { ExecutionList } from "./execution-list.ts";
 

@@ -3,7 +3,7 @@
  * service, so a server stays listed until there is evidence against it. The list is saved for the next manager.
  */
 import type { RegulatorConfigurationMessage, ServerName } from "@redoubt/shared";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 
 type Entry = RegulatorConfigurationMessage["executionServers"][number];

@@ -27,7 +27,7 @@ import { neverBlocked } from "../../runtime/configuration/listener-settings.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";

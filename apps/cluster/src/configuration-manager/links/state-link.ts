@@ -14,7 +14,7 @@ import type {
 } from "@redoubt/shared";
 import { z } from "zod";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry } from "../health/registry.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 import { Questions } from "./questions.ts";
 

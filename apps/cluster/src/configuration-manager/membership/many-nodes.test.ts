@@ -6,7 +6,7 @@ import { DEFAULT_FRAME_BYTES_MAX } from "../../adapters/link/frames.ts";
 import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "../../runtime/wire.ts";
-import { Registry } from "../health/registry.ts";
+import { Registry } from "./registry.ts";
 import { invalidField } from "../nodes/agent-reports.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { CertificateDesk } from "./certificates.ts";

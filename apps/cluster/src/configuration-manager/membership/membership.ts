@@ -23,7 +23,7 @@ import {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { signMembership } from "../../runtime/membership-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { nodesOf, recordsOf } from "../nodes/node-list.ts";
+import { nodesOf, recordsOf } from "./node-list.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import type { CertificateDesk } from "./certificates.ts";
 import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf } from "./orders.ts";

@@ -5,7 +5,7 @@
 import type { EndedProcess } from "@redoubt/protocol";
 import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "./registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import type { CertificateDesk } from "./certificates.ts";

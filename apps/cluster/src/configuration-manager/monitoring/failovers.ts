@@ -1,6 +1,6 @@
 /** Reports unplanned failovers of the traffic regulator and the configuration manager. */
 import type { ServerName } from "@redoubt/shared";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ManagerMemory, MemoryFile } from "../storage/memory.ts";
 

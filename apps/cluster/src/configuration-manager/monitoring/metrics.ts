@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import { feedSeverities } from "@redoubt/shared";
 import { type LabelledValue, Metrics } from "../../adapters/metrics/index.ts";
 import type { Degrees } from "../degrees/degrees.ts";
-import { isLive, type NodeView, type ServerView } from "../health/registry.ts";
+import { isLive, type NodeView, type ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { addRequestMetrics, type RequestMetricsParts } from "./request-metrics.ts";

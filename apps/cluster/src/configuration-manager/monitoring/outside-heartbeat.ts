@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { sendJson } from "../../adapters/webhook/index.ts";
 import type { HeartbeatSettings, HeartbeatStatus } from "../administration/index.ts";
 import { heartbeatSettingsSchema } from "../administration/schemas.ts";
-import type { Incidents } from "../alerts/incidents.ts";
-import { SecretSettings } from "../alerts/senders/secret-settings.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import { SecretSettings } from "../storage/secret-settings.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 
 const KIND = "heartbeat-failed";

@@ -2,7 +2,7 @@
 import { CrashLoops, DISCARDED, lostTolerance, OutageDetector, type Symptom, symptomsOf } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { ServiceCheck } from "../administration/index.ts";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerMemory } from "../storage/memory.ts";
 import { FAILOVER, type FailoverParts, Failovers } from "./failovers.ts";
 import { type SamplerParts, ServiceSampler } from "./service-sampler.ts";

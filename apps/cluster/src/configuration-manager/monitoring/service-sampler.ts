@@ -2,7 +2,7 @@
 import type { GroupSample, ServerComponent, ServiceSample } from "@redoubt/protocol";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Degrees } from "../degrees/degrees.ts";
-import type { Registry, ServerView } from "../health/registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 

@@ -3,7 +3,7 @@ import { type NodeRecord, nodeNameProblem, shortRoles } from "@redoubt/shared";
 import { LINK_PROTOCOL } from "../../adapters/link/index.ts";
 import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { INVITATION, JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
-import { AdministrationError, type AuditEnding, type AuditRecord } from "../administration/data/actor.ts";
+import { AdministrationError, type AuditEnding, type AuditRecord } from "../api/actor.ts";
 import type { Invitations } from "./invitations.ts";
 import type { NodeRecords } from "./node-records.ts";
 

@@ -1,7 +1,7 @@
 /** Invitations for new nodes. Each is for one name and one use, and only the hash of its secret is stored. */
 import { createHash, randomBytes } from "node:crypto";
 import { JoinRefusal } from "../../runtime/joining/protocol.ts";
-import { AdministrationError } from "../administration/data/actor.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import type { StoredInvitation } from "../storage/stored-nodes.ts";
 

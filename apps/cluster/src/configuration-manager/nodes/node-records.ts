@@ -1,7 +1,7 @@
 /** The manager's records of nodes. They are in its memory, because agents are served before the database is up. */
 import type { NodeRecord } from "@redoubt/shared";
 import type { MemoryFile } from "../storage/memory.ts";
-import { type NodesOfCluster, nodesOf, recordsOf } from "./node-list.ts";
+import { type NodesOfCluster, nodesOf, recordsOf } from "../membership/node-list.ts";
 
 const REMOVED_KEPT_MAX = 200;
 

@@ -1,7 +1,7 @@
 /** The cluster's machines and failure domains, and where its servers are among them. */
 import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
 import type { HealthFinding } from "../administration/index.ts";
-import { isLive, type Registry } from "../health/registry.ts";
+import { isLive, type Registry } from "../membership/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 
 export interface LayoutParts {

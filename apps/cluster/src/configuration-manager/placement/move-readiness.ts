@@ -1,6 +1,6 @@
 /** Which servers a move may rely on. A server that only looks up, such as a replica that is still copying, is not ready. */
 import type { ServerName } from "@redoubt/shared";
-import { isLive, type Registry } from "../health/registry.ts";
+import { isLive, type Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { PlacedServer } from "../membership/orders.ts";
 import { provedServers } from "../storage/conviction-records.ts";

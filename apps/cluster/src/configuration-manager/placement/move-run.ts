@@ -7,7 +7,7 @@
  */
 import { keepsState, moveObstacle } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
-import type { Registry } from "../health/registry.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";

@@ -12,11 +12,11 @@ import {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { type Actor, AdministrationError } from "../administration/data/actor.ts";
-import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
-import type { Incidents } from "../alerts/incidents.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import { type AuditLog, audited } from "../audit/audit.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import { policies } from "../degrees/policies.ts";
-import { refuseInKubernetes } from "../kubernetes/refusal.ts";
+import { refuseInKubernetes } from "../nodes/kubernetes-refusal.ts";
 import type { PlacementAnswer, StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";

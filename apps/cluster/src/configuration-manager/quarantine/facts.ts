@@ -24,7 +24,7 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import { z } from "zod";
-import type { Incidents } from "../alerts/incidents.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";

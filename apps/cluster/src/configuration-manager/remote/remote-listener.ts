@@ -7,8 +7,8 @@ import { once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
-import { ARCHIVES_PATH } from "../administration/archive-download.ts";
-import { apiTokenIn } from "../administration/authentication.ts";
+import { ARCHIVES_PATH } from "../isolation/archive-download.ts";
+import { apiTokenIn } from "../api/authentication.ts";
 import { forward, forwardUpgrade, respond, type Target } from "./forward.ts";
 
 /** Open connections to the HTTPS administration port. @limit Administration */

@@ -5,7 +5,7 @@ import { type CertificateAuthority, generateLinkKeyPair } from "../../adapters/c
 import { isWildcard, type RemoteSettings } from "../../runtime/configuration/remote-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { ApiTokenDirectory } from "../administration/authentication.ts";
+import type { ApiTokenDirectory } from "../api/authentication.ts";
 import { type KeyAndCertificate, openRemoteListener, type RemoteListener } from "./remote-listener.ts";
 
 const CHECK_MS = 5_000;

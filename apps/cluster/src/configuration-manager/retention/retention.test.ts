@@ -2,7 +2,7 @@ import type { HealthFigureRow } from "@redoubt/database";
 import type { RetentionMessage } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import type { RetentionPolicy } from "../administration/index.ts";
-import { throughSnapshot } from "../administration-port/state/horizon.ts";
+import { throughSnapshot } from "../state-explorer/horizon.ts";
 import { type Evidence, oldestEvidence } from "./evidence.ts";
 import { growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";

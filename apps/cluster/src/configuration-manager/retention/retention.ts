@@ -12,9 +12,9 @@ import {
   type RetentionOverview,
   type RetentionPolicy,
 } from "../administration/index.ts";
-import type { ServerView } from "../health/registry.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { Manager } from "../manager.ts";
-import type { Finding } from "../monitoring/resources/finding.ts";
+import type { Finding } from "../health/finding.ts";
 import { oldestEvidence } from "./evidence.ts";
 import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";

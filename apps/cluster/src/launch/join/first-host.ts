@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { MembershipMessage } from "@redoubt/shared";
-import type { ClusterStatus } from "../../configuration-manager/administration/data/cluster.ts";
+import type { ClusterStatus } from "../../configuration-manager/overview/types.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { RunningCluster } from "../running-cluster.ts";

@@ -2,7 +2,7 @@
 /** The placement of object clusters: the lease holder, the replicas, and which replicas are joining or leaving. */
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
-import { addressOfServer } from "@/features/state/search";
+import { addressOfServer } from "@/features/state-explorer/search";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { PlacementGroup } from "@/live/types";

@@ -1,7 +1,7 @@
 "use client";
 /** Every attempt and shadow run, with each tester's verdict. */
 import Link from "next/link";
-import { addressOfServer } from "@/features/state/search";
+import { addressOfServer } from "@/features/state-explorer/search";
 import type { RequestHistory } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";

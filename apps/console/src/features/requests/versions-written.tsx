@@ -1,7 +1,7 @@
 "use client";
 import Link from "next/link";
-import { addressOfObject } from "@/features/state/search";
-import { versionTones } from "@/features/state/version-tones";
+import { addressOfObject } from "@/features/state-explorer/search";
+import { versionTones } from "@/features/state-explorer/version-tones";
 import type { RequestHistory } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";

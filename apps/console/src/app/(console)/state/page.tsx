@@ -1,7 +1,7 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { Metadata } from "next";
-import { objectsInput, readSearch, versionsInput } from "@/features/state/search";
-import { StatePanel } from "@/features/state/state-panel";
+import { objectsInput, readSearch, versionsInput } from "@/features/state-explorer/search";
+import { StatePanel } from "@/features/state-explorer/state-panel";
 import { manager } from "@/server/manager";
 
 export const metadata: Metadata = { title: "State" };

@@ -1,7 +1,7 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { Metadata } from "next";
-import { ObjectPanel } from "@/features/state/object-panel";
-import { historyInput, readPlace } from "@/features/state/place";
+import { ObjectPanel } from "@/features/state-explorer/object-panel";
+import { historyInput, readPlace } from "@/features/state-explorer/place";
 import { manager } from "@/server/manager";
 
 export const metadata: Metadata = { title: "Object" };

@@ -1,0 +1,177 @@
+/**
+ * The tRPC foundation of the administration interface: every procedure is built from `read` or `change`, and both check the
+ * permission first, so there is no way to write one that forgets to. `change` records the request in the audit log after its input
+ * was found valid and before the procedure's own code runs (I12); when the entry cannot be written, nothing happens.
+ * The outcome is added to the entry before the caller gets the answer.
+ */
+import { initTRPC, TRPCError } from "@trpc/server";
+import superjson from "superjson";
+import { ZodError, type ZodType } from "zod";
+import type { AdministrationPort } from "../administration-port/port.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type AdministrationErrorCode,
+  type AuditEnding,
+  endingOf,
+} from "./actor.ts";
+import type { EventFeed } from "./feed.ts";
+import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
+
+export interface AdministrationContext {
+  /** Null if the caller presented no valid token. */
+  actor: Actor | null;
+  port: AdministrationPort;
+  feed: EventFeed;
+}
+
+export interface ProcedureMeta {
+  permission: Permission;
+  audited: boolean;
+}
+
+const detailLengthMax = 4096;
+/** Input fields that are never written to the audit log. `content` is an application's code. */
+const secretFields: ReadonlySet<string> = new Set(["code", "content", "header", "key", "password", "secret"]);
+
+const trpcCodes = {
+  "not-found": "NOT_FOUND",
+  invalid: "BAD_REQUEST",
+  conflict: "CONFLICT",
+  refused: "PRECONDITION_FAILED",
+  unavailable: "SERVICE_UNAVAILABLE",
+} as const satisfies Record<AdministrationErrorCode, TRPCError["code"]>;
+
+const t = initTRPC
+  .context<AdministrationContext>()
+  .meta<ProcedureMeta>()
+  .create({
+    transformer: superjson,
+    isDev: false,
+    errorFormatter({ shape, error }) {
+      const fields = fieldsAtFault(error.cause);
+      const { stack: _stack, ...data } = shape.data;
+      const message = describe(error, fields);
+      return { ...shape, message, data: { ...data, fields } };
+    },
+  });
+
+export interface FieldAtFault {
+  field: string;
+  expected: string;
+}
+
+function fieldsAtFault(cause: unknown): FieldAtFault[] {
+  if (cause instanceof ZodError) {
+    return cause.issues.map((issue) => ({ field: issue.path.join(".") || "input", expected: issue.message }));
+  }
+  if (cause instanceof AdministrationError && cause.field !== null) {
+    return [{ field: cause.field, expected: cause.message }];
+  }
+  return [];
+}
+
+function describe(error: TRPCError, fields: FieldAtFault[]): string {
+  if (error.cause instanceof ZodError) return fields.map(({ field, expected }) => `${field}: ${expected}`).join("; ");
+  if (error.code === "INTERNAL_SERVER_ERROR") return "The manager could not complete the call; see its log.";
+  return error.message;
+}
+
+/** Converts an `AdministrationError` to a response. Any other error stays an internal error without detail. */
+const translateFailures = t.middleware(async ({ next }) => {
+  const result = await next();
+  if (!result.ok && result.error.cause instanceof AdministrationError) {
+    const { cause } = result.error;
+    throw new TRPCError({ code: trpcCodes[cause.code], message: cause.message, cause });
+  }
+  return result;
+});
+
+const authorise = t.middleware(({ ctx, meta, next }) => {
+  if (ctx.actor === null)
+    throw new TRPCError({ code: "UNAUTHORIZED", message: "Log in first, or send a valid API token." });
+  // Default deny: nobody may call a procedure that has no permission.
+  if (meta === undefined) throw new TRPCError({ code: "FORBIDDEN", message: "No role is permitted to do this." });
+  if (!isAllowed(ctx.actor.role, meta.permission)) {
+    const allowed = permissions[meta.permission].join(", ");
+    const message = `Your role (${ctx.actor.role}) may not do this; it requires one of: ${allowed}.`;
+    throw new TRPCError({ code: "FORBIDDEN", message });
+  }
+  if (ctx.actor.via === "token" && deniedToTokens.includes(meta.permission))
+    throw new TRPCError({
+      code: "FORBIDDEN",
+      message:
+        "An API token cannot manage tokens or users. Use the console, or run the command on the manager's host without a token.",
+    });
+  return next({ ctx: { ...ctx, actor: ctx.actor } });
+});
+
+const guarded = t.procedure.use(translateFailures).use(authorise);
+
+/** A procedure that changes nothing. */
+export function read(permission: Permission) {
+  return guarded.meta({ permission, audited: false });
+}
+
+/** The description of a change in its audit entry. */
+interface Described {
+  /** Default: the name of the procedure. */
+  action?: string;
+  subject: string;
+  reason?: string | undefined;
+  /** One line for readers. The procedure can replace it with `ctx.summarise` once it knows what it did. */
+  summary?: string | undefined;
+}
+
+const endingOfError = ({ code, cause, message }: TRPCError): AuditEnding =>
+  cause instanceof AdministrationError || code === "INTERNAL_SERVER_ERROR"
+    ? endingOf(cause)
+    : { outcome: "refused", error: message };
+
+/** A test message reports its failure in an ordinary answer, and one that is queued or delayed has no outcome yet. */
+function endingOfAnswer(answer: unknown): AuditEnding {
+  const { deliveryId, state } = (answer ?? {}) as { deliveryId?: unknown; state?: unknown };
+  if (deliveryId === undefined || state === "sent") return { outcome: "succeeded" };
+  return { outcome: state === "failed" ? "failed" : "unknown", error: `The message is ${String(state)}.` };
+}
+
+/** A procedure that changes something: authorised, input checked, audited, and only then run. */
+export function change<Schema extends ZodType>(
+  permission: Permission,
+  schema: Schema,
+  describeChange: (input: Schema["_output"], port: AdministrationPort) => Described | Promise<Described>,
+) {
+  return guarded
+    .meta({ permission, audited: true })
+    .input(schema)
+    .use(async ({ ctx, input, path, next }) => {
+      const {
+        action = path,
+        subject,
+        reason = null,
+        summary,
+      } = await describeChange(input as Schema["_output"], ctx.port);
+      const detail = JSON.stringify(input, hideSecrets).slice(0, detailLengthMax);
+      const entry = await ctx.port.audit.append({ actor: ctx.actor, action, subject, reason, detail, summary });
+      let finalSummary = summary;
+      const summarise = (text: string): void => {
+        finalSummary = text;
+      };
+      const result = await next({ ctx: { summarise } });
+      await entry.finish({
+        ...(result.ok ? endingOfAnswer(result.data) : endingOfError(result.error)),
+        summary: finalSummary,
+      });
+      return result;
+    });
+}
+
+/** An alert URL is a credential: anyone who has it can post there. The entry's subject shows the destination. */
+const isSecretAddress = (key: string, value: unknown): boolean =>
+  key === "address" && typeof value === "string" && /^https?:/i.test(value);
+
+function hideSecrets(key: string, value: unknown): unknown {
+  return secretFields.has(key) || isSecretAddress(key, value) ? "•••" : value;
+}
+
+export const router = t.router;

@@ -1,0 +1,62 @@
+/**
+ * The signed head of the audit log, stored outside its database, because a hash chain still verifies after its newest
+ * entries are cut off. The file is meant to be copied: a copy on another machine detects tampering even by someone who
+ * controls this one.
+ */
+import { createHmac } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { openEvidenceSigner, openEvidenceVerifier } from "../../adapters/certificates/index.ts";
+import type { SignedAuditHead } from "../administration/index.ts";
+import { signedHeadSchema } from "../administration/schemas.ts";
+
+export interface AuditHeadParts {
+  readonly file: string;
+  readonly cluster: string;
+  /** Ed25519, in PEM. */
+  readonly privateKey: string;
+}
+
+const textOf = ({ cluster, entry, hash, at }: Omit<SignedAuditHead, "signature">): Buffer =>
+  Buffer.from(JSON.stringify(["redoubt audit head 1", cluster, entry, hash, at]));
+
+export class AuditHead {
+  readonly #parts: AuditHeadParts;
+
+  constructor(parts: AuditHeadParts) {
+    this.#parts = parts;
+  }
+
+  /** The caller must have checked that the log extends the previously signed head. */
+  sign(entry: number, hash: string, at: Date): void {
+    const { file, cluster, privateKey } = this.#parts;
+    const head = { cluster, entry, hash, at: at.toISOString() };
+    const signature = openEvidenceSigner(privateKey)(textOf(head)).toString("hex");
+    writeFileSync(`${file}.tmp`, `${JSON.stringify({ ...head, signature })}\n`, { flush: true });
+    renameSync(`${file}.tmp`, file);
+  }
+
+  /** Undefined if there is no head yet; `forged` if the file was not written by {@link sign}. */
+  read(): SignedAuditHead | "forged" | undefined {
+    const { file } = this.#parts;
+    if (!existsSync(file)) return undefined;
+    try {
+      const head = signedHeadSchema.parse(JSON.parse(readFileSync(file, "utf8")));
+      return this.isSigned(head) ? head : "forged";
+    } catch {
+      return "forged";
+    }
+  }
+
+  /** Authenticates what is added to an entry after its hash was computed. */
+  seal(fields: readonly (string | null)[]): Buffer {
+    return createHmac("sha256", this.#parts.privateKey)
+      .update(JSON.stringify(["redoubt audit result 1", ...fields]))
+      .digest();
+  }
+
+  isSigned({ signature, ...head }: SignedAuditHead): boolean {
+    const { cluster, privateKey } = this.#parts;
+    const verify = openEvidenceVerifier(privateKey);
+    return head.cluster === cluster && (verify?.(textOf(head), Buffer.from(signature, "hex")) ?? false);
+  }
+}

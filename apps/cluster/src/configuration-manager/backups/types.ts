@@ -1,0 +1,21 @@
+/** Plain data about backups. Times are ISO 8601 UTC. */
+import type { BackupSchedule, FinishedRun } from "../../archive/backup-records.ts";
+
+export interface BackupSummary {
+  /** Snapshot time of the last backup that was written and verified, scheduled or not. */
+  lastGoodAt: string | null;
+  ageSeconds: number | null;
+  /** Null without a schedule. */
+  nextAt: string | null;
+  isRunning: boolean;
+  isOverdue: boolean;
+  /** Why the last scheduled backup failed; null if it did not. */
+  failure: string | null;
+}
+
+export interface BackupStatus extends BackupSummary {
+  schedule: BackupSchedule | null;
+  lastGood: FinishedRun | null;
+  /** The last 20 backups and restores, newest first. */
+  history: FinishedRun[];
+}

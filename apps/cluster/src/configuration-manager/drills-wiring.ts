@@ -1,0 +1,103 @@
+/** The manager operations available to a drill. Each works as it does for an administrator. */
+import { text } from "node:stream/consumers";
+import { isAlive as isProcessAlive, readProcessRecord } from "../adapters/supervisor/index.ts";
+import { drillAction } from "../node-agent/requests/drill-helper.ts";
+import { portsOf } from "../runtime/ports.ts";
+import { recordProcess } from "../runtime/record-process.ts";
+import { ClusterView } from "./overview/cluster-view.ts";
+import type { Manager } from "./manager.ts";
+import type { DrillLeft } from "./storage/drill-record.ts";
+import type { MemoryFile } from "./storage/memory.ts";
+import { parseWords, readWords, wordsPath } from "./drill-control/drill-ledger.ts";
+import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-control/drill-runs.ts";
+
+const PROCESS = "drill";
+/** Copying a database takes longest. */
+const ACTION_LIMIT_MS = 120_000;
+const WORDS_BYTES_MAX = 1024 * 1024;
+
+/** Call this after the rest of the manager is constructed. */
+export function drillRunsOf(manager: Manager, memory: MemoryFile): DrillRuns {
+  const { cluster, server, feed } = manager;
+  const { layout, environment, log } = server;
+  const ports = portsOf(cluster.portBase);
+  return new DrillRuns({
+    allowed: cluster.drills,
+    assignment: {
+      data: environment.data,
+      clientUrl: `http://127.0.0.1:${ports.clientApi}`,
+      portBase: cluster.portBase,
+      hasSeveralHosts: cluster.host !== undefined,
+    },
+    feed,
+    log,
+    node: environment.node,
+    memory,
+    recordProcess: (pid) => recordProcess(layout.run, PROCESS, pid),
+    follow: (left) => follow(manager, left),
+    tools: drillToolsOf(manager),
+  });
+}
+
+/** The nodes of the first host share its folder and ports, so one agent acts for all of them. */
+const actingAgent = ({ nodes }: Manager, node: string): string =>
+  nodes.isLocal(node) ? (nodes.all.find(({ name }) => nodes.isLocal(name))?.name ?? node) : node;
+
+/** Liveness is read first, so that the last messages of a process that has exited are not missed. */
+async function follow(manager: Manager, { node, drillId }: DrillLeft): ReturnType<DrillRunsParts["follow"]> {
+  const { nodes, agents, server } = manager;
+  let isAlive = false;
+  try {
+    if (nodes.isHere(node)) {
+      const record = readProcessRecord(server.layout.run, PROCESS);
+      return {
+        isAlive: record !== undefined && isProcessAlive(record),
+        words: readWords(server.environment.data, drillId),
+      };
+    }
+    const output = await agents.ask(node, drillAction, { action: "pidOf", input: JSON.stringify([PROCESS]) });
+    isAlive = typeof (JSON.parse(output) as { value: unknown }).value === "number";
+    const words = parseWords(await text(agents.read(node, wordsPath(drillId), { bytesMax: WORDS_BYTES_MAX })));
+    return { isAlive, words };
+  } catch {
+    // Its host is down, or the drill has reported nothing yet.
+    return { isAlive, words: [] };
+  }
+}
+
+function drillToolsOf(manager: Manager): DrillTools {
+  const { membership, regulator, clients, blocks, rejuvenation, degrees, applications, state } = manager;
+  const actor = { name: "drill", role: "admin", via: "local" } as const;
+  const view = new ClusterView(manager);
+  return {
+    replaceServer: (name, entry, isLasting) => membership.replace(name, entry, isLasting),
+    drain: (servers) => regulator.drain(servers),
+    endDrain: (servers) => regulator.endDrain(servers),
+    addClient: (client, roles) => clients.add(client, roles, actor),
+    revokeClient: (client) => clients.revoke(client),
+    unblock: async (host) => void (await blocks.unblock({ host }, actor)),
+    readObject: async (object) => void (await state.describe(object)),
+    renew: (servers) => void rejuvenation.ask(servers, actor, { standIns: false }),
+    wantedOf: (component) => degrees.wantedOf(component),
+    async wantServers(component, count) {
+      const { planId, version } = await degrees.plan({ component, unit: "count", target: count }, actor);
+      await degrees.apply({ planId, version }, actor);
+    },
+    currentVersion: () => applications.current,
+    deploy: async (hash) => void (await applications.deploy({ hash, trialRequests: 0 }, actor)),
+    rollBack: async () => void (await applications.rollBack(undefined, actor)),
+    status: () => view.status(),
+    async onHost(server, action, input) {
+      const node = membership.nodeOf(server);
+      if (node === undefined) throw new Error(`there is no server named ${server}`);
+      return manager.agents.ask(
+        actingAgent(manager, node),
+        drillAction,
+        { action, input },
+        { timeoutMs: ACTION_LIMIT_MS },
+      );
+    },
+    convictions: () => manager.convictions.list(),
+    dismiss: (name) => manager.convictions.dismiss(name, actor),
+  };
+}

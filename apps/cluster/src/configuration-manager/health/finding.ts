@@ -1,0 +1,29 @@
+/** A problem with something the cluster depends on: a disk, a certificate, a database or a detector's file. */
+import type { HealthFinding, ServiceCheck } from "../administration/index.ts";
+
+export interface Finding extends HealthFinding {
+  /** Kind and subject identify the finding and its incident. */
+  readonly kind: string;
+  readonly subject: string;
+  /** The severity of its incident; null if it opens none. */
+  readonly severity: "warning" | "critical" | null;
+}
+
+export interface ResourceCheck {
+  /** Called once a second, but never while the previous call runs. Each check keeps its own, slower schedule. */
+  poll(nowMs: number): Promise<void>;
+  readonly findings: readonly Finding[];
+}
+
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** Findings come first, because they are the likely cause of the service's symptoms. */
+export function withFindings(service: ServiceCheck, findings: readonly HealthFinding[]): ServiceCheck {
+  const linesOf = (level: HealthFinding["level"]): string[] =>
+    findings.filter((each) => each.level === level).map(({ title, detail }) => `${title}: ${detail}`);
+  const [outages, warnings] = [linesOf("outage"), linesOf("warning")];
+  const problems = [...outages, ...linesOf("degraded"), ...service.problems];
+  const isOutage = service.state === "outage" || outages.length > 0;
+  const state = isOutage ? "outage" : problems.length > 0 ? "degraded" : "ok";
+  return { state, problems, ...(warnings.length > 0 && { warnings }) };
+}

@@ -1,0 +1,144 @@
+/** Quarantined requests: list, evidence, payload (a read with its own permission and audit entry), replay, claim, preview, decisions. */
+import { quarantineReasonSchema, quarantineStateSchema, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
+import { TRPCError } from "@trpc/server";
+import { z } from "zod";
+import type { BulkDecision, QuarantineDecision } from "../administration/index.ts";
+import { hashInput, identifierInput, limitInput, nameInput, reasonInput, requestIdInput } from "../api/inputs.ts";
+import { isAllowed } from "../api/permissions.ts";
+import { decideRelease } from "./release-policy.ts";
+import type { RequestDecision } from "./review-sentences.ts";
+import { changesText, counted } from "./review-sentences.ts";
+import { change, read, router } from "../api/trpc.ts";
+
+const listInput = z.object({
+  states: z.array(quarantineStateSchema).max(10).optional(),
+  reasons: z.array(quarantineReasonSchema).max(20).optional(),
+  operation: nameInput.optional(),
+  client: nameInput.optional(),
+  host: nameInput.optional(),
+  payloadKey: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/, "expected a payload key of 64 hex digits")
+    .optional(),
+  limit: limitInput,
+  before: requestIdInput.optional(),
+});
+const itemInput = z.object({ requestId: requestIdInput });
+/** With the ID of a preview, nothing is done unless the effects are still the previewed ones. */
+const reasoned = { reason: reasonInput, previewId: identifierInput.optional() };
+const reasonedInput = itemInput.extend(reasoned);
+const payloadInput = itemInput.extend({ unmask: z.boolean().default(false), reason: reasonInput.optional() });
+const replayInput = payloadInput.extend({ version: hashInput.optional() });
+const releaseInput = reasonedInput.extend({
+  /** Run the request again as well (a held one always is). */
+  rerun: z.boolean().default(false),
+});
+
+const decisionInput = z.object({
+  decision: z.enum(["release", "confirm", "reopen"]),
+  requestIds: z
+    .array(requestIdInput)
+    .min(1, "expected at least one request")
+    .max(REVIEW_REQUESTS_MAX, `expected at most ${REVIEW_REQUESTS_MAX} requests`),
+  rerun: z.boolean().default(false),
+});
+
+const decisionOf = ({ decision: kind, requestIds, rerun }: z.infer<typeof decisionInput>): RequestDecision =>
+  kind === "release" ? { kind, requestIds, rerun } : { kind, requestIds };
+
+const VERBS = { release: "Release", confirm: "Confirm attack in", reopen: "Reopen" } as const;
+
+const requestsText = (ids: readonly string[]): string =>
+  ids.length === 1 ? `request ${ids[0]?.slice(0, 12)}` : counted(ids.length, "request");
+
+function summaryOf(decision: keyof typeof VERBS, done: BulkDecision): string {
+  const verb = done.state === "waiting-second" ? "Ask for the release of" : VERBS[decision];
+  return [`${verb} ${requestsText(done.requestIds)}`, changesText(done)].filter(Boolean).join(": ");
+}
+
+const ofOne =
+  (decision: keyof typeof VERBS) =>
+  ({ requestId, reason }: { requestId: RequestId; reason: string }) => ({
+    subject: requestId,
+    reason,
+    summary: `${VERBS[decision]} ${requestsText([requestId])}`,
+  });
+
+/** Builds the response to a decision on one request. */
+function answerOf(
+  { summarise }: { summarise: (summary: string) => void },
+  decision: keyof typeof VERBS,
+  requestId: string,
+  done: BulkDecision,
+): QuarantineDecision {
+  summarise(summaryOf(decision, done));
+  return { requestId, state: done.state, rerunRequestId: done.runs[0]?.runsAs ?? null, effects: done.sentences };
+}
+
+export const quarantineProcedures = router({
+  groups: read("metadata.read")
+    .input(listInput.omit({ before: true }))
+    .query(({ ctx, input }) => ctx.port.quarantine.groups(input)),
+  preview: read("metadata.read")
+    .input(decisionInput)
+    .mutation(({ ctx, input }) => ctx.port.quarantine.preview(decisionOf(input), ctx.actor)),
+  decide: change("quarantine.claim", decisionInput.extend(reasoned), ({ decision, requestIds, reason }) => ({
+    action: `quarantine.${decision}`,
+    subject: requestIds.length === 1 ? requestIds.join() : requestsText(requestIds),
+    reason,
+    summary: `${VERBS[decision]} ${requestsText(requestIds)}`,
+  })).mutation(async ({ ctx, input }) => {
+    if (!isAllowed(ctx.actor.role, `quarantine.${input.decision}`))
+      throw new TRPCError({ code: "FORBIDDEN", message: `Your role (${ctx.actor.role}) may not ${input.decision}.` });
+    const done = await ctx.port.quarantine.decide(decisionOf(input), input, ctx.actor);
+    ctx.summarise(summaryOf(input.decision, done));
+    return done;
+  }),
+  list: read("metadata.read")
+    .input(listInput)
+    .query(({ ctx, input }) => ctx.port.quarantine.list(input)),
+  item: read("metadata.read")
+    .input(itemInput)
+    .query(({ ctx, input }) => ctx.port.quarantine.item(input.requestId)),
+  payload: change("payload.unmask", payloadInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
+    ({ ctx, input }) => {
+      const unmask = input.unmask || !isAllowed(ctx.actor.role, "payload.read");
+      if (unmask && input.reason === undefined) {
+        throw new TRPCError({
+          code: "BAD_REQUEST",
+          message: "reason: expected why you need to read the payload unmasked",
+        });
+      }
+      return ctx.port.quarantine.payload({ requestId: input.requestId, unmask });
+    },
+  ),
+  replayVersions: read("metadata.read").query(({ ctx }) => ctx.port.replays.versions()),
+  replay: change("quarantine.replay", replayInput, ({ requestId, reason }) => ({
+    subject: requestId,
+    reason,
+    summary: `Replay ${requestsText([requestId])}`,
+  })).mutation(async ({ ctx, input }) => {
+    if (input.reason === undefined && (input.unmask || !isAllowed(ctx.actor.role, "payload.read")))
+      throw new TRPCError({ code: "BAD_REQUEST", message: "reason: expected why you need to see the result" });
+    const { replay, summary } = await ctx.port.replays.run(input, ctx.actor);
+    ctx.summarise(`Replay ${requestsText([input.requestId])}${input.unmask ? " unmasked" : ""} ${summary}`);
+    return replay;
+  }),
+  claim: change("quarantine.claim", itemInput, ({ requestId }) => ({ subject: requestId })).mutation(({ ctx, input }) =>
+    ctx.port.quarantine.claim(input.requestId, ctx.actor),
+  ),
+  release: change("quarantine.release", releaseInput, ofOne("release")).mutation(async ({ ctx, input }) => {
+    const decision = decideRelease(await ctx.port.quarantine.item(input.requestId), ctx.actor);
+    if (decision.kind === "refuse") throw new TRPCError({ code: "FORBIDDEN", message: decision.sentence });
+    if (decision.kind === "release")
+      return answerOf(ctx, "release", input.requestId, await ctx.port.quarantine.release(input, ctx.actor));
+    ctx.summarise(`Ask for the release of ${requestsText([input.requestId])}`);
+    return ctx.port.quarantine.requestRelease(input, ctx.actor);
+  }),
+  confirm: change("quarantine.confirm", reasonedInput, ofOne("confirm")).mutation(async ({ ctx, input }) =>
+    answerOf(ctx, "confirm", input.requestId, await ctx.port.quarantine.confirm(input, ctx.actor)),
+  ),
+  reopen: change("quarantine.reopen", reasonedInput, ofOne("reopen")).mutation(async ({ ctx, input }) =>
+    answerOf(ctx, "reopen", input.requestId, await ctx.port.quarantine.reopen(input, ctx.actor)),
+  ),
+});

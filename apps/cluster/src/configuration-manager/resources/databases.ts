@@ -1,0 +1,128 @@
+/** Connects to each of the cluster's databases regularly, and reports those that refuse, hang or accept no writes. */
+import { connectClient } from "@redoubt/database";
+import type { DatabaseStatus } from "../administration/index.ts";
+import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+
+const CHECK_MS = 8_000;
+const RETRY_MS = 1_000;
+const TIMEOUT_MS = 4_500;
+/** A bundled database that crashes is back sooner than this. */
+const DOWN_AFTER_MS = 8_000;
+
+export interface WatchedDatabase {
+  /** `manager`, `auth`, `master-1` and so on. */
+  readonly name: string;
+  /** Undefined until the database has been created. */
+  readonly url: () => string | undefined;
+  /** Replaces the connection, for a database on another host. */
+  readonly reported?: () => string | null;
+  /** Its server has just started, so a database that has not answered yet is no failure. */
+  readonly mayBeStarting: boolean;
+  /** Why its owner's queries keep failing although it may answer, such as on a full disk. */
+  readonly writeProblem?: string | undefined;
+}
+
+interface Probed {
+  nextAtMs: number;
+  hasAnswered: boolean;
+  failingSinceMs: number | undefined;
+  /** Undefined until the state is known. */
+  problem: string | null | undefined;
+}
+
+const consequenceOf = (name: string): string =>
+  name === "manager"
+    ? "incidents and audit entries cannot be recorded, and administrative changes are refused"
+    : name === "auth"
+      ? "nobody can log in to the console"
+      : "its master cannot store metadata";
+
+/** A new connection each time: open ones outlive a hung server, a changed password and a connection limit. */
+async function query(url: string | undefined): Promise<string | null> {
+  if (url === undefined) return "its folder is missing or incomplete";
+  const client = await connectClient(url);
+  // Closing a client aborts a query that hangs.
+  const timer = setTimeout(() => void client.end().catch(() => undefined), TIMEOUT_MS);
+  try {
+    const { rows } = await client.query<{ transaction_read_only: string }>("SHOW transaction_read_only");
+    return rows[0]?.transaction_read_only === "on" ? "it is read-only" : null;
+  } finally {
+    clearTimeout(timer);
+    void client.end().catch(() => undefined);
+  }
+}
+
+/** What is wrong with the database; null if nothing is. */
+export async function probeDatabase(url: () => string | undefined): Promise<string | null> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<string>((resolve) => {
+    timer = setTimeout(resolve, TIMEOUT_MS, `no answer within ${TIMEOUT_MS / 1_000} s`).unref();
+  });
+  const answer = (async () => query(url()))().catch(
+    (error: unknown) => messageOf(error).slice(0, 200) || "no connection",
+  );
+  return Promise.race([answer, timeout]).finally(() => clearTimeout(timer));
+}
+
+export class Databases implements ResourceCheck {
+  readonly #list: () => readonly WatchedDatabase[];
+  readonly #probe: typeof probeDatabase;
+  readonly #probed = new Map<string, Probed>();
+
+  constructor(list: () => readonly WatchedDatabase[], probe = probeDatabase) {
+    this.#list = list;
+    this.#probe = probe;
+  }
+
+  get status(): DatabaseStatus[] {
+    return this.#list().flatMap(({ name, writeProblem }) => {
+      const probed = this.#probed.get(name)?.problem;
+      const problem = probed ?? writeProblem ?? probed;
+      return problem === undefined ? [] : [{ name, problem }];
+    });
+  }
+
+  get findings(): Finding[] {
+    return this.status.flatMap(({ name, problem }): Finding[] => {
+      if (problem === null) return [];
+      const title = `The database ${name} is unavailable`;
+      const detail = `${problem}; ${consequenceOf(name)}`;
+      const severity = name === "manager" ? "critical" : "warning";
+      return [{ kind: "database-down", subject: name, level: "degraded", severity, title, detail }];
+    });
+  }
+
+  /** Does not wait for the probes, so that a database that hangs does not delay the others. */
+  async poll(nowMs: number): Promise<void> {
+    const databases = this.#list();
+    for (const name of this.#probed.keys())
+      if (!databases.some((each) => each.name === name)) this.#probed.delete(name);
+    for (const database of databases) void this.#check(database, nowMs);
+  }
+
+  async #check({ name, url, reported, mayBeStarting }: WatchedDatabase, nowMs: number): Promise<void> {
+    const probed = this.#probed.get(name) ?? {
+      nextAtMs: 0,
+      hasAnswered: false,
+      failingSinceMs: undefined,
+      problem: undefined,
+    };
+    this.#probed.set(name, probed);
+    if (nowMs < probed.nextAtMs) return;
+    probed.nextAtMs = Number.POSITIVE_INFINITY;
+    const startedAt = performance.now();
+    const problem = reported ? reported() : await this.#probe(url);
+    const endMs = nowMs + performance.now() - startedAt;
+    probed.nextAtMs = problem === null ? nowMs + CHECK_MS : nowMs + RETRY_MS;
+    if (problem === null) {
+      probed.hasAnswered = true;
+      probed.failingSinceMs = undefined;
+      probed.problem = null;
+    } else if (probed.hasAnswered || !mayBeStarting) {
+      // One failure is never enough: the manager itself may have been paused.
+      if (probed.failingSinceMs !== undefined && endMs - probed.failingSinceMs >= DOWN_AFTER_MS)
+        probed.problem = problem;
+      probed.failingSinceMs ??= nowMs;
+    }
+  }
+}

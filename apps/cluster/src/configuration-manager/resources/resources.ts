@@ -1,0 +1,111 @@
+/** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
+import { serverNumber } from "@redoubt/protocol";
+import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
+import { portsOf } from "../../runtime/ports.ts";
+import type { ServerView } from "../membership/registry.ts";
+import type { Manager } from "../manager.ts";
+import { Certificates } from "./certificates.ts";
+import { Databases, type WatchedDatabase } from "./databases.ts";
+import { detectorFindings } from "./detector-findings.ts";
+import { Disks } from "./disks.ts";
+import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import { reportedProblem } from "./reported-database.ts";
+import { ReportedDisks } from "./reported-disks.ts";
+
+/** As long as `redoubt up` waits for a cluster. */
+const CLUSTER_START_MS = 240_000;
+const MASTER_START_MS = 20_000;
+
+export class Resources {
+  readonly disks: Disks;
+  readonly reportedDisks: ReportedDisks;
+  readonly certificates: Certificates;
+  readonly databases: Databases;
+  readonly #manager: Manager;
+  readonly #running = new Set<ResourceCheck>();
+  /** Of masters on other hosts, at the previous check. */
+  readonly #counters = new WeakMap<ServerView, Readonly<Record<string, number>>>();
+
+  constructor(manager: Manager) {
+    const { server, cluster, registry, consoleAddress } = manager;
+    this.#manager = manager;
+    const here = {
+      get servers() {
+        return registry.servers.filter(({ node }) => manager.nodes.isHere(node));
+      },
+    };
+    this.disks = new Disks({ data: server.environment.data, registry: here });
+    this.reportedDisks = new ReportedDisks(() => registry.nodes.filter(({ name }) => !manager.nodes.isHere(name)));
+    this.certificates = new Certificates({
+      files: cluster.door?.tls,
+      clientPort: portsOf(cluster.portBase).clientApi,
+      publicUrl: cluster.door?.publicUrl,
+      consoleUrl: () => consoleAddress.url,
+    });
+    this.databases = new Databases(() => this.#watchedDatabases());
+  }
+
+  get findings(): Finding[] {
+    return [
+      ...this.disks.findings,
+      ...this.reportedDisks.findings,
+      ...this.certificates.findings,
+      ...this.databases.findings,
+      ...this.#manager.storedData.retention.findings,
+      ...this.#manager.rejuvenation.blocked.map(restartFinding),
+      ...detectorFindings(this.#manager.detectors.reported),
+    ];
+  }
+
+  /** To be called once a second. */
+  poll(nowMs: number): void {
+    for (const check of [this.disks, this.reportedDisks, this.certificates, this.databases]) {
+      if (this.#running.has(check)) continue;
+      this.#running.add(check);
+      void check
+        .poll(nowMs)
+        .catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, "a health check failed"))
+        .finally(() => this.#running.delete(check));
+    }
+  }
+
+  /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
+  #watchedDatabases(): WatchedDatabase[] {
+    const { server, cluster, registry, degrees, database, nodes } = this.#manager;
+    const { data } = server.environment;
+    const masters = registry.of("state-master");
+    const count = Math.max(0, ...masters.map((view) => serverNumber(view.server)));
+    const now = Date.now();
+    const isStarting = now - cluster.startedAt < CLUSTER_START_MS;
+    const all = databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": count } });
+    return all.flatMap((each): WatchedDatabase[] => {
+      const { name } = each;
+      const url = (): string | undefined => databaseUrl(data, each);
+      if (each.schema !== "master") {
+        const writeProblem = name === "manager" ? database.persistentFailure : undefined;
+        return [{ name, url, mayBeStarting: isStarting, writeProblem }];
+      }
+      const master = registry.server(`state-${name}`);
+      if (master?.state !== "up" && master?.state !== "suspect") return [];
+      const mayBeStarting = isStarting || degrees.isChanging || now - master.since < MASTER_START_MS;
+      const reported = (): string | null => this.#reportedProblem(master);
+      return [{ name, url, mayBeStarting, ...(!nodes.isHere(master.node) && { reported }) }];
+    });
+  }
+
+  #reportedProblem(master: ServerView): string | null {
+    const { counters = {} } = master.health ?? {};
+    const before = this.#counters.get(master);
+    this.#counters.set(master, counters);
+    return reportedProblem(before, counters);
+  }
+}
+
+const restartFinding = ({ name, problem }: { name: string; problem: string }): Finding => ({
+  kind: "restart-unsafe",
+  subject: name,
+  level: "warning",
+  severity: "warning",
+  title: `${name} is not rejuvenated, because a new process might not start`,
+  detail: problem,
+});

@@ -1,0 +1,72 @@
+/** The state explorer and the masters: objects, versions, their placement and its integrity. */
+import { z } from "zod";
+import { AdministrationError } from "../api/actor.ts";
+import { limitInput, nameInput, objectInput, reasonInput, requestIdInput } from "../api/inputs.ts";
+import { isAllowed } from "../api/permissions.ts";
+import { change, read, router } from "../api/trpc.ts";
+
+const timeInput = z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" });
+/** Page cursors are opaque: callers only pass back what the manager returned. */
+const placeInput = z.string().regex(/^\d{1,16}(\.\d{1,16}){0,3}$/, "expected a cursor from an earlier response");
+
+const valueInput = z.object({
+  object: objectInput,
+  number: z.int().min(1, "expected at least 1"),
+  c1: z.string().regex(/^[0-9a-f]{64}$/, "expected the version's C1, 64 hex digits"),
+  unmask: z.boolean().default(false),
+  reason: reasonInput.optional(),
+});
+
+export const stateProcedures = router({
+  /** Same rules as for a quarantined payload: audited, and unmasked only with a reason. */
+  value: change("payload.unmask", valueInput, ({ object, reason }) => ({ subject: object, reason })).mutation(
+    ({ ctx, input }) => {
+      const needsReason = input.unmask || !isAllowed(ctx.actor.role, "payload.read");
+      if (needsReason && input.reason === undefined)
+        throw new AdministrationError("invalid", "reason: expected why you need to read this value", "reason");
+      return ctx.port.values.show(input);
+    },
+  ),
+  list: read("metadata.read")
+    .input(
+      z.object({
+        prefix: z.string().max(512, "expected at most 512 characters").default(""),
+        after: z.string().max(512, "expected at most 512 characters").optional(),
+        limit: limitInput,
+      }),
+    )
+    .query(({ ctx, input }) => ctx.port.state.list(input)),
+  show: read("metadata.read")
+    .input(
+      z.object({
+        object: objectInput,
+        before: placeInput.optional(),
+        limit: z.int().min(1, "expected at least 1").max(200, "expected at most 200").default(50),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.port.state.show(input)),
+  versions: read("metadata.read")
+    .input(
+      z.object({
+        requestId: requestIdInput.optional(),
+        executionServer: nameInput.optional(),
+        status: z.enum(["pending", "verified", "invalid"]).optional(),
+        reads: z.boolean().optional(),
+        from: timeInput.optional(),
+        to: timeInput.optional(),
+        before: placeInput.optional(),
+        limit: limitInput,
+      }),
+    )
+    .query(({ ctx, input }) => ctx.port.versions.search(input)),
+  /** Deliberately corrupts a replica's disk. Single-machine clusters only. */
+  corrupt: change("state.corrupt", z.object({ server: nameInput, object: objectInput }), ({ server, object }) => ({
+    subject: `${object} on ${server}`,
+  })).mutation(({ ctx, input }) => ctx.port.corruption.cause(input)),
+  placement: read("metadata.read").query(({ ctx }) => ctx.port.state.placement()),
+});
+
+export const masterProcedures = router({
+  status: read("metadata.read").query(({ ctx }) => ctx.port.masters.status()),
+  compare: read("metadata.read").query(({ ctx }) => ctx.port.masters.compare()),
+});

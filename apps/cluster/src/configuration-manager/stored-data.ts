@@ -1,0 +1,98 @@
+/** Connects backups, retention, journal reports and the removal of spare data to the rest of the manager. */
+
+import { existsSync } from "node:fs";
+import { NODE_REMOVED } from "@redoubt/protocol";
+import { messageOf } from "../archive/file-errors.ts";
+import { inStep } from "../runtime/in-step.ts";
+import type { Manager } from "./manager.ts";
+import { Retention } from "./retention/retention.ts";
+import type { MemoryFile } from "./storage/memory.ts";
+import type { BackupRelay } from "./backups/backup-relay.ts";
+import { Backups } from "./backups/backups.ts";
+import { JournalReports } from "./backups/journal-reports.ts";
+import { SpareData, type StoringComponent } from "./backups/spare-data.ts";
+
+const REFRESH_MS = 1_000;
+const SWEEP_MS = 5_000;
+const GROWTH_MS = 60_000;
+/** A cluster that does not serve after this long is backed up anyway. */
+const START_SECONDS = 120;
+
+export class StoredData {
+  readonly backups: Backups;
+  readonly retention: Retention;
+  readonly relay: BackupRelay;
+  readonly #manager: Manager;
+  readonly #reports: JournalReports;
+  readonly #spares: SpareData;
+  readonly #stops: (() => void)[] = [];
+
+  constructor(manager: Manager, memory: MemoryFile) {
+    const { server, cluster, incidents, registry, state, degrees, regulator, membership } = manager;
+    const { log, layout, environment } = server;
+    const { data } = environment;
+    this.#manager = manager;
+    this.#reports = new JournalReports({ memory, registry, state, degrees, regulator });
+    const mayStart = (): boolean =>
+      !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
+    this.backups = new Backups({ data, cluster, incidents, log, mayStart });
+    this.retention = new Retention(manager);
+    this.relay = {
+      agents: manager.agents,
+      memoryText: () => JSON.stringify(memory.value),
+      takeRun: (record) => this.backups.takeRun(record),
+    };
+    this.#spares = new SpareData({
+      data,
+      log,
+      nodeOf: (name) => membership.find(name)?.node,
+      isSettled: (component) => this.#isSettled(component),
+      isBusy: () => degrees.isChanging || this.backups.isRunning || existsSync(layout.ending),
+    });
+  }
+
+  /** To be called once the degrees have been read from the database. */
+  async open(): Promise<void> {
+    const { retention } = this;
+    await retention.open();
+    this.#repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
+    this.#repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
+    this.#repeat("the growth of the disks could not be read", GROWTH_MS, () => retention.measureGrowth());
+    retention.measureGrowth().catch(() => undefined);
+    this.#repeat("journal reports could not be saved", REFRESH_MS, () => this.#reports.refresh(performance.now()));
+    this.#repeat("the data of a removed server could not be deleted", SWEEP_MS, () => this.#spares.sweep());
+    void this.#closeIncidentsOfFormerNodes().catch(() => undefined);
+  }
+
+  /** A cluster that was restored onto one machine has the incidents of the original's hosts, which never come up again. */
+  async #closeIncidentsOfFormerNodes(): Promise<void> {
+    const { incidents, nodes } = this.#manager;
+    for (const { key, subject } of await incidents.openOfKind("node-down"))
+      if (key === `node-down:${subject}` && !nodes.get(subject)) await incidents.close(key, NODE_REMOVED);
+  }
+
+  close(): void {
+    this.backups.close();
+    for (const stop of this.#stops) stop();
+  }
+
+  #repeat(failure: string, periodMs: number, work: () => Promise<void>): void {
+    let isWorking = false;
+    const once = async (): Promise<void> => {
+      if (isWorking) return;
+      isWorking = true;
+      await work().catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, failure));
+      isWorking = false;
+    };
+    this.#stops.push(inStep(() => void once(), periodMs));
+  }
+
+  async #isSettled(component: StoringComponent): Promise<boolean> {
+    const { registry, seating } = this.#manager;
+    const servers = registry.of(component);
+    const isComplete = (server: string): boolean =>
+      component === "traffic-regulator" || this.#reports.isComplete(server);
+    const areAllWell = servers.length > 0 && servers.every(({ server, state }) => state === "up" && isComplete(server));
+    return areAllWell && (await seating.waitsFor(component)) === undefined;
+  }
+}
