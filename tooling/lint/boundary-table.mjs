@@ -132,3 +132,6 @@ export const clusterLayers = [
   "env.ts",
   "engine-flags.ts",
 ];
+
+/** The manager's base layer. Its other folders are subjects, and the files directly in it are the root. */
+export const managerBase = ["api", "links", "membership", "storage"];

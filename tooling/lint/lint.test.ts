@@ -72,7 +72,13 @@ const expectedMessages: Record<string, Record<string, string>> = {
   },
   cycles: { "console-alias": "a.ts → b.tsx → a.ts", "three-files": "a.ts → b.ts → c.ts → a.ts" },
   folders: { "too-many": "31 files, at most 30" },
-  layers: { unlisted: "add extras to clusterLayers", upwards: "runtime may not import launch" },
+  layers: {
+    "base-imports-subject": "base layer may not import its subject layer",
+    "subject-cycle": "alerts → audit → blocks → alerts",
+    "subject-imports-root": "subject layer may not import its root layer",
+    unlisted: "add extras to clusterLayers",
+    upwards: "runtime may not import launch",
+  },
   length: {
     grown: "411 lines, but at most 410",
     shrunk: "packages/shared/src/long.ts has shrunk",

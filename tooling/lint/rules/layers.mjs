@@ -1,11 +1,72 @@
-/** Imports in apps/cluster/src point down the list of layers, so no two folders import each other. Types count too. */
+/**
+ * Imports in apps/cluster/src point down the list of layers, and in the manager from the root to the subjects to the
+ * base. No folders with the same parent import each other, directly or through others. Types count too.
+ */
 import { posix } from "node:path";
-import { clusterLayers } from "../boundary-table.mjs";
+import { clusterLayers, managerBase } from "../boundary-table.mjs";
 
 const source = "apps/cluster/src/";
+const manager = `${source}configuration-manager/`;
+const managerLayers = ["root", "subject", "base"];
+
+/** @typedef {{ file: string, line: number, target: string }} Edge */
 
 /** @param {string} path */
 const layerOf = (path) => path.slice(source.length).split("/")[0] ?? "";
+
+/** @param {string} path */
+function managerRankOf(path) {
+  const [first = "", second] = path.slice(manager.length).split("/");
+  if (second === undefined) return 0;
+  return managerBase.includes(first) ? 2 : 1;
+}
+
+/** @param {Edge} edge */
+function upwardProblem({ file, target }) {
+  const rank = clusterLayers.indexOf(layerOf(file));
+  // Files directly in src/ that are not listed are entry points, and may import any layer.
+  if (clusterLayers.indexOf(layerOf(target)) < rank)
+    return `${layerOf(file)} may not import ${layerOf(target)}, which is a higher layer`;
+  if (!file.startsWith(manager) || !target.startsWith(manager)) return undefined;
+  const [from, to] = [managerRankOf(file), managerRankOf(target)];
+  if (from <= to) return undefined;
+  return `the manager's ${managerLayers[from]} layer may not import its ${managerLayers[to]} layer: take an argument`;
+}
+
+/**
+ * The two folders in which the paths part; undefined if either is a file at that point.
+ * @param {Edge} edge
+ * @returns {[string, string] | undefined}
+ */
+function siblingsOf({ file, target }) {
+  const [from, to] = [posix.dirname(file).split("/"), posix.dirname(target).split("/")];
+  const depth = from.findIndex((name, index) => name !== to[index]);
+  if (depth === -1 || depth >= to.length) return undefined;
+  return [from.slice(0, depth + 1).join("/"), to.slice(0, depth + 1).join("/")];
+}
+
+/** @param {Edge[]} edges */
+function folderCycles(edges) {
+  /** @type {Map<string, Map<string, Edge>>} */
+  const graph = new Map();
+  for (const edge of edges) {
+    const [from, to] = siblingsOf(edge) ?? [];
+    if (from && to) graph.set(from, (graph.get(from) ?? new Map()).set(to, edge));
+  }
+  const visited = new Set();
+  /** @type {(folder: string, above: string[]) => { file: string, line: number, message: string }[]} */
+  const visit = (folder, above) => {
+    if (visited.has(folder)) return [];
+    visited.add(folder);
+    const stack = [...above, folder];
+    return [...(graph.get(folder) ?? [])].flatMap(([next, { file, line }]) => {
+      if (!stack.includes(next)) return visit(next, stack);
+      const cycle = [...stack.slice(stack.indexOf(next)), next].map((each) => posix.basename(each));
+      return [{ file, line, message: `folders import each other: ${cycle.join(" → ")}` }];
+    });
+  };
+  return [...graph.keys()].flatMap((folder) => visit(folder, []));
+}
 
 /** @type {import("../project.mjs").Rule} */
 export const rule = {
@@ -14,19 +75,21 @@ export const rule = {
     const files = project.files.filter(
       ({ path, isTest }) => path.startsWith(source) && !isTest && !path.includes("/testing/"),
     );
-    return files.flatMap(({ path, imports }) => {
+    const unlisted = files.flatMap(({ path }) => {
       const own = layerOf(path);
-      const rank = clusterLayers.indexOf(own);
-      // Files directly in src/ that are not listed are entry points, and may import any layer.
-      if (rank === -1 && !own.endsWith(".ts")) {
-        return [{ file: path, line: 1, message: `add ${own} to clusterLayers in tooling/lint/boundary-table.mjs` }];
-      }
-      return imports.flatMap(({ from, line }) => {
-        const target = posix.join(posix.dirname(path), from);
-        if (!from.startsWith(".") || !target.startsWith(source)) return [];
-        if (clusterLayers.indexOf(layerOf(target)) >= rank) return [];
-        return [{ file: path, line, message: `${own} may not import ${layerOf(target)}, which is a higher layer` }];
-      });
+      if (clusterLayers.includes(own) || own.endsWith(".ts")) return [];
+      return [{ file: path, line: 1, message: `add ${own} to clusterLayers in tooling/lint/boundary-table.mjs` }];
     });
+    const edges = files.flatMap(({ path: file, imports }) =>
+      imports
+        .filter(({ from }) => from.startsWith("."))
+        .map(({ from, line }) => ({ file, line, target: posix.join(posix.dirname(file), from) }))
+        .filter(({ target }) => target.startsWith(source)),
+    );
+    const upwards = edges.flatMap((edge) => {
+      const message = upwardProblem(edge);
+      return message === undefined ? [] : [{ file: edge.file, line: edge.line, message }];
+    });
+    return [...unlisted, ...upwards, ...folderCycles(edges.filter((edge) => !upwardProblem(edge)))];
   },
 };

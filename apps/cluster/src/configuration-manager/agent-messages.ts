@@ -6,7 +6,7 @@ import type { Registry } from "./membership/registry.ts";
 import type { RegulatorLink } from "./links/regulator-link.ts";
 import type { CertificateDesk } from "./membership/certificates.ts";
 import type { Membership } from "./membership/membership.ts";
-import type { ProcessControl } from "./membership/process-control.ts";
+import type { ProcessControl } from "./servers/process-control.ts";
 import type { Detectors } from "./detectors/detectors.ts";
 import { invalidField } from "./nodes/agent-reports.ts";
 import type { Agents } from "./nodes/agents.ts";

@@ -19,23 +19,28 @@ import { certifyHere } from "../runtime/identity-files.ts";
 import { IDENTITY_LOOK_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
-import { LogInAudit } from "./people/log-in-audit.ts";
-import { People } from "./people/people.ts";
-import { ConsoleSessions } from "./people/sessions.ts";
-import { administrationRouter } from "./router.ts";
 import { startAdministrationServer } from "./api/server.ts";
-import { openAdministrationPort } from "./administration-port/port.ts";
+import { bundleUpload } from "./applications/procedures.ts";
+import { AuditLog } from "./audit/audit.ts";
+import { AuditHead } from "./audit/audit-head.ts";
 import { addBackupMetrics } from "./backups/backup-metrics.ts";
 import { HostReach } from "./failover/host-reach.ts";
 import { Candidate, type TermParts } from "./failover/term.ts";
 import { Manager } from "./manager.ts";
+import { readMembershipKey } from "./membership/certificates.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
+import { LogInAudit } from "./people/log-in-audit.ts";
+import { People } from "./people/people.ts";
+import { ConsoleSessions } from "./people/sessions.ts";
+import { SingleSignOnDesk } from "./people/single-sign-on.ts";
 import { serveRemote } from "./remote/serve-remote.ts";
 import { addRetentionMetrics } from "./retention/retention-metrics.ts";
+import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { ManagerSeat } from "./storage/leader-lock.ts";
+import { ApiTokens } from "./tokens/api-tokens.ts";
 
 const HOST = "127.0.0.1";
 /** A primary that is unresponsive for this long is replaced. Longer than the pause during a backup. */
@@ -203,7 +208,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
 
 /** Serves the administration API at the same address as the previous manager. */
 async function servePeople(manager: Manager, authority: CertificateAuthority): Promise<void> {
-  const { server, cluster, feed } = manager;
+  const { server, cluster, feed, consoleAddress } = manager;
   const { layout, log, environment } = server;
   const ports = portsOf(cluster.portBase);
   const authFolder = layout.postgres("auth");
@@ -214,30 +219,39 @@ async function servePeople(manager: Manager, authority: CertificateAuthority): P
   const origins = ["127.0.0.1", "localhost"].map((host) => `http://${host}:${ports.console}`);
   // The API starts before the records are loaded, because server status does not need them.
   const opened = manager.openRecords();
-  const people = new People({ client: () => sessions.client, consoleUrl: () => manager.consoleAddress.url });
-  const port = openAdministrationPort(manager, people);
+  const people = new People({ client: () => sessions.client, consoleUrl: () => consoleAddress.url });
+  const privateKey = readMembershipKey(layout.authority);
+  const audit = new AuditLog(manager, new AuditHead({ file: layout.auditHead, cluster: cluster.name, privateKey }));
+  const tokens = new ApiTokens(manager.database);
+  const singleSignOn = new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress });
+  const parts = { audit, tokens, people, singleSignOn };
+  const router = administrationRouter(manager, parts);
   const logInAudit = new LogInAudit({
     events: () => sessions.events,
     listen: (listener) => sessions.listen(listener),
-    audit: port.audit,
+    audit,
   });
-  manager.advice.start(port.audit);
+  manager.advice.start(audit);
   // A reply to an alert has the user's console permissions, and is audited like a console action.
   manager.alerts.answers.use({
     actorOf: (owner) => sessions.actorOf(owner),
     async takeOn(incidentId, actor) {
-      const { incidents } = administrationRouter.createCaller({ actor, port, feed });
+      const { incidents } = router.createCaller({ actor, audit });
       return (await incidents.acknowledge({ incidentId })).title;
     },
   });
   const administration = await startAdministrationServer({
     listen: { host: HOST, port: ports.administration },
-    port,
+    router,
+    routes: administrationRoutes(manager, parts),
+    upload: bundleUpload,
+    audit,
+    apiTokens: tokens,
     feed,
     adminToken: readFileSync(layout.adminToken, "utf8").trim(),
     jwks: sessions,
     sessions,
-    allowedOrigins: () => [...origins, ...manager.consoleAddress.origins],
+    allowedOrigins: () => [...origins, ...consoleAddress.origins],
     opened,
     onFault: (error) => log.error({ error: error instanceof Error ? error.stack : error }, "administration"),
   });
@@ -247,20 +261,24 @@ async function servePeople(manager: Manager, authority: CertificateAuthority): P
     await sessions.close();
   });
   server.onStop(() => manager.traffic.history.save(Date.now()));
-  const series = clusterMetrics(manager);
-  addBackupMetrics(series, port.backups);
-  addRetentionMetrics(series, port.retention);
-  const metrics = await serveMetrics(series, ports.metrics);
-  server.onStop(() => metrics.close());
+  await serveClusterMetrics(manager);
   if (cluster.remote) {
     const { remote: settings, portBase } = cluster;
-    const consoleOrigin = (): string => manager.consoleAddress.url;
-    await serveRemote({ server, settings, portBase, authority, tokens: port.tokens, consoleOrigin });
+    const consoleOrigin = (): string => consoleAddress.url;
+    await serveRemote({ server, settings, portBase, authority, tokens, consoleOrigin });
   }
   await opened;
   logInAudit.start();
-  manager.joining.start(port.audit);
-  manager.moves.open(port.audit);
-  port.backups.start(port.audit);
+  manager.joining.start(audit);
+  manager.moves.open(audit);
+  manager.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
+}
+
+async function serveClusterMetrics(manager: Manager): Promise<void> {
+  const series = clusterMetrics(manager);
+  addBackupMetrics(series, manager.storedData.backups);
+  addRetentionMetrics(series, manager.storedData.retention);
+  const metrics = await serveMetrics(series, portsOf(manager.cluster.portBase).metrics);
+  manager.server.onStop(() => metrics.close());
 }

@@ -13,8 +13,6 @@ import type { Manager } from "./manager.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 import { Convictions } from "./convictions/convictions.ts";
 
-export type { Convictions };
-
 const STEP_MS = 500;
 
 /** Call this after the rest of the manager is constructed. */

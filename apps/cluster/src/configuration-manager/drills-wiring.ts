@@ -1,4 +1,4 @@
-/** The manager operations available to a drill. Each works as it does for an administrator. */
+/** Connects the drills to the rest of the manager. These are the operations available to a drill. Each works as it does for an administrator. */
 import { text } from "node:stream/consumers";
 import { isAlive as isProcessAlive, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { drillAction } from "../node-agent/requests/drill-helper.ts";
@@ -68,7 +68,6 @@ async function follow(manager: Manager, { node, drillId }: DrillLeft): ReturnTyp
 function drillToolsOf(manager: Manager): DrillTools {
   const { membership, regulator, clients, blocks, rejuvenation, degrees, applications, state } = manager;
   const actor = { name: "drill", role: "admin", via: "local" } as const;
-  const view = new ClusterView(manager);
   return {
     replaceServer: (name, entry, isLasting) => membership.replace(name, entry, isLasting),
     drain: (servers) => regulator.drain(servers),
@@ -86,7 +85,7 @@ function drillToolsOf(manager: Manager): DrillTools {
     currentVersion: () => applications.current,
     deploy: async (hash) => void (await applications.deploy({ hash, trialRequests: 0 }, actor)),
     rollBack: async () => void (await applications.rollBack(undefined, actor)),
-    status: () => view.status(),
+    status: () => new ClusterView(manager, manager.storedData.backups).status(),
     async onHost(server, action, input) {
       const node = membership.nodeOf(server);
       if (node === undefined) throw new Error(`there is no server named ${server}`);

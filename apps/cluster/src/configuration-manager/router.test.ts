@@ -1,11 +1,11 @@
 import { feedEventSchema } from "@redoubt/shared";
 import { beforeAll, describe, expect, it } from "vitest";
-import { MemoryFeed, recordingPort } from "../../fixtures/recording-port.ts";
-import { type Actor, AdministrationError, type QuarantineItem, type Role, roles, UnconfirmedOrder } from "./administration/index.ts";
+import { recordedApi, recordingPort } from "../../fixtures/recording-port.ts";
+import { type Actor, AdministrationError, type Role, roles, UnconfirmedOrder } from "./api/actor.ts";
 import { eventPermissions, maySeeEvent, permissions } from "./api/permissions.ts";
-import { decideRelease } from "./quarantine/release-policy.ts";
-import { administrationRouter } from "./router.ts";
 import type { ProcedureMeta } from "./api/trpc.ts";
+import { decideRelease } from "./quarantine/release-policy.ts";
+import type { QuarantineItem } from "./quarantine/types.ts";
 
 const requestId = "ab".repeat(32);
 const person = (role: Role, name = `${role}@example.org`): Actor => ({ name, role, via: "console" });
@@ -19,32 +19,38 @@ const answers = {
 };
 
 function callerFor(actor: Actor | null, recorded = recordingPort(answers)) {
-  return {
-    ...recorded,
-    caller: administrationRouter.createCaller({ actor, port: recorded.port, feed: new MemoryFeed() }),
-  };
+  const { router, audit } = recordedApi(recorded);
+  return { ...recorded, caller: router.createCaller({ actor, audit }) };
 }
 
-const procedures = Object.entries(administrationRouter._def.procedures) as unknown as [
+/** Building a router takes a while, so the tests that call every procedure share one. */
+const double = recordingPort(answers);
+const api = recordedApi(double);
+const subjectsFor = (actor: Actor | null) =>
+  api.router.createCaller({ actor, audit: api.audit }) as unknown as Record<
+    string,
+    Record<string, (input: unknown) => Promise<unknown>>
+  >;
+
+const procedures = Object.entries(api.router._def.procedures) as unknown as [
   string,
   { _def: { meta: ProcedureMeta | undefined; type: string } },
 ][];
 
 describe("authorisation", () => {
   it.each(procedures)(
-    "%s names its permission and refuses everybody without it before the port is asked",
+    "%s names its permission and refuses everybody without it before its subject is asked",
     async (path, procedure) => {
       const meta = procedure._def.meta;
       expect(meta?.permission).toBeDefined();
       const allowed: readonly Role[] = permissions[(meta as ProcedureMeta).permission];
       const [subject, verb] = path.split(".") as [string, string];
       for (const actor of [null, ...roles.filter((role) => !allowed.includes(role)).map((role) => person(role))]) {
-        const { caller, calls } = callerFor(actor);
-        const subjects = caller as unknown as Record<string, Record<string, (input: unknown) => Promise<unknown>>>;
-        await expect(subjects[subject]?.[verb]?.({})).rejects.toMatchObject({
+        double.calls.length = 0;
+        await expect(subjectsFor(actor)[subject]?.[verb]?.({})).rejects.toMatchObject({
           code: actor === null ? "UNAUTHORIZED" : "FORBIDDEN",
         });
-        expect(calls).toEqual([]);
+        expect(double.calls).toEqual([]);
       }
     },
   );
@@ -53,8 +59,7 @@ describe("authorisation", () => {
     const { permission } = procedure._def.meta as ProcedureMeta;
     const [subject, verb] = path.split(".") as [string, string];
     for (const role of permissions[permission]) {
-      const { caller } = callerFor(person(role));
-      const subjects = caller as unknown as Record<string, Record<string, (input: unknown) => Promise<unknown>>>;
+      const subjects = subjectsFor(person(role));
       // Without valid input, the call may fail after the permission check.
       const refused = await subjects[subject]?.[verb]?.({}).then(
         () => undefined,

@@ -1,11 +1,11 @@
 /** The process for one run of drills. The manager starts it on an audited command, and it reports over the channel and exits. */
-import type { DrillResult } from "../configuration-manager/administration/index.ts";
 import type { DrillAssignment } from "../configuration-manager/drill-control/drill-orders.ts";
-import { DRILLS, type Drill } from "./catalogue.ts";
+import type { DrillResult } from "../configuration-manager/drill-control/types.ts";
+import { type Drill, DRILLS } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
 import { ClientRelay } from "./hosts/client-relay.ts";
 import { runDrills } from "./runs/run-drills.ts";
-import { runServiceDrills, SERVICE_DRILLS, servesConduit } from "./runs/run-service-drills.ts";
+import { runServiceDrills, servesConduit, SERVICE_DRILLS } from "./runs/run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
 
 const REASON_MAX = 1_000;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ManagerChannel } from "./channel.ts";
+import type { SeenRequest } from "./load/lanes.ts";
 import type { DrillTraffic } from "./load/traffic.ts";
-import type { SeenRequest } from "./results/report.ts";
 import { Stage } from "./stage.ts";
 
 const request = (requestId: string, startedAt: number, answeredAt: number): SeenRequest => ({

@@ -1,9 +1,8 @@
 /** State shared by the drills of a run, which run one at a time: the channel to the manager and the bystanders. */
-import type { DrillServer, DrillStatus, ManagerChannel } from "./channel.ts";
-import { serversOf, until } from "./channel.ts";
+import { type DrillServer, type DrillStatus, type ManagerChannel, serversOf, until } from "./channel.ts";
 import { Hosts } from "./hosts/hosts.ts";
+import type { SeenRequest } from "./load/lanes.ts";
 import type { DrillTraffic } from "./load/traffic.ts";
-import type { SeenRequest } from "./results/report.ts";
 
 export const LEASE_HOLDER = "lease holder";
 

@@ -14,7 +14,7 @@ import {
   readProcessRecord,
   stop,
 } from "../adapters/supervisor/index.ts";
-import type { ServerAge } from "../configuration-manager/overview/types.ts";
+import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
 import { agentStart } from "../node-agent/agent-start.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";

@@ -1,6 +1,7 @@
 /** The launcher's calls to the configuration manager of a running cluster. */
 import { readFileSync } from "node:fs";
-import type { ClusterStatus, ServerAge } from "../configuration-manager/overview/types.ts";
+import type { ClusterStatus } from "../configuration-manager/overview/types.ts";
+import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";

@@ -2,17 +2,18 @@
 import type { NewDelivery } from "@redoubt/database";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startXmppServer } from "../../../../../tooling/test/xmpp-server.mjs";
-import { MemoryFeed, recordingPort } from "../../../fixtures/recording-port.ts";
+import { recordingPort } from "../../../fixtures/recording-port.ts";
 import { hasAlertmanager, startAlertmanager } from "../../adapters/testing/debian-alertmanager.ts";
 import { openHttpReceiver } from "../../adapters/testing/http-receiver.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
-import type { Actor, NewSubscription } from "../administration/index.ts";
-import { administrationRouter } from "../router.ts";
-import type { AdministrationPort } from "../administration-port/port.ts";
+import type { Actor } from "../api/actor.ts";
+import { router } from "../api/trpc.ts";
+import { Incidents } from "../incidents/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import { Alerts } from "./alerts.ts";
-import { Incidents } from "../incidents/incidents.ts";
+import { subscriptionProcedures } from "./procedures.ts";
+import type { NewSubscription } from "./types.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const cleanUps: (() => unknown)[] = [];
@@ -94,10 +95,8 @@ async function openWebhook() {
   return Object.assign(hook, { url: receiver.url });
 }
 
-const callerFor = (actor: Actor) => {
-  const port = { audit: recordingPort().port.audit, alerts } as AdministrationPort;
-  return administrationRouter.createCaller({ actor, port, feed: new MemoryFeed() }).subscriptions;
-};
+const callerFor = (actor: Actor) =>
+  router(subscriptionProcedures(alerts)).createCaller({ actor, audit: recordingPort().port.audit });
 
 test.each(["mattermost", "webhook", "alertmanager"] as const)(
   "a 404 from a restarting %s is retried",

@@ -11,14 +11,14 @@ import {
   type WebhookOutcome,
 } from "../../adapters/webhook/index.ts";
 import type { XmppAnswer, XmppBounce } from "../../adapters/xmpp/index.ts";
-import type { Senders } from "../administration/index.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { AlertContent } from "./alert-deliverer.ts";
-import { unsubscribeHeaders, unsubscribeUrl } from "./unsubscribe.ts";
-import { AlertmanagerSender } from "./alertmanager-sender.ts";
 import { MailServer } from "../senders/mail-server.ts";
 import { SmsSender } from "../senders/sms-sender.ts";
+import type { Senders } from "../senders/types.ts";
 import { XmppSender } from "../senders/xmpp-sender.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { AlertContent } from "./alert-deliverer.ts";
+import { AlertmanagerSender } from "./alertmanager-sender.ts";
+import { unsubscribeHeaders, unsubscribeUrl } from "./unsubscribe.ts";
 
 export interface AlertSenderParts {
   readonly database: ManagerDatabase;

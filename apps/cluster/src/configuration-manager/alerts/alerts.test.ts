@@ -4,11 +4,11 @@ import type { AddressInfo } from "node:net";
 import type { FeedEventKind, FeedFact } from "@redoubt/shared";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { waitUntil } from "../../adapters/testing/wait.ts";
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
+import { Incidents } from "../incidents/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { retryDelayMs } from "./alert-deliverer.ts";
 import { Alerts } from "./alerts.ts";
-import { Incidents } from "../incidents/incidents.ts";
 import { DeadChannels } from "./dead-channels.ts";
 import { unsubscribeUrl } from "./unsubscribe.ts";
 

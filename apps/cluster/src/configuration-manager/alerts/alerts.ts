@@ -7,27 +7,21 @@ import type { AlertSubscription, ManagerOpening } from "@redoubt/database";
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { deriveWebhookKey, shownAddress } from "../../adapters/webhook/index.ts";
-import {
-  type Actor,
-  AdministrationError,
-  alertChannels,
-  type Delivery,
-  type NewSubscription,
-  type Subscription,
-} from "../administration/index.ts";
-import { type AuditLog, audited } from "../audit/audit.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
+import { audited } from "../audit/audit.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import { hasSeveralMachines, type LayoutParts } from "../placement/layout.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
 import { AlertResender } from "./alert-resender.ts";
-import { DirectAlerts } from "./direct-alerts.ts";
-import type { Incidents } from "../incidents/incidents.ts";
-import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
 import { type AlertSenderParts, AlertSenders } from "./alert-senders.ts";
 import { Answers } from "./answers.ts";
 import { DeadChannels } from "./dead-channels.ts";
+import { DirectAlerts } from "./direct-alerts.ts";
+import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
 import { Silences } from "./silences.ts";
+import { alertChannels, type Delivery, type NewSubscription, type Subscription } from "./types.ts";
 import { isUnsubscribeToken } from "./unsubscribe.ts";
 
 const SUBSCRIPTIONS_MAX = 1_000;
@@ -135,7 +129,7 @@ export class Alerts {
   }
 
   /** Unsubscribes by a message's link, without a login. Audited first. Refuses an invalid link. */
-  async unsubscribe(link: { subscriptionId: string; token: string }, audit: AuditLog): Promise<void> {
+  async unsubscribe(link: { subscriptionId: string; token: string }, audit: AuditTrail): Promise<void> {
     const { owner, address } = await this.holderOf(link);
     const actor = { name: owner, role: "viewer", via: "console" } as const;
     const detail = JSON.stringify({ by: "the link of a message" });

@@ -3,7 +3,7 @@
  * by a code, so it acts as the subscriber, with that user's current role. Unknown senders and messages that are not
  * commands get no response, because programs also reply to messages.
  */
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 
 const ORDER = /^\s*ack\b\s*(.*?)[\s.!]*$/i;

@@ -6,14 +6,10 @@ import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
 import type { IncidentGroup } from "@redoubt/protocol";
 import { z } from "zod";
-import {
-  type Actor,
-  AdministrationError,
-  type MaintenanceWindow,
-  type NewMaintenanceWindow,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { TimedSetting } from "../storage/timed-setting.ts";
+import type { MaintenanceWindow, NewMaintenanceWindow } from "./types.ts";
 
 const schema = z.object({
   windowId: z.string(),

@@ -3,14 +3,15 @@ import { type FeedEventKind, feedEventSchema, feedSeveritySchema } from "@redoub
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
 import { mailboxOf, mailboxSchema } from "../../adapters/mail/index.ts";
-import { addressProblem, MESSENGERS, type Messenger, shownAddress } from "../../adapters/webhook/index.ts";
+import { addressProblem, type Messenger, MESSENGERS, shownAddress } from "../../adapters/webhook/index.ts";
 import { xmppAddress } from "../../adapters/xmpp/index.ts";
-import type { AdministrationPort } from "../administration-port/port.ts";
-import type { Actor } from "../api/actor.ts";
-import type { Subscription } from "./types.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
 import { identifierInput, limitInput, nameInput, reasonInput } from "../api/inputs.ts";
 import { isAllowed } from "../api/permissions.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { queryOf, type Route } from "../api/server.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Alerts } from "./alerts.ts";
+import type { Subscription } from "./types.ts";
 
 const eventKinds: ReadonlySet<string> = new Set(feedEventSchema.options.map((option) => option.shape.kind.value));
 const kindInput = z.custom<FeedEventKind>(
@@ -72,55 +73,49 @@ function ownerSeenBy(actor: Actor): string | null {
 }
 
 /** Refuses as "not found", so that nobody learns which subscriptions others have. */
-async function requireOwn(port: AdministrationPort, actor: Actor, subscriptionId: string): Promise<Subscription> {
-  const visible = await port.alerts.list(ownerSeenBy(actor));
+async function requireOwn(alerts: Alerts, actor: Actor, subscriptionId: string): Promise<Subscription> {
+  const visible = await alerts.list(ownerSeenBy(actor));
   const found = visible.find((subscription) => subscription.subscriptionId === subscriptionId);
   if (!found) throw new TRPCError({ code: "NOT_FOUND", message: "subscriptionId: no such subscription" });
   return found;
 }
 
-async function update(
-  port: AdministrationPort,
-  actor: Actor,
-  input: z.infer<typeof updateInput>,
-): Promise<Subscription> {
-  const before = await requireOwn(port, actor, input.subscriptionId);
+async function update(alerts: Alerts, actor: Actor, input: z.infer<typeof updateInput>): Promise<Subscription> {
+  const before = await requireOwn(alerts, actor, input.subscriptionId);
   const { minimumSeverity = before.minimumSeverity, kinds = before.kinds, afterMinutes = before.afterMinutes } = input;
   const filter = { minimumSeverity, kinds, afterMinutes };
-  if (input.address === undefined) return port.alerts.update(input.subscriptionId, filter);
+  if (input.address === undefined) return alerts.update(input.subscriptionId, filter);
   // A verified address acts for its owner when it acknowledges an incident.
   if (before.owner !== actor.name)
     throw new TRPCError({ code: "FORBIDDEN", message: "Only the owner of a subscription can change its address." });
   const request = addInput.safeParse({ ...filter, channel: before.channel, address: input.address });
   if (!request.success) throw new TRPCError({ code: "BAD_REQUEST", cause: request.error });
-  return port.alerts.replace(input.subscriptionId, request.data, actor);
+  return alerts.replace(input.subscriptionId, request.data, actor);
 }
 
 const ofOne = (input: { subscriptionId: string }) => ({ subject: input.subscriptionId });
 
-export const subscriptionProcedures = router({
-  list: read("subscription.own").query(({ ctx }) => ctx.port.alerts.list(ownerSeenBy(ctx.actor))),
+export const subscriptionProcedures = (alerts: Alerts) => ({
+  list: read("subscription.own").query(({ ctx }) => alerts.list(ownerSeenBy(ctx.actor))),
   add: change("subscription.own", addInput, ({ channel, address: told }) => ({
     subject: shownAddress(channel, told),
-  })).mutation(({ ctx, input }) => ctx.port.alerts.add(input, ctx.actor)),
-  update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) =>
-    update(ctx.port, ctx.actor, input),
-  ),
+  })).mutation(({ ctx, input }) => alerts.add(input, ctx.actor)),
+  update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) => update(alerts, ctx.actor, input)),
   verify: change("subscription.own", verifyInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(ctx.port, ctx.actor, input.subscriptionId);
-    return ctx.port.alerts.verify(input);
+    await requireOwn(alerts, ctx.actor, input.subscriptionId);
+    return alerts.verify(input);
   }),
   remove: change("subscription.own", oneInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(ctx.port, ctx.actor, input.subscriptionId);
-    return ctx.port.alerts.remove(input.subscriptionId);
+    await requireOwn(alerts, ctx.actor, input.subscriptionId);
+    return alerts.remove(input.subscriptionId);
   }),
   testSend: change("subscription.own", oneInput, ofOne).mutation(async ({ ctx, input }) => {
-    await requireOwn(ctx.port, ctx.actor, input.subscriptionId);
-    return ctx.port.alerts.testSend(input.subscriptionId);
+    await requireOwn(alerts, ctx.actor, input.subscriptionId);
+    return alerts.testSend(input.subscriptionId);
   }),
   deliveries: read("subscription.own")
     .input(z.object({ limit: limitInput }))
-    .query(({ ctx, input }) => ctx.port.alerts.deliveries(ownerSeenBy(ctx.actor), input.limit)),
+    .query(({ ctx, input }) => alerts.deliveries(ownerSeenBy(ctx.actor), input.limit)),
 });
 
 const MINUTE_MS = 60_000;
@@ -133,15 +128,15 @@ const silenceInput = z.object({
   forMs: z.int().min(MINUTE_MS, "expected at least a minute").max(SILENCE_MAX_MS, "expected at most 30 days"),
 });
 
-export const silenceProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.alerts.silences.list()),
+export const silenceProcedures = (alerts: Alerts) => ({
+  list: read("metadata.read").query(() => alerts.silences.list()),
   add: change("alert.silence", silenceInput, ({ about, reason }) => ({
     subject: about ?? "everything",
     reason,
-  })).mutation(({ ctx, input }) => ctx.port.alerts.silences.add(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => alerts.silences.add(input, ctx.actor)),
   end: change("alert.silence", z.object({ silenceId: identifierInput }), ({ silenceId }) => ({
     subject: silenceId,
-  })).mutation(({ ctx, input }) => ctx.port.alerts.endSilence(input.silenceId, ctx.actor)),
+  })).mutation(({ ctx, input }) => alerts.endSilence(input.silenceId, ctx.actor)),
 });
 
 const time = z.iso
@@ -160,12 +155,31 @@ const windowInput = z
     error: "expected at most 30 days",
   });
 
-export const maintenanceProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.alerts.maintenance.list()),
+export const maintenanceProcedures = (alerts: Alerts) => ({
+  list: read("metadata.read").query(() => alerts.maintenance.list()),
   add: change("alert.silence", windowInput, ({ node, reason }) => ({ subject: node, reason })).mutation(
-    ({ ctx, input }) => ctx.port.alerts.maintenance.add(input, ctx.actor),
+    ({ ctx, input }) => alerts.maintenance.add(input, ctx.actor),
   ),
   end: change("alert.silence", z.object({ windowId: identifierInput }), ({ windowId }) => ({
     subject: windowId,
-  })).mutation(({ ctx, input }) => ctx.port.alerts.endMaintenance(input.windowId, ctx.actor)),
+  })).mutation(({ ctx, input }) => alerts.endMaintenance(input.windowId, ctx.actor)),
+});
+
+/** One-click unsubscribe (RFC 8058): the only change that needs no login, just the link from a message. */
+export const unsubscribeRoute = (alerts: Alerts, audit: AuditTrail): Route => ({
+  path: "/unsubscribe",
+  method: "POST",
+  async serve(request, response) {
+    request.resume();
+    const query = queryOf(request);
+    try {
+      const link = { subscriptionId: query.get("subscription") ?? "", token: query.get("token") ?? "" };
+      await alerts.unsubscribe(link, audit);
+      response.writeHead(200).end('{"unsubscribed":true}');
+    } catch (error) {
+      const isKnown = error instanceof AdministrationError;
+      const status = isKnown && error.code === "not-found" ? 404 : 503;
+      response.writeHead(status).end(JSON.stringify({ error: isKnown ? error.message : "Try again in a moment." }));
+    }
+  },
 });

@@ -3,11 +3,11 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Actor } from "../administration/index.ts";
-import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
-import { Answers } from "./answers.ts";
+import type { Actor } from "../api/actor.ts";
 import { ConsoleAddress } from "../senders/console-address.ts";
 import { MailServer } from "../senders/mail-server.ts";
+import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
+import { Answers } from "./answers.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const LOCAL = "http://127.0.0.1:1";

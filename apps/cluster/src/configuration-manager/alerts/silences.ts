@@ -3,9 +3,10 @@ import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
 import type { Finding } from "@redoubt/protocol";
 import { z } from "zod";
-import { type Actor, AdministrationError, type NewSilence, type Silence } from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { TimedSetting } from "../storage/timed-setting.ts";
+import type { NewSilence, Silence } from "./types.ts";
 
 const schema = z.object({
   silenceId: z.string(),

@@ -71,3 +71,16 @@ export interface AuditRecord {
   /** When it happened, if that was before it could be recorded. */
   at?: Date;
 }
+
+/** Distinguishes an API token from the other bearer tokens, and lets secret scanners find it. */
+export const API_TOKEN_PREFIX = "rat_";
+
+/** An entry whose action is under way. */
+export interface OpenEntry {
+  /** Never rejects: an outcome that cannot be written stays unknown, and the caller still gets the action's answer. */
+  finish(ending: AuditEnding): Promise<void>;
+}
+
+export interface AuditTrail {
+  append(record: AuditRecord): Promise<OpenEntry>;
+}

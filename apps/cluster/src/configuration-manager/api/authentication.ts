@@ -4,10 +4,9 @@
  * console's public keys and cannot be issued here. Cookies are ignored, so a browser has no ambient authority.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey, jwtVerify } from "jose";
+import { createLocalJWKSet, errors, type JSONWebKeySet, jwtVerify, type JWTVerifyGetKey } from "jose";
 import { z } from "zod";
-import { type Actor, roles } from "./actor.ts";
-import { API_TOKEN_PREFIX } from "../tokens/types.ts";
+import { type Actor, API_TOKEN_PREFIX, roles } from "./actor.ts";
 import type { SessionDirectory } from "./feed.ts";
 
 /** Public keys that verify session tokens. Refetched for an unknown key ID, at most every few seconds. */

@@ -1,5 +1,5 @@
 /** Input schemas shared by several procedures. Messages state what was expected, because users see them. */
-import { feedComponentSchema, type RequestId } from "@redoubt/shared";
+import { feedComponentSchema, nodeNameProblem, type RequestId } from "@redoubt/shared";
 import { z } from "zod";
 
 export const requestIdInput = z
@@ -20,3 +20,7 @@ export const objectInput = z
   .regex(/^\$?[a-z][a-z0-9-]*\/.+$/, "expected an object name of the form type/key, such as account/1");
 export const limitInput = z.int().min(1).max(500, "expected at most 500").default(100);
 export const hashInput = z.string().regex(/^[0-9a-f]{64}$/, "expected the content address of a bundle, 64 hex digits");
+export const nodeNameInput = z.string().superRefine((text, context) => {
+  const problem = nodeNameProblem(text);
+  if (problem !== undefined) context.addIssue(problem);
+});

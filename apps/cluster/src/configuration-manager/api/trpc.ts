@@ -5,24 +5,22 @@
  * The outcome is added to the entry before the caller gets the answer.
  */
 import { initTRPC, TRPCError } from "@trpc/server";
-import superjson from "superjson";
 import { ZodError, type ZodType } from "zod";
-import type { AdministrationPort } from "../administration-port/port.ts";
 import {
   type Actor,
   AdministrationError,
   type AdministrationErrorCode,
   type AuditEnding,
+  type AuditTrail,
   endingOf,
 } from "./actor.ts";
-import type { EventFeed } from "./feed.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
+import superjson from "superjson";
 
 export interface AdministrationContext {
   /** Null if the caller presented no valid token. */
   actor: Actor | null;
-  port: AdministrationPort;
-  feed: EventFeed;
+  audit: AuditTrail;
 }
 
 export interface ProcedureMeta {
@@ -139,20 +137,15 @@ function endingOfAnswer(answer: unknown): AuditEnding {
 export function change<Schema extends ZodType>(
   permission: Permission,
   schema: Schema,
-  describeChange: (input: Schema["_output"], port: AdministrationPort) => Described | Promise<Described>,
+  describeChange: (input: Schema["_output"]) => Described | Promise<Described>,
 ) {
   return guarded
     .meta({ permission, audited: true })
     .input(schema)
     .use(async ({ ctx, input, path, next }) => {
-      const {
-        action = path,
-        subject,
-        reason = null,
-        summary,
-      } = await describeChange(input as Schema["_output"], ctx.port);
+      const { action = path, subject, reason = null, summary } = await describeChange(input as Schema["_output"]);
       const detail = JSON.stringify(input, hideSecrets).slice(0, detailLengthMax);
-      const entry = await ctx.port.audit.append({ actor: ctx.actor, action, subject, reason, detail, summary });
+      const entry = await ctx.audit.append({ actor: ctx.actor, action, subject, reason, detail, summary });
       let finalSummary = summary;
       const summarise = (text: string): void => {
         finalSummary = text;

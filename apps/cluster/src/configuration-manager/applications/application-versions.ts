@@ -10,19 +10,12 @@ import { join } from "node:path";
 import { compareContracts } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import { z } from "zod";
-import { type LoadedApplication, loadApplication } from "../../applications/load-application.ts";
+import { loadApplication, type LoadedApplication } from "../../applications/load-application.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type ApplicationCheck,
-  type ApplicationsStatus,
-  type ApplicationVersion,
-  type RollbackOffer,
-} from "../administration/index.ts";
-import type { Registry } from "../membership/registry.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -35,6 +28,7 @@ import {
   otherBundles,
 } from "./describe.ts";
 import { loadedBy, pause, untilLoaded } from "./loading.ts";
+import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, RollbackOffer } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
 
 const SETTING = "applications";

@@ -2,17 +2,11 @@
 import { existsSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type ContractJson, compareContracts, type OperationContract } from "@redoubt/application";
+import { compareContracts, type ContractJson, type OperationContract } from "@redoubt/application";
 import { BREAKER_PRINCIPALS } from "@redoubt/protocol";
 import type { ToConfigurationManager } from "@redoubt/shared";
-import { type LoadedApplication, loadApplication } from "../../applications/load-application.ts";
-import type {
-  ApplicationBundle,
-  ApplicationObject,
-  BreakerState,
-  OperationStrength,
-  RollbackOffer,
-} from "../administration/index.ts";
+import { loadApplication, type LoadedApplication } from "../../applications/load-application.ts";
+import type { ApplicationBundle, ApplicationObject, BreakerState, OperationStrength, RollbackOffer } from "./types.ts";
 
 export type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 

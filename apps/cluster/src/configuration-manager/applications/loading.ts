@@ -1,8 +1,8 @@
 /** Finds out which servers have loaded an application version. */
 import type { ServerName } from "@redoubt/shared";
-import { AdministrationError } from "../administration/index.ts";
-import type { Registry } from "../membership/registry.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Registry } from "../membership/registry.ts";
 
 const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;

@@ -7,8 +7,10 @@ import { buffer } from "node:stream/consumers";
 import type { Logger } from "pino";
 import { isIntactBundle, PACKED_BYTES_MAX, unpackBundle } from "../../applications/packed-bundle.ts";
 import { stageBundle, stagedBundlePath } from "../../node-agent/requests/stage-bundle.ts";
-import type { Manager } from "../manager.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { Agents } from "../nodes/agents.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
 
 /** Hosts that are asked at the same time. */
 const GROUP_SIZE = 4;
@@ -22,7 +24,14 @@ interface BundleSources {
   readonly log: Pick<Logger, "info" | "error">;
 }
 
-export function bundleSourcesOf({ server, nodes, registry, agents }: Manager): BundleSources {
+interface HostParts {
+  readonly server: ServerProcess;
+  readonly nodes: NodeRecords;
+  readonly registry: Registry;
+  readonly agents: Agents;
+}
+
+export function bundleSourcesOf({ server, nodes, registry, agents }: HostParts): BundleSources {
   const others = nodes.all.map(({ name }) => name).filter((name) => !nodes.isHere(name));
   const heardAt = (name: string): number => registry.node(name)?.lastReportAt ?? 0;
   const recentFirst = others.sort((one, other) => heardAt(other) - heardAt(one));

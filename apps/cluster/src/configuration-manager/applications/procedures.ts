@@ -2,11 +2,17 @@
 import { z } from "zod";
 import { PACKED_BYTES_MAX } from "../../applications/packed-bundle.ts";
 import { hashInput, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { ApplicationVersions } from "./application-versions.ts";
 
 const TRIAL_REQUESTS_DEFAULT = 1_000;
 /** Characters of base64. */
-export const UPLOAD_LENGTH_MAX = Math.ceil(PACKED_BYTES_MAX / 3) * 4;
+const UPLOAD_LENGTH_MAX = Math.ceil(PACKED_BYTES_MAX / 3) * 4;
+export const bundleUpload = {
+  procedure: "applications.upload",
+  permission: "application.deploy",
+  lengthMax: UPLOAD_LENGTH_MAX,
+} as const;
 
 const uploadInput = z.object({
   hash: hashInput,
@@ -29,32 +35,32 @@ const rollbackInput = z.object({
   reason: reasonInput,
 });
 
-export const applicationProcedures = router({
-  status: read("metadata.read").query(({ ctx }) => ctx.port.applications.overview()),
+export const applicationProcedures = (applications: ApplicationVersions) => ({
+  status: read("metadata.read").query(() => applications.overview()),
   /** Stores a bundle, so that the other procedures can name it by its hash. None of its code runs yet. */
   upload: change("application.deploy", uploadInput, ({ hash }) => ({
     subject: hash,
     summary: `Upload the application bundle ${hash.slice(0, 12)}`,
-  })).mutation(({ ctx, input }) => ctx.port.applications.upload(input.hash, input.content)),
+  })).mutation(({ input }) => applications.upload(input.hash, input.content)),
   check: read("metadata.read")
     .input(z.object({ hash: hashInput }))
-    .query(({ ctx, input }) => ctx.port.applications.check(input.hash)),
+    .query(({ input }) => applications.check(input.hash)),
   deploy: change("application.deploy", deployInput, ({ hash, reason }) => ({ subject: hash, reason })).mutation(
-    ({ ctx, input }) => ctx.port.applications.deploy(input, ctx.actor),
+    ({ ctx, input }) => applications.deploy(input, ctx.actor),
   ),
   /** Servers run the candidate's acceptance tests as trusted code, so loading one needs the permission to deploy. */
   loadCandidate: change("application.deploy", deployInput.omit({ trialRequests: true }), ({ hash, reason }) => ({
     subject: hash,
     reason,
     summary: `Load application version ${hash.slice(0, 12)} as the candidate`,
-  })).mutation(({ ctx, input }) => ctx.port.applications.loadCandidate(input.hash, ctx.actor)),
+  })).mutation(({ ctx, input }) => applications.loadCandidate(input.hash, ctx.actor)),
   unloadCandidate: change("application.deploy", z.object({ reason: reasonInput }), ({ reason }) => ({
     subject: "candidate",
     reason,
     summary: "Unload the candidate version of the application",
-  })).mutation(({ ctx }) => ctx.port.applications.unloadCandidate(ctx.actor)),
+  })).mutation(({ ctx }) => applications.unloadCandidate(ctx.actor)),
   rollback: change("application.rollback", rollbackInput, ({ to, reason }) => ({
     subject: to ?? "previous version",
     reason,
-  })).mutation(({ ctx, input }) => ctx.port.applications.rollBack(input.to, ctx.actor)),
+  })).mutation(({ ctx, input }) => applications.rollBack(input.to, ctx.actor)),
 });

@@ -1,6 +1,6 @@
 /** Receives the bundles that `redoubt app` uploads. */
 import { InvalidBundle, unpackBundle } from "../../applications/packed-bundle.ts";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 
 /** @param content the packed bundle in base64 */
 export async function storeUpload(folder: string, hash: string, content: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Formats audit entries as CSV. Pure. */
-import type { AuditEntry } from "../administration/index.ts";
+import type { AuditEntry } from "./types.ts";
 
 const columns = [
   ...["number", "at", "actor", "role", "via", "action", "subject", "reason", "detail", "previousHash", "hash"],

@@ -6,8 +6,7 @@
 import { createHmac } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { openEvidenceSigner, openEvidenceVerifier } from "../../adapters/certificates/index.ts";
-import type { SignedAuditHead } from "../administration/index.ts";
-import { signedHeadSchema } from "../administration/schemas.ts";
+import { type SignedAuditHead, signedHeadSchema } from "./types.ts";
 
 export interface AuditHeadParts {
   readonly file: string;

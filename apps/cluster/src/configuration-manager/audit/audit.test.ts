@@ -1,9 +1,9 @@
 import { generateKeyPairSync } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
-import { AuditLog, audited } from "./audit.ts";
+import { audited, AuditLog } from "./audit.ts";
 import { AuditHead } from "./audit-head.ts";
 
 let manager: TestDatabase;

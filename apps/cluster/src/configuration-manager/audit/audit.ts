@@ -3,35 +3,27 @@ import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@re
 import {
   AdministrationError,
   type AuditEnding,
-  type AuditEntry,
-  type AuditExport,
-  type AuditFilter,
-  type AuditPage,
-  type AuditRecord,
-  type AuditVerification,
   auditOutcomes,
+  type AuditRecord,
+  type AuditTrail,
   endingOf,
-  type SignedAuditHead,
-} from "../administration/index.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+  type OpenEntry,
+} from "../api/actor.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
 import { csvOf } from "./audit-export.ts";
 import type { AuditHead } from "./audit-head.ts";
 import { summaryOf } from "./audit-summary.ts";
+import type { AuditEntry, AuditExport, AuditFilter, AuditPage, AuditVerification, SignedAuditHead } from "./types.ts";
 
 const DAMAGED_HEAD =
   "audit-head.json in the data folder was changed or damaged; verify against a copy of it, then remove it";
 const EXPORTED_MAX = 100_000;
 const EXPORT_PAGE = 1_000;
 
-/** An entry whose action is under way. */
-export interface OpenEntry {
-  /** Never rejects: an outcome that cannot be written stays unknown, and the caller still gets the action's answer. */
-  finish(ending: AuditEnding): Promise<void>;
-}
-
 /** For an action that no procedure audits: records it, runs it, and records how it ended. */
 export async function audited<Answer>(
-  log: Pick<AuditLog, "append">,
+  log: AuditTrail,
   record: AuditRecord,
   act: () => Promise<Answer>,
 ): Promise<Answer> {
@@ -46,13 +38,18 @@ export async function audited<Answer>(
   }
 }
 
+interface AuditParts {
+  readonly database: ManagerDatabase;
+  readonly feed: ManagerFeed;
+}
+
 export class AuditLog {
-  readonly #parts: Pick<PortParts, "database" | "feed">;
+  readonly #parts: AuditParts;
 
   readonly #head: AuditHead;
   #signing: Promise<void> = Promise.resolve();
 
-  constructor(parts: Pick<PortParts, "database" | "feed">, head: AuditHead) {
+  constructor(parts: AuditParts, head: AuditHead) {
     this.#parts = parts;
     this.#head = head;
   }

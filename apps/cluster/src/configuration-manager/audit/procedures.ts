@@ -2,8 +2,9 @@
 import { z } from "zod";
 import { auditOutcomes } from "../api/actor.ts";
 import { limitInput } from "../api/inputs.ts";
-import { signedHeadSchema } from "../administration/schemas.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { AuditLog } from "./audit.ts";
+import { signedHeadSchema } from "./types.ts";
 
 const wordInput = z.string().trim().min(1).max(200, "expected at most 200 characters").optional();
 const timeInput = z.iso.datetime({ offset: true, error: "expected a time with its zone" }).optional();
@@ -18,14 +19,14 @@ const filter = {
 const exportInput = z.object({ format: z.enum(["csv", "json"]), ...filter });
 const verifyInput = z.object({ head: signedHeadSchema.optional() }).optional();
 
-export const auditProcedures = router({
+export const auditProcedures = (audit: AuditLog) => ({
   list: read("audit.read")
     .input(z.object({ limit: limitInput, before: z.int().positive().optional(), ...filter }))
-    .query(({ ctx, input }) => ctx.port.audit.list(input)),
+    .query(({ input }) => audit.list(input)),
   export: change("audit.read", exportInput, ({ format }) => ({ subject: `audit log as ${format}` })).mutation(
-    ({ ctx, input }) => ctx.port.audit.export(input),
+    ({ input }) => audit.export(input),
   ),
   verify: read("audit.read")
     .input(verifyInput)
-    .mutation(({ ctx, input }) => ctx.port.audit.verify(input?.head)),
+    .mutation(({ input }) => audit.verify(input?.head)),
 });

@@ -1,6 +1,6 @@
 import type { BacktestedRequest } from "@redoubt/shared";
 import { expect, test } from "vitest";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { Backtests, type ReadInputs } from "./backtests.ts";
 
 const requestsAt = (times: readonly number[]): BacktestedRequest[] =>

@@ -5,7 +5,8 @@
 import { randomUUID } from "node:crypto";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { BacktestedRequest, InputPage } from "@redoubt/shared";
-import { AdministrationError, type Backtest, type BacktestTally } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
+import type { Backtest, BacktestTally } from "./types.ts";
 
 /** Backtests that run at once. @limit Screening rules */
 const BACKTESTS_RUNNING_MAX = 2;

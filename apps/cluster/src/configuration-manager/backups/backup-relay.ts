@@ -5,10 +5,17 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { RunRecord } from "../../archive/backup-records.ts";
 import { messageOf } from "../../archive/file-errors.ts";
-import { AGENT_OPERATIONS, handOverRun, readMemory, relayedCallSchema } from "../../archive/host-operations.ts";
+import {
+  AGENT_OPERATIONS,
+  BACKUP_CALLS_PATH,
+  handOverRun,
+  readMemory,
+  relayedCallSchema,
+} from "../../archive/host-operations.ts";
 import type { Calls } from "../../runtime/calls/calls.ts";
 import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
 import type { Actor } from "../api/actor.ts";
+import type { Route } from "../api/server.ts";
 
 const REQUEST_BYTES_MAX = 256 * 1024;
 
@@ -58,3 +65,9 @@ export async function relayBackupCall(
     refuse(502, messageOf(error));
   }
 }
+
+export const backupRoute = (relay: BackupRelay): Route => ({
+  path: BACKUP_CALLS_PATH,
+  serve: async (request, response, caller) =>
+    relayBackupCall(await caller().catch(() => null), request, response, relay),
+});

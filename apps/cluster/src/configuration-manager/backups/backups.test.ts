@@ -6,8 +6,8 @@ import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/
 import { Metrics } from "../../adapters/metrics/index.ts";
 import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
-import { type BackupSchedule, type RunRecord, readBackupState, writeRunRecord } from "../../archive/backup-records.ts";
-import type { Actor, AuditEnding, AuditRecord } from "../administration/index.ts";
+import { type BackupSchedule, readBackupState, type RunRecord, writeRunRecord } from "../../archive/backup-records.ts";
+import type { Actor, AuditEnding, AuditRecord } from "../api/actor.ts";
 import { addBackupMetrics } from "./backup-metrics.ts";
 import type { ScheduledRequest } from "./backup-process.ts";
 import { Backups } from "./backups.ts";

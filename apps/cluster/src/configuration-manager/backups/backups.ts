@@ -17,10 +17,10 @@ import {
   type FinishedRun,
   finishedRun,
   parseRunRecord,
-  type RunRecord,
-  type RunResult,
   readBackupState,
   runFile,
+  type RunRecord,
+  type RunResult,
   writeBackupState,
   writeRunRecord,
 } from "../../archive/backup-records.ts";
@@ -29,17 +29,11 @@ import { RefusedError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { inStep } from "../../runtime/in-step.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type AuditRecord,
-  type BackupStatus,
-  type BackupSummary,
-} from "../administration/index.ts";
-import type { AuditLog } from "../audit/audit.ts";
+import { type Actor, AdministrationError, type AuditRecord, type AuditTrail } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import { runBackupProcess } from "./backup-process.ts";
 import { isOverdue, nextStartAt } from "./due-times.ts";
+import type { BackupStatus, BackupSummary } from "./types.ts";
 
 const POLL_MS = 1_000;
 const HISTORY_MAX = 20;
@@ -56,7 +50,7 @@ export interface BackupParts {
   readonly runProcess?: typeof runBackupProcess;
 }
 
-type Audit = Pick<AuditLog, "append">;
+type Audit = AuditTrail;
 type Run = Omit<RunRecord, "process">;
 
 const failure = (error: string): RunResult => ({

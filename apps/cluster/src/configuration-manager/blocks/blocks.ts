@@ -15,20 +15,12 @@ import {
   type ReviewDecision,
 } from "@redoubt/shared";
 import { z } from "zod";
-import {
-  type Actor,
-  AdministrationError,
-  type AllowedSender,
-  type Block,
-  type BlockedHost,
-  type Blocks as BlocksShown,
-  type DecisionPreview,
-  type SenderName,
-  type Unblocked,
-} from "../administration/index.ts";
-import { describeEffects } from "../quarantine/review-sentences.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
+import { describeEffects } from "../quarantine/review-sentences.ts";
+import type { DecisionPreview } from "../quarantine/types.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import type { AllowedSender, Block, BlockedHost, Blocks as BlocksShown, SenderName, Unblocked } from "./types.ts";
 
 const SETTING = "screening.allowed";
 const ALLOWED_MAX = 200;

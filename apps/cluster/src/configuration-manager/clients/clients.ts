@@ -8,11 +8,12 @@ import type { ManagerOpening } from "@redoubt/database";
 import type { Digest } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { z } from "zod";
-import { type Actor, AdministrationError, type ClientAccount } from "../administration/index.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Blocks } from "../blocks/blocks.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { replaceDefaultKey } from "./default-key-file.ts";
+import type { ClientAccount } from "./types.ts";
 
 /** The longest delay that a Node.js timer supports. */
 const TIMER_MAX_MS = 2 ** 31 - 1;

@@ -1,6 +1,7 @@
 /** Clients of the protected service: their keys are shown once, in the answer of `add` and `rotate`. */
 import { z } from "zod";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Clients } from "./clients.ts";
 
 const clientName = z
   .string()
@@ -11,15 +12,15 @@ const KEEP_SECONDS_MAX = 30 * 86_400;
 const rotateInput = z.object({ client: clientName, keepSeconds: z.int().min(0).max(KEEP_SECONDS_MAX).default(0) });
 const revokeInput = z.object({ client: clientName });
 
-export const clientProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.clients.list()),
+export const clientProcedures = (clients: Clients) => ({
+  list: read("metadata.read").query(() => clients.list()),
   add: change("client.manage", addInput, ({ client }) => ({ subject: client })).mutation(({ ctx, input }) =>
-    ctx.port.clients.add(input.client, input.roles, ctx.actor),
+    clients.add(input.client, input.roles, ctx.actor),
   ),
   rotate: change("client.manage", rotateInput, ({ client }) => ({ subject: client })).mutation(({ ctx, input }) =>
-    ctx.port.clients.rotate(input.client, input.keepSeconds * 1_000, ctx.actor),
+    clients.rotate(input.client, input.keepSeconds * 1_000, ctx.actor),
   ),
-  revoke: change("client.manage", revokeInput, ({ client }) => ({ subject: client })).mutation(({ ctx, input }) =>
-    ctx.port.clients.revoke(input.client),
+  revoke: change("client.manage", revokeInput, ({ client }) => ({ subject: client })).mutation(({ input }) =>
+    clients.revoke(input.client),
   ),
 });

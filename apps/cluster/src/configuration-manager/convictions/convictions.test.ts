@@ -1,10 +1,10 @@
 import type { ManagerStore } from "@redoubt/database";
 import type { FeedFact, RegulatorFact } from "@redoubt/shared";
 import { beforeEach, describe, expect, it } from "vitest";
-import type { Actor } from "../administration/index.ts";
-import type { ServerView } from "../membership/registry.ts";
+import type { Actor } from "../api/actor.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { PlacedServer } from "../membership/orders.ts";
+import type { ServerView } from "../membership/registry.ts";
 import { Convictions } from "./convictions.ts";
 import type { ConvictionParts } from "./parts.ts";
 

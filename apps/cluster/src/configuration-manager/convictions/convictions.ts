@@ -2,20 +2,16 @@
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
 import type { RegulatorFact, ServerName } from "@redoubt/shared";
-import {
-  type Actor,
-  AdministrationError,
-  type Conviction,
-  type ConvictionList,
-  type HealthFinding,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { HealthFinding } from "../health/types.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { type ConvictionBook, type ConvictionRecord, isOpen } from "../storage/conviction-records.ts";
 import { Announcer, progressOf, titleOf } from "./announcer.ts";
 import { DAY_MS, policyObstacle, safetyObstacle } from "./obstacles.ts";
 import type { ConvictionParts } from "./parts.ts";
-import { ISOLATING, isolate, type Progress, rejoin } from "./replacement.ts";
+import { isolate, ISOLATING, type Progress, rejoin } from "./replacement.ts";
 import { SuspectProcesses } from "./suspect-processes.ts";
+import type { Conviction, ConvictionList } from "./types.ts";
 
 const SETTING = "convictions.automatic";
 /** Unproved misbehaviour must be seen with this many execution server processes, as for a malformed request. */

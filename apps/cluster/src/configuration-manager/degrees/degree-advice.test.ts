@@ -1,8 +1,9 @@
 import { degreeStatus, placeServers, planDegreeChange } from "@redoubt/protocol";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import type { Actor, DegreeDetail } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { DegreeAdvice, type DegreeAdviceParts } from "./degree-advice.ts";
+import type { DegreeDetail } from "./types.ts";
 
 const admin: Actor = { name: "ada", role: "admin", via: "console" };
 const component = "state-replica";

@@ -16,21 +16,16 @@ import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { z } from "zod";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type AdvisedDegree,
-  type DegreeDetail,
-  type FailureStatistics,
-} from "../administration/index.ts";
-import { type AuditLog, audited } from "../audit/audit.ts";
-import type { Incidents } from "../incidents/incidents.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
+import { audited } from "../audit/audit.ts";
 import { sumFailures } from "../health/failure-sums.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { maximumOf, planSummary } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
 import { tellMissingSlots } from "./missing-slots.ts";
 import { policies } from "./policies.ts";
+import type { AdvisedDegree, DegreeDetail, FailureStatistics } from "./types.ts";
 
 const SETTING = "degrees.automatic";
 const KEPT_DAYS = 90;
@@ -62,7 +57,7 @@ export class DegreeAdvice {
   readonly #advice = new Map<FeedComponent, FailureAdvice>();
   /** Whether missing slots are reported for a component; absent if not yet known. */
   readonly #isShort = new Map<FeedComponent, boolean>();
-  #audit: Pick<AuditLog, "append"> | undefined;
+  #audit: AuditTrail | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -70,7 +65,7 @@ export class DegreeAdvice {
     this.#parts = parts;
   }
 
-  start(audit: Pick<AuditLog, "append">): void {
+  start(audit: AuditTrail): void {
     this.#audit = audit;
     this.#lookIn(SOON_MS);
   }

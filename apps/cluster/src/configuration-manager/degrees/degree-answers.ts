@@ -4,8 +4,9 @@ import { type DegreePlanning, keepsState, type ServerComponent } from "@redoubt/
 import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { serversMax } from "../../runtime/ports.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { componentTitle } from "./component-title.ts";
-import { AdministrationError, type DegreePlan } from "../administration/index.ts";
+import type { DegreePlan } from "./types.ts";
 
 const COUNT_MAX = 16;
 /** The smallest group that tolerates a fault. */

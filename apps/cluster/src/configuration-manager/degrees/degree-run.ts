@@ -6,10 +6,10 @@
 import type { DegreePlan as PlanRow } from "@redoubt/database";
 import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
-import type { DegreeChange } from "../administration/index.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { Seating } from "./member-admission.ts";
+import type { DegreeChange } from "./types.ts";
 
 const WATCH_MS = 200;
 /** In-flight requests get this long to finish; the rest are rerun elsewhere. */

@@ -8,7 +8,7 @@
  * is a backup.
  */
 import { randomUUID } from "node:crypto";
-import type { ManagerOpening, DegreePlan as PlanRow } from "@redoubt/database";
+import type { DegreePlan as PlanRow, ManagerOpening } from "@redoubt/database";
 import {
   countForFaults,
   type DegreePlanning,
@@ -21,18 +21,11 @@ import {
 } from "@redoubt/protocol";
 import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type DegreeChange,
-  type DegreeDetail,
-  type DegreePlan,
-  type DegreeStatus,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import type { Registry } from "../membership/registry.ts";
 import type { Pods } from "../kubernetes/pods.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
@@ -41,6 +34,7 @@ import type { Seating } from "./member-admission.ts";
 import { tellMissingSlots } from "./missing-slots.ts";
 import { decisionOf } from "./policies.ts";
 import { StandIns } from "./surge-servers.ts";
+import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./types.ts";
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
 

@@ -1,5 +1,5 @@
 /** The actors that automatic degree changes are attributed to. */
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 
 const policy = (name: string): Actor => ({ name, role: "admin", via: "local" });
 

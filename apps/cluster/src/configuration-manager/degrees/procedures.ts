@@ -1,8 +1,10 @@
 /** Replication degrees: show, plan (a dry run), apply a saved plan, stop a change, and plan a rollback. */
 import { z } from "zod";
-import { componentTitle } from "./component-title.ts";
 import { componentInput, identifierInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import { componentTitle } from "./component-title.ts";
+import type { DegreeAdvice } from "./degree-advice.ts";
+import type { Degrees } from "./degrees.ts";
 
 const planInput = z.object({
   component: componentInput,
@@ -16,25 +18,25 @@ const automateInput = z.object({
 });
 const changeInput = z.object({ changeId: identifierInput });
 
-export const degreeProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.advice.details()),
-  failures: read("metadata.read").query(({ ctx }) => ctx.port.advice.statistics()),
+export const degreeProcedures = (advice: DegreeAdvice, degrees: Degrees) => ({
+  list: read("metadata.read").query(() => advice.details()),
+  failures: read("metadata.read").query(() => advice.statistics()),
   automate: change("degree.apply", automateInput, ({ component, faultsMax }) => ({
     subject: component,
     summary: `${componentTitle(component)}: automatic scaling ${faultsMax === null ? "off" : `on, up to ${faultsMax} faults tolerated`}`,
-  })).mutation(({ ctx, input }) => ctx.port.advice.automate(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => advice.automate(input, ctx.actor)),
   plan: read("degree.plan")
     .input(planInput)
-    .mutation(({ ctx, input }) => ctx.port.degrees.plan(input, ctx.actor)),
-  applyPlan: change("degree.apply", applyInput, async ({ planId }, port) => ({
+    .mutation(({ ctx, input }) => degrees.plan(input, ctx.actor)),
+  applyPlan: change("degree.apply", applyInput, async ({ planId }) => ({
     subject: planId,
-    summary: await port.degrees.summaryOf(planId),
-  })).mutation(({ ctx, input }) => ctx.port.degrees.apply(input, ctx.actor)),
-  stop: change("degree.apply", changeInput, async ({ changeId }, port) => ({
+    summary: await degrees.summaryOf(planId),
+  })).mutation(({ ctx, input }) => degrees.apply(input, ctx.actor)),
+  stop: change("degree.apply", changeInput, async ({ changeId }) => ({
     subject: changeId,
-    summary: `Stop the change: ${await port.degrees.summaryOf(changeId)}`,
-  })).mutation(({ ctx, input }) => ctx.port.degrees.stop(input.changeId, ctx.actor)),
+    summary: `Stop the change: ${await degrees.summaryOf(changeId)}`,
+  })).mutation(({ ctx, input }) => degrees.stop(input.changeId, ctx.actor)),
   rollback: read("degree.plan")
     .input(changeInput)
-    .mutation(({ ctx, input }) => ctx.port.degrees.rollback(input.changeId, ctx.actor)),
+    .mutation(({ ctx, input }) => degrees.rollback(input.changeId, ctx.actor)),
 });

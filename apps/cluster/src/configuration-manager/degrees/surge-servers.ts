@@ -4,7 +4,7 @@
  */
 import type { ManagerOpening } from "@redoubt/database";
 import { keepsState, type ServerComponent } from "@redoubt/protocol";
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import type { Degrees } from "./degrees.ts";
 import { policies } from "./policies.ts";
 

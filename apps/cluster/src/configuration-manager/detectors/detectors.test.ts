@@ -2,7 +2,7 @@ import type { ManagerStore } from "@redoubt/database";
 import type { IncidentFact } from "@redoubt/protocol";
 import type { DetectorFeed, DetectorReport } from "@redoubt/shared";
 import { beforeEach, expect, test } from "vitest";
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import { Detectors } from "./detectors.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };

@@ -5,24 +5,18 @@
 import { randomUUID } from "node:crypto";
 import type { Incident, ManagerOpening } from "@redoubt/database";
 import {
-  DETECTORS,
   type DetectorFeed,
   type DetectorFindings,
   type DetectorReport,
+  DETECTORS,
   type FindingsTakenMessage,
 } from "@redoubt/shared";
 import { z } from "zod";
-import {
-  type Actor,
-  AdministrationError,
-  type DetectorStatus,
-  detectorTitles,
-  type NewDetectorFeed,
-  type Suspicion,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import { type DetectorStatus, detectorTitles, type NewDetectorFeed, type Suspicion } from "./types.ts";
 
 const SETTING = "detectors.feeds";
 const KIND = "intrusion-suspected";

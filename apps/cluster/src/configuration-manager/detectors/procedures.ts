@@ -3,7 +3,8 @@ import { DETECTORS } from "@redoubt/shared";
 import { z } from "zod";
 import { identifierInput, nameInput, reasonInput } from "../api/inputs.ts";
 import { isAllowed } from "../api/permissions.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Detectors } from "./detectors.ts";
 
 const followInput = z.object({
   node: nameInput,
@@ -17,17 +18,17 @@ const followInput = z.object({
 const feedInput = z.object({ feedId: identifierInput });
 const clearInput = z.object({ node: nameInput, reason: reasonInput });
 
-export const detectorProcedures = router({
+export const detectorProcedures = (detectors: Detectors) => ({
   show: read("metadata.read").query(({ ctx }) =>
-    ctx.port.detectors.show({ withLines: isAllowed(ctx.actor.role, "alert.configure") }),
+    detectors.show({ withLines: isAllowed(ctx.actor.role, "alert.configure") }),
   ),
   follow: change("alert.configure", followInput, ({ node, file }) => ({ subject: `${node} ${file}` })).mutation(
-    ({ ctx, input }) => ctx.port.detectors.follow(input, ctx.actor),
+    ({ ctx, input }) => detectors.follow(input, ctx.actor),
   ),
   unfollow: change("alert.configure", feedInput, ({ feedId }) => ({ subject: feedId })).mutation(({ ctx, input }) =>
-    ctx.port.detectors.unfollow(input.feedId, ctx.actor),
+    detectors.unfollow(input.feedId, ctx.actor),
   ),
   clear: change("incident.acknowledge", clearInput, ({ node, reason }) => ({ subject: node, reason })).mutation(
-    ({ ctx, input }) => ctx.port.detectors.clear(input, ctx.actor),
+    ({ ctx, input }) => detectors.clear(input, ctx.actor),
   ),
 });

@@ -11,7 +11,7 @@ import type { ServerComponent } from "@redoubt/protocol";
 import { type ServerName, trimOldest } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { inheritedEnvironment } from "../../env.ts";
-import { type Actor, AdministrationError, type DrillResult, type DrillRun } from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { DrillLeft } from "../storage/drill-record.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -23,6 +23,7 @@ import {
   fromDrillSchema,
   type ToDrill,
 } from "./drill-orders.ts";
+import type { DrillResult, DrillRun } from "./types.ts";
 
 /** Some drills wait for every server to be rejuvenated. */
 const LIMIT_MS = 10 * 60_000;

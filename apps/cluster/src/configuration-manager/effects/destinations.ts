@@ -2,8 +2,9 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { z } from "zod";
-import { AdministrationError, type EffectDestination } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
+import type { EffectDestination } from "./types.ts";
 
 const FILE = "effects.json";
 /** After a rotation webhooks also carry a signature by the previous secret for this long. */

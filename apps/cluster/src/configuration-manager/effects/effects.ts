@@ -2,16 +2,17 @@
 import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
 import type { ControlMessage, ServerHealthMessage, SystemRequestMessage } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { AdministrationError, type EffectDeliveries, type EffectStatus } from "../administration/index.ts";
-import type { Incidents } from "../incidents/incidents.ts";
-import type { MailServer } from "../senders/mail-server.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
+import type { MailServer } from "../senders/mail-server.ts";
+import { deliver, type DeliveryParts, recipientOf } from "./deliver.ts";
 import { Destinations } from "./destinations.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
 import { SystemRequests } from "./system-requests.ts";
+import type { EffectDeliveries, EffectStatus } from "./types.ts";
 
 /** Failed deliveries that one call retries or discards. */
 const BULK_MAX = 5_000;

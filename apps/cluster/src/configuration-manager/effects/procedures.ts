@@ -3,7 +3,8 @@ import { OUTBOX_STATES } from "@redoubt/application";
 import { z } from "zod";
 import { mailboxSchema } from "../../adapters/mail/index.ts";
 import { nameInput as name, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Effects } from "./effects.ts";
 
 const named = z.object({ name });
 const listInput = named.extend({ state: z.enum(OUTBOX_STATES), after: z.string().max(2_000).optional() });
@@ -41,26 +42,24 @@ const subjectOf = ({ name, id }: z.output<typeof selection>) => ({
   subject: id === undefined ? name : `${name} ${id}`,
 });
 
-export const effectProcedures = router({
-  show: read("metadata.read").query(({ ctx }) => ctx.port.effects.show()),
+export const effectProcedures = (effects: Effects) => ({
+  show: read("metadata.read").query(() => effects.show()),
   deliveries: read("metadata.read")
     .input(listInput)
-    .query(({ ctx, input }) => ctx.port.effects.list(input.name, input.state, input.after)),
-  retry: change("effect.retry", selection, subjectOf).mutation(({ ctx, input }) => ctx.port.effects.retry(input)),
+    .query(({ input }) => effects.list(input.name, input.state, input.after)),
+  retry: change("effect.retry", selection, subjectOf).mutation(({ input }) => effects.retry(input)),
   discard: change("effect.manage", selection.extend({ reason: reasonInput }), (input) => ({
     ...subjectOf(input),
     reason: input.reason,
-  })).mutation(({ ctx, input }) => ctx.port.effects.discard(input)),
+  })).mutation(({ input }) => effects.discard(input)),
   setWebhook: change("effect.manage", webhookInput, ({ name, address }) => ({
     subject: `${name} ${new URL(address).origin}`,
-  })).mutation(({ ctx, input }) => ctx.port.effects.setWebhook(input.name, input.address)),
-  rotateSecret: change("effect.manage", named, subjectOf).mutation(({ ctx, input }) =>
-    ctx.port.effects.rotateSecret(input.name),
+  })).mutation(({ input }) => effects.setWebhook(input.name, input.address)),
+  rotateSecret: change("effect.manage", named, subjectOf).mutation(({ input }) => effects.rotateSecret(input.name)),
+  setMail: change("effect.manage", mailInput, subjectOf).mutation(({ input }) =>
+    effects.setMail(input.name, input.from, input.domains),
   ),
-  setMail: change("effect.manage", mailInput, subjectOf).mutation(({ ctx, input }) =>
-    ctx.port.effects.setMail(input.name, input.from, input.domains),
-  ),
-  removeDestination: change("effect.manage", named, subjectOf).mutation(({ ctx, input }) =>
-    ctx.port.effects.removeDestination(input.name),
+  removeDestination: change("effect.manage", named, subjectOf).mutation(({ input }) =>
+    effects.removeDestination(input.name),
   ),
 });

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import type { OutboxInput, OutboxOperation, OutboxOutput } from "@redoubt/application";
 import { canonicalJson, OUTBOX_PRINCIPAL, type SystemReplyMessage, type SystemRequestMessage } from "@redoubt/shared";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { Questions } from "../links/questions.ts";
 
 /** The regulator answers 504 after ten seconds by itself. */

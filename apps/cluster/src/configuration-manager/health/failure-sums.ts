@@ -1,7 +1,7 @@
 /** Summarises failures for display: counts and rates by component, node and cause. Pure. */
 import type { CountedFailure } from "@redoubt/database";
 import type { Component } from "@redoubt/shared";
-import type { FailureSum } from "../administration/index.ts";
+import type { FailureSum } from "./types.ts";
 
 interface Sum extends Omit<FailureSum, "meanBetweenMs" | "lastAt"> {
   firstAt: Date;

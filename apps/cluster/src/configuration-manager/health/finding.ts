@@ -1,5 +1,5 @@
 /** A problem with something the cluster depends on: a disk, a certificate, a database or a detector's file. */
-import type { HealthFinding, ServiceCheck } from "../administration/index.ts";
+import type { HealthFinding, ServiceCheck } from "./types.ts";
 
 export interface Finding extends HealthFinding {
   /** Kind and subject identify the finding and its incident. */

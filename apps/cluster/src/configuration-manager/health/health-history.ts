@@ -18,10 +18,10 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import type { Logger } from "pino";
-import type { HealthHistoryView } from "../administration/index.ts";
+import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { healthMarks } from "./health-marks.ts";
-import type { Registry } from "../membership/registry.ts";
+import type { HealthHistoryView } from "./types.ts";
 
 const MINUTE_MS = 60_000;
 const CONDENSED_EVERY_MINUTES = 10;

@@ -1,7 +1,7 @@
 /** Annotations for the health charts: incidents, degree changes, and restarted or replaced processes. */
 import type { HealthFigureRow, ManagerStore } from "@redoubt/database";
 import type { IncidentGroup } from "@redoubt/protocol";
-import type { HealthMark } from "../administration/index.ts";
+import type { HealthMark } from "./types.ts";
 
 const INCIDENTS_MAX = 100;
 const CHANGES_MAX = 100;

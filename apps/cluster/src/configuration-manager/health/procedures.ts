@@ -2,7 +2,8 @@
 import { HEALTH_RANGES, type HealthRange } from "@redoubt/protocol";
 import { COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
-import { read, router } from "../api/trpc.ts";
+import { read } from "../api/trpc.ts";
+import type { HealthHistory } from "./health-history.ts";
 
 const ranges = Object.keys(HEALTH_RANGES) as [HealthRange, ...HealthRange[]];
 
@@ -12,8 +13,8 @@ const historyInput = z.object({
   range: z.enum(ranges).default("1h"),
 });
 
-export const healthProcedures = router({
+export const healthProcedures = (history: HealthHistory) => ({
   history: read("metadata.read")
     .input(historyInput)
-    .query(({ ctx, input }) => ctx.port.history.show(input)),
+    .query(({ input }) => history.show(input)),
 });

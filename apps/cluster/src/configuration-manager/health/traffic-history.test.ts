@@ -2,11 +2,11 @@ import { latencyBinOf, problemResponse } from "@redoubt/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { processIncarnation } from "../../runtime/incarnation.ts";
 import { ResponseCounts } from "../../traffic-regulator/response-counts.ts";
-import { trafficRanges } from "../administration/index.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { CounterIncreases } from "./counter-increases.ts";
 import { InnerEdges } from "./inner-edges.ts";
 import { TrafficHistory } from "./traffic-history.ts";
+import { trafficRanges } from "./traffic-types.ts";
 
 const start = Date.parse("2026-03-01T12:00:00Z");
 const DAY_MS = 86_400_000;

@@ -4,14 +4,9 @@
  */
 import type { TrafficSample } from "@redoubt/database";
 import { LATENCY_BINS, latencyQuantile } from "@redoubt/protocol";
-import {
-  type TrafficHistoryView,
-  type TrafficRange,
-  type TrafficSummary,
-  trafficRanges,
-} from "../administration/index.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { Increase } from "./counter-increases.ts";
+import { type TrafficHistoryView, type TrafficRange, trafficRanges, type TrafficSummary } from "./traffic-types.ts";
 
 const SAMPLE_MS = 10_000;
 const SAVE_EVERY_MS = 60_000;

@@ -1,5 +1,5 @@
-/** API types for health history. Times are ISO 8601 UTC, except for the steps of a series. */
-import type { FeedSeverity } from "@redoubt/shared";
+/** API types for health history, failures and findings. Times are ISO 8601 UTC, except for the steps of a series. */
+import type { Component, FeedSeverity } from "@redoubt/shared";
 
 /** Null for a step without data. */
 type Values = readonly (number | null)[];
@@ -39,4 +39,30 @@ export interface HealthMark {
   severity: FeedSeverity;
   /** The console page with details, if any. */
   path: string | null;
+}
+
+/** Failures with the same cause of one component's servers, or of the agent, on one node. */
+export interface FailureSum {
+  component: Component;
+  node: string;
+  cause: string;
+  count: number;
+  /** Mean time between failures; null if there was only one. */
+  meanBetweenMs: number | null;
+  lastAt: string;
+}
+
+export interface ServiceCheck {
+  /** `degraded`: it serves, but a part has failed. */
+  state: "ok" | "degraded" | "outage";
+  problems: string[];
+  /** What needs attention before it fails; absent if nothing does. */
+  warnings?: string[];
+}
+
+/** `warning`: nothing has failed yet. */
+export interface HealthFinding {
+  level: "warning" | "degraded" | "outage";
+  title: string;
+  detail: string;
 }

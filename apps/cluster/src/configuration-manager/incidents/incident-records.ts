@@ -1,5 +1,5 @@
 /** Incidents: single reports, the groups that subscribers are notified of, and their acknowledgement. */
-import type { GroupFilter, IncidentGroupRow, Incident as IncidentRow } from "@redoubt/database";
+import type { GroupFilter, Incident as IncidentRow, IncidentGroupRow } from "@redoubt/database";
 import {
   didSentence,
   type IncidentGroup as GroupState,
@@ -8,36 +8,33 @@ import {
   silencedUntil,
 } from "@redoubt/protocol";
 import { feedSeveritySchema } from "@redoubt/shared";
-import { type Actor, AdministrationError, type Incident, type IncidentGroup } from "../administration/index.ts";
-import type { Alerts } from "../alerts/alerts.ts";
-import type { PortParts } from "../administration-port/parts.ts";
-
-interface IncidentParts extends Pick<PortParts, "database"> {
-  readonly alerts: Pick<Alerts, "silences">;
-}
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { Incident, IncidentGroup } from "./types.ts";
 
 export class IncidentRecords {
-  readonly #parts: IncidentParts;
-  readonly #silence: Silence = (finding) => this.#parts.alerts.silences.until(finding);
+  readonly #database: ManagerDatabase;
+  readonly #silence: Silence;
 
-  constructor(parts: IncidentParts) {
-    this.#parts = parts;
+  constructor(database: ManagerDatabase, silence: Silence) {
+    this.#database = database;
+    this.#silence = silence;
   }
 
   /** Single reports, newest first. */
   async list(filter: { limit: number; openOnly: boolean }): Promise<Incident[]> {
-    const rows = await this.#parts.database.answering((store) => store.incidents.list(filter));
+    const rows = await this.#database.answering((store) => store.incidents.list(filter));
     return rows.map(toIncident);
   }
 
   /** The incident groups that subscribers are notified of, newest first. */
   async groups(filter: GroupFilter): Promise<IncidentGroup[]> {
-    const rows = await this.#parts.database.answering((store) => store.incidentGroups.list(filter));
+    const rows = await this.#database.answering((store) => store.incidentGroups.list(filter));
     return rows.map((row) => toGroup(row, this.#silence));
   }
 
   async group(incidentId: string): Promise<IncidentGroup> {
-    const row = await this.#parts.database.answering((store) => store.incidentGroups.get(incidentId));
+    const row = await this.#database.answering((store) => store.incidentGroups.get(incidentId));
     if (!row) throw new AdministrationError("not-found", "There is no such incident.", "incidentId");
     return toGroup(row, this.#silence);
   }
@@ -45,7 +42,7 @@ export class IncidentRecords {
   /** Stops escalation to other subscribers. Refused if the incident is already acknowledged or resolved. */
   async acknowledge(incidentId: string, actor: Actor): Promise<IncidentGroup> {
     const before = await this.group(incidentId);
-    const isTaken = await this.#parts.database.answering((store) =>
+    const isTaken = await this.#database.answering((store) =>
       store.incidentGroups.acknowledge(incidentId, actor.name, new Date()),
     );
     if (isTaken) return this.group(incidentId);

@@ -4,20 +4,22 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
-import type { AdministrationPort } from "../administration-port/port.ts";
-import { type Actor, AdministrationError } from "../api/actor.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
 import { isAllowed } from "../api/permissions.ts";
+import type { Route } from "../api/server.ts";
+import type { Isolation } from "./isolation.ts";
 
 export const ARCHIVES_PATH = "/isolated/";
 
 const refuse = (response: ServerResponse, status: number, error: string): void =>
   void response.writeHead(status).end(JSON.stringify({ error }));
 
-export async function sendArchive(
+async function sendArchive(
   actor: Actor | null,
   { url = "", method }: Pick<IncomingMessage, "url" | "method">,
   response: ServerResponse,
-  { isolation, audit }: Pick<AdministrationPort, "isolation" | "audit">,
+  isolation: Isolation,
+  audit: AuditTrail,
 ): Promise<void> {
   if (actor === null) return refuse(response, 401, "Log in first.");
   if (!isAllowed(actor.role, "server.isolate"))
@@ -42,3 +44,12 @@ export async function sendArchive(
     else refuse(response, 503, "Try again in a moment.");
   }
 }
+
+export const archiveRoute = (isolation: Isolation, audit: AuditTrail): Route => ({
+  path: ARCHIVES_PATH,
+  serve: (request, response, caller) =>
+    caller().then(
+      (actor) => sendArchive(actor, request, response, isolation, audit),
+      () => refuse(response, 503, "The token cannot be checked now; try again in a moment."),
+    ),
+});

@@ -3,10 +3,11 @@ import type { IncidentFact } from "@redoubt/protocol";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { keepAbout } from "../../isolation/archives.ts";
-import type { Actor, IsolationPolicy } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import type { ServerView } from "../membership/registry.ts";
 import { ArchiveIndex, type ArchiveIndexParts } from "./archive-index.ts";
 import { Isolation } from "./isolation.ts";
+import type { IsolationPolicy } from "./types.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const ask = { reason: "a closer look", force: false };

@@ -9,18 +9,13 @@ import type { ProcessOrderMessage, ServerName } from "@redoubt/shared";
 import { z } from "zod";
 import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX } from "../../isolation/archives.ts";
 import { CAPTURE_LIMIT_MS } from "../../isolation/capture.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type IsolationPolicy,
-  isolationPolicies,
-  type Isolation as Shown,
-} from "../administration/index.ts";
-import type { Incidents } from "../incidents/incidents.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ArchiveIndex } from "./archive-index.ts";
+import { type Isolation as Shown, isolationPolicies, type IsolationPolicy } from "./types.ts";
 
 const SETTING = "isolation.policy";
 const BY_POLICY = "policy";

@@ -1,8 +1,9 @@
 /** Servers that are frozen instead of shut down, and their archives. archive-download.ts serves the archive files. */
 import { z } from "zod";
-import { isolationPolicies } from "./types.ts";
 import { nameInput, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Isolation } from "./isolation.ts";
+import { isolationPolicies } from "./types.ts";
 
 const isolateInput = z.object({
   server: nameInput,
@@ -14,12 +15,12 @@ const policyInput = z.object({
   policy: z.enum(isolationPolicies, `expected one of ${isolationPolicies.join(", ")}`),
 });
 
-export const isolationProcedures = router({
-  show: read("metadata.read").query(({ ctx }) => ctx.port.isolation.show()),
+export const isolationProcedures = (isolation: Isolation) => ({
+  show: read("metadata.read").query(() => isolation.show()),
   isolate: change("server.isolate", isolateInput, ({ server, reason }) => ({ subject: server, reason })).mutation(
-    ({ ctx, input }) => ctx.port.isolation.isolate(input, ctx.actor),
+    ({ ctx, input }) => isolation.isolate(input, ctx.actor),
   ),
   setPolicy: change("server.isolate", policyInput, ({ policy }) => ({ subject: policy })).mutation(({ ctx, input }) =>
-    ctx.port.isolation.setPolicy(input.policy, ctx.actor),
+    isolation.setPolicy(input.policy, ctx.actor),
   ),
 });

@@ -6,9 +6,9 @@
 import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import type {
+  ActiveRule,
   DefenceSwitches,
   DryRunOutcome,
-  ActiveRule,
   InputPage,
   QuarantineOrderMessage,
   ReadLogMessage,
@@ -26,9 +26,9 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { neverBlocked } from "../../runtime/configuration/listener-settings.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import { AdministrationError, UnconfirmedOrder } from "../api/actor.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import { ExecutionList } from "./execution-list.ts";

@@ -3,18 +3,24 @@
  * queries.
  */
 import { majority } from "@redoubt/protocol";
-import type { MasterStatus, MastersComparison, MastersStatus, ScrubStatus } from "../administration/index.ts";
-import type { ServerView } from "../membership/registry.ts";
-import { type MasterDigestAnswer, METADATA_PATIENCE_MS } from "../links/state-link.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import { type MasterDigestAnswer, METADATA_PATIENCE_MS, type StateLink } from "../links/state-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
+import type { MastersComparison, MastersStatus, MasterStatus, ScrubStatus } from "./types.ts";
 
 const COMPARE_LIMIT_MS = 8_000;
 const COMPARE_PAUSE_MS = 150;
 
-export class Masters {
-  readonly #parts: PortParts;
+interface MastersParts {
+  readonly membership: Membership;
+  readonly registry: Registry;
+  readonly state: StateLink;
+}
 
-  constructor(parts: PortParts) {
+export class Masters {
+  readonly #parts: MastersParts;
+
+  constructor(parts: MastersParts) {
     this.#parts = parts;
   }
 

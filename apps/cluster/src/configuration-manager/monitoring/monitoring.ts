@@ -2,35 +2,52 @@
 import { existsSync } from "node:fs";
 import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
-import type { ClusterHealth, HealthFinding, ServiceCheck } from "../administration/index.ts";
-import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
-import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
-import type { Manager } from "../manager.ts";
-import { domainFindings, strandedFindings } from "../placement/layout.ts";
-import type { MemoryFile } from "../storage/memory.ts";
-import { OutsideHeartbeat } from "./outside-heartbeat.ts";
+import type { Alerts } from "../alerts/alerts.ts";
+import type { Convictions } from "../convictions/convictions.ts";
 import { withFindings } from "../health/finding.ts";
+import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
+import type { TrafficView } from "../health/traffic.ts";
+import type { HealthFinding, ServiceCheck } from "../health/types.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import { domainFindings, strandedFindings } from "../placement/layout.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
-import { Resources } from "../resources/resources.ts";
+import { type ResourceParts, Resources } from "../resources/resources.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import type { MemoryFile } from "../storage/memory.ts";
+import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
+import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
+import type { ClusterHealth } from "./types.ts";
 
 const SAMPLE_MS = 1_000;
+
+interface MonitoringParts extends ResourceParts {
+  readonly feed: ManagerFeed;
+  readonly incidents: Incidents;
+  readonly membership: Membership;
+  readonly regulator: RegulatorLink;
+  readonly traffic: TrafficView;
+  readonly alerts: Pick<Alerts, "awaited" | "direct">;
+  readonly convictions: Pick<Convictions, "findings">;
+}
 
 export class Monitoring {
   readonly service: ServiceMonitor;
   readonly heartbeat: OutsideHeartbeat;
   readonly #resources: Resources;
   readonly #findingIncidents: FindingIncidents;
-  readonly #manager: Manager;
+  readonly #parts: MonitoringParts;
   #servers: readonly string[] = [];
   #conditions: Promise<void> = Promise.resolve();
   #isOpen = false;
   #lostEventsDueMs = Number.POSITIVE_INFINITY;
   #stop: (() => void) | undefined;
 
-  constructor(manager: Manager, memory: MemoryFile) {
-    const { server, cluster, database, incidents, registry, membership, degrees, regulator, traffic } = manager;
-    this.#manager = manager;
+  constructor(parts: MonitoringParts, memory: MemoryFile) {
+    const { server, cluster, database, incidents, registry, membership, degrees, regulator, traffic } = parts;
+    this.#parts = parts;
     this.service = new ServiceMonitor({
       self: server.environment.server,
       clusterStartedAt: cluster.startedAt,
@@ -41,10 +58,10 @@ export class Monitoring {
       degrees,
       regulator,
       traffic,
-      isPlanned: () => degrees.isChanging || manager.rejuvenation.isReplacing,
+      isPlanned: () => degrees.isChanging || parts.rejuvenation.isReplacing,
       isShuttingDown: () => existsSync(server.layout.ending),
     });
-    this.#resources = new Resources(manager);
+    this.#resources = new Resources(parts);
     this.#findingIncidents = new FindingIncidents(incidents);
     this.heartbeat = new OutsideHeartbeat({
       secretsFolder: server.layout.secrets,
@@ -80,8 +97,8 @@ export class Monitoring {
   }
 
   get #findings(): HealthFinding[] {
-    const ofLayout = [...strandedFindings(this.#manager), ...domainFindings(this.#manager)];
-    return [...this.#resources.findings, ...this.#manager.convictions.findings, ...ofLayout];
+    const ofLayout = [...strandedFindings(this.#parts), ...domainFindings(this.#parts)];
+    return [...this.#resources.findings, ...this.#parts.convictions.findings, ...ofLayout];
   }
 
   get health(): ClusterHealth {
@@ -98,7 +115,7 @@ export class Monitoring {
 
   /** A server reports that its journal is out of space, or no longer is. A disk that is full for all gets a single incident. */
   conditionChanged(server: ServerName, condition: ServerCondition | undefined): void {
-    const { registry, incidents, membership } = this.#manager;
+    const { registry, incidents, membership } = this.#parts;
     this.#conditions = this.#conditions.then(async () => {
       await this.#resources.disks.check().catch(() => undefined);
       if (condition === undefined || registry.server(server)?.diskFault === undefined)
@@ -107,7 +124,7 @@ export class Monitoring {
   }
 
   #sample(): void {
-    const { server, registry, incidents, alerts } = this.#manager;
+    const { server, registry, incidents, alerts } = this.#parts;
     if (existsSync(server.layout.ending)) return;
     const nowMs = performance.now();
     this.#resources.poll(nowMs);
@@ -116,7 +133,7 @@ export class Monitoring {
     this.service.sample(nowMs);
     if (nowMs >= this.#lostEventsDueMs && alerts.awaited !== undefined) {
       this.#lostEventsDueMs = Number.POSITIVE_INFINITY;
-      repeatLostEvents(this.#manager, alerts.awaited);
+      repeatLostEvents(this.#parts, alerts.awaited);
     }
     const database = this.#resources.databases.status.find(({ name }) => name === "manager");
     alerts.direct.poll(typeof database?.problem === "string", Date.now());

@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { heartbeatSettingsSchema } from "../administration/schemas.ts";
 import { type HeartbeatParts, OutsideHeartbeat } from "./outside-heartbeat.ts";
+import { heartbeatSettingsSchema } from "./types.ts";
 
 afterEach(() => void vi.useRealTimers());
 

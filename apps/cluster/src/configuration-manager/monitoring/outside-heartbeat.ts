@@ -4,11 +4,10 @@
  */
 import { join } from "node:path";
 import { sendJson } from "../../adapters/webhook/index.ts";
-import type { HeartbeatSettings, HeartbeatStatus } from "../administration/index.ts";
-import { heartbeatSettingsSchema } from "../administration/schemas.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import { SecretSettings } from "../storage/secret-settings.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import { SecretSettings } from "../storage/secret-settings.ts";
+import { type HeartbeatSettings, heartbeatSettingsSchema, type HeartbeatStatus } from "./types.ts";
 
 const KIND = "heartbeat-failed";
 const FAILURES_REPORTED = 3;

@@ -1,6 +1,8 @@
 /** Metrics for the overall health state, disks, certificates, databases and detectors. */
 import type { Metrics } from "../../adapters/metrics/index.ts";
-import type { CertificateStatus, ClusterHealth, DetectorStatus, DiskStatus } from "../administration/index.ts";
+import type { DetectorStatus } from "../detectors/types.ts";
+import type { CertificateStatus, DiskStatus } from "../resources/types.ts";
+import type { ClusterHealth } from "./types.ts";
 
 export interface ResourceMetricsParts {
   readonly monitoring: { readonly health: ClusterHealth };

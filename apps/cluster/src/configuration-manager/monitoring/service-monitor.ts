@@ -1,7 +1,7 @@
 /** Samples the service every second and reports outages, crash loops and failovers as incidents (docs/operate/incidents.md). */
 import { CrashLoops, DISCARDED, lostTolerance, OutageDetector, type Symptom, symptomsOf } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
-import type { ServiceCheck } from "../administration/index.ts";
+import type { ServiceCheck } from "../health/types.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerMemory } from "../storage/memory.ts";
 import { FAILOVER, type FailoverParts, Failovers } from "./failovers.ts";

@@ -1,12 +1,7 @@
 /** Plain data for monitoring the cluster from outside. */
-
-export interface ServiceCheck {
-  /** `degraded`: it serves, but a part has failed. */
-  state: "ok" | "degraded" | "outage";
-  problems: string[];
-  /** What needs attention before it fails; absent if nothing does. */
-  warnings?: string[];
-}
+import { z } from "zod";
+import type { HealthFinding, ServiceCheck } from "../health/types.ts";
+import type { CertificateStatus, DatabaseStatus, DiskStatus } from "../resources/types.ts";
 
 export interface HeartbeatSettings {
   address: string;
@@ -23,44 +18,6 @@ export interface HeartbeatStatus {
   problem: string | null;
 }
 
-/** `warning`: nothing has failed yet. */
-export interface HealthFinding {
-  level: "warning" | "degraded" | "outage";
-  title: string;
-  detail: string;
-}
-
-/** A file system that holds a part of the data folder. */
-export interface DiskStatus {
-  path: string;
-  state: "ok" | "low" | "unwritable";
-  /** Why it is unwritable, such as "is full". */
-  fault: string | null;
-  sizeBytes: number;
-  freeBytes: number;
-  /** 0 where their number is not fixed. */
-  inodes: number;
-  freeInodes: number;
-  /** The servers whose journals it holds. */
-  servers: string[];
-}
-
-/** The TLS certificate that a server presents. */
-export interface CertificateStatus {
-  name: "clients" | "public-url" | "console";
-  state: "ok" | "expiring" | "expired" | "not-yet-valid";
-  validFrom: string;
-  expiresAt: string;
-  /** Why the files of `--tls-cert` and `--tls-key` cannot be used now. */
-  filesProblem: string | null;
-}
-
-export interface DatabaseStatus {
-  name: string;
-  /** Null: it is available. */
-  problem: string | null;
-}
-
 export interface ClusterHealth {
   state: ServiceCheck["state"];
   /** About disks, certificates, databases, detectors and restarts. */
@@ -69,3 +26,14 @@ export interface ClusterHealth {
   certificates: CertificateStatus[];
   databases: DatabaseStatus[];
 }
+
+export const heartbeatSettingsSchema = z.object({
+  address: z
+    .url({ protocol: /^https?$/, error: "expected an http or https URL" })
+    .max(2_000, "expected at most 2000 characters"),
+  intervalSeconds: z
+    .int("expected a whole number of seconds")
+    .min(5, "expected at least 5 seconds")
+    .max(3_600, "expected at most an hour")
+    .default(60),
+});

@@ -1,15 +1,29 @@
 /** Cluster-wide operations: status, nodes, settings and shutdown. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
+import type { ContractJson } from "@redoubt/application";
 import { domainTolerance, keepsState, serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { hostPid } from "../../adapters/supervisor/index.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
-import { type NodeView, type ServerView, writeFaultOf } from "../membership/registry.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Backups } from "../backups/backups.ts";
+import type { Convictions } from "../convictions/convictions.ts";
+import type { Degrees } from "../degrees/degrees.ts";
+import type { TrafficView } from "../health/traffic.ts";
+import type { LeaseHolders } from "../links/lease-holders.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import { type NodeView, type Registry, type ServerView, writeFaultOf } from "../membership/registry.ts";
+import type { ClusterHealth } from "../monitoring/types.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
 import { layoutOf } from "../placement/layout.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import type { Moves } from "../placement/moves.ts";
+import type { Signatures } from "../signatures/signatures.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "./types.ts";
 
 /** The fields in which events name a node, a server or a client. */
 const eventFields = {
@@ -18,16 +32,36 @@ const eventFields = {
   client: ["client", "subject"],
 } as const;
 
-export class ClusterView {
-  readonly #parts: PortParts;
+interface ClusterViewParts {
+  readonly cluster: ClusterFile;
+  readonly contract: ContractJson;
+  readonly server: ServerProcess;
+  readonly database: ManagerDatabase;
+  readonly nodes: NodeRecords;
+  readonly moves: Pick<Moves, "isArriving">;
+  readonly registry: Registry;
+  readonly membership: Membership;
+  readonly degrees: Degrees;
+  readonly regulator: RegulatorLink;
+  readonly holders: LeaseHolders;
+  readonly traffic: TrafficView;
+  readonly signatures: Signatures;
+  readonly monitoring: { readonly health: ClusterHealth };
+  readonly convictions: Pick<Convictions, "list">;
+}
 
-  constructor(parts: PortParts) {
+export class ClusterView {
+  readonly #parts: ClusterViewParts;
+  readonly #backups: Pick<Backups, "summary">;
+
+  constructor(parts: ClusterViewParts, backups: Pick<Backups, "summary">) {
     this.#parts = parts;
+    this.#backups = backups;
   }
 
   async status(): Promise<ClusterStatus> {
     const { cluster, registry, degrees, traffic } = this.#parts;
-    const backup = this.#parts.storedData.backups.summary();
+    const backup = this.#backups.summary();
     const convictions = this.#parts.convictions.list().convictions.filter(({ endedAt }) => endedAt === null);
     const paused = this.#parts.signatures.pauses;
     return {
@@ -91,7 +125,7 @@ export class ClusterView {
   }
 }
 
-function nodeStatus(parts: PortParts, node: NodeView): NodeStatus {
+function nodeStatus(parts: ClusterViewParts, node: NodeView): NodeStatus {
   const servers = parts.registry.servers
     .filter((view) => view.node === node.name)
     .sort((left, right) => byName(left, right))
@@ -122,7 +156,7 @@ const byName = (left: ServerView, right: ServerView): number =>
       ? -1
       : 1;
 
-function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
+function serverStatus(parts: ClusterViewParts, view: ServerView): ServerStatus {
   const hosting = parts.cluster.profile === "optimized" && view.component === "state-replica";
   const isOwn = view.server === parts.server.environment.server;
   const { transferChanges, transferBytes, transferMs } = view.health?.counters ?? {};
@@ -150,7 +184,7 @@ const confinementOf = ({ health, report }: ServerView): readonly Confinement[] =
   health?.confinement && health.incarnation === report?.incarnation ? [health.confinement] : [];
 
 /** An execution server's own report is untrusted, so lease holders come from the masters. */
-function roleOf(parts: PortParts, { server, component, state, report, health }: ServerView): string {
+function roleOf(parts: ClusterViewParts, { server, component, state, report, health }: ServerView): string {
   if (server === parts.server.environment.server) return "primary";
   if (keepsState(component) && parts.moves.isArriving(server)) return "copying its data";
   if (parts.registry.hasLostData(server)) return "lost its data";
@@ -160,7 +194,7 @@ function roleOf(parts: PortParts, { server, component, state, report, health }: 
 }
 
 /** Every cluster process of this machine that a trusted source reports, deduplicated and sorted by name. */
-function processesOf({ nodes, registry, database, server }: PortParts): { name: string; pid: number }[] {
+function processesOf({ nodes, registry, database, server }: ClusterViewParts): { name: string; pid: number }[] {
   const processes = new Map<string, number>();
   const add = (name: string, pid: number | null): void => {
     if (pid !== null) processes.set(name, pid);

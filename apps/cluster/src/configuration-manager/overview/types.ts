@@ -1,18 +1,11 @@
-/** API types for nodes, servers, degrees and traffic. Times are ISO 8601 UTC. */
+/** API types for the status of the cluster, its nodes and its servers. Times are ISO 8601 UTC. */
 import type { DomainTolerance } from "@redoubt/protocol";
-import type {
-  Component,
-  Confinement,
-  DegreeChangeState,
-  FeedComponent,
-  NodeState,
-  Separation,
-  ServerState,
-} from "@redoubt/shared";
-import type { Pause } from "../signatures/types.ts";
+import type { Confinement, FeedComponent, NodeState, Separation, ServerState } from "@redoubt/shared";
 import type { BackupSummary } from "../backups/types.ts";
 import type { Conviction } from "../convictions/types.ts";
+import type { DegreeStatus } from "../degrees/types.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
+import type { Pause } from "../signatures/types.ts";
 
 export interface ServerStatus {
   name: string;
@@ -38,36 +31,6 @@ export interface ServerStatus {
   lag?: number;
 }
 
-/** One rejuvenation round, and the fault tolerance during it. */
-export interface RenewalRound {
-  startedAt: string;
-  /** Null while in progress. */
-  endedAt: string | null;
-  /** The components that are configured to tolerate a fault. */
-  components: {
-    component: ServerAge["component"];
-    byDesign: number;
-    /** The lowest fault tolerance during the round. */
-    least: number;
-    /** The number of faults tolerated from each time on. */
-    timeline: { at: string; faults: number }[];
-  }[];
-}
-
-/** The age of a server's or node agent's process, which bounds how long an intruder could have been in it. */
-export interface ServerAge {
-  name: string;
-  component: Component;
-  node: string;
-  state: ServerState | NodeState;
-  /** When its process started; null if none is running. */
-  startedAt: string | null;
-  /** When it is due for rejuvenation, if it can be spared; null if it is not rejuvenated by age. */
-  dueAt: string | null;
-  /** The progress of its rejuvenation, or why that must wait; null if none is due. */
-  renewal: string | null;
-}
-
 export interface NodeStatus {
   name: string;
   address: string;
@@ -78,14 +41,6 @@ export interface NodeStatus {
   cause?: string;
   slots: number;
   servers: ServerStatus[];
-}
-
-export interface DegreeStatus {
-  wanted: number;
-  live: number;
-  quorum: number;
-  faultsToleratedNow: number;
-  faultsToleratedByDesign: number;
 }
 
 /** The output of `redoubt status --json`. */
@@ -134,103 +89,12 @@ export interface NodeDetail extends NodeStatus {
   }[];
 }
 
-export interface DecidedBy {
-  kind: "person" | "policy" | "file";
-  name: string;
-  at: string;
-}
-
-export interface DegreeDetail extends DegreeStatus {
-  component: FeedComponent;
-  asOf: string;
-  /** The unit that the operator sets: a count for farms without a quorum, faults tolerated for the others. */
-  unit: "count" | "faults";
-  adjustable: boolean;
-  /** Why it is not adjustable; null if it is. */
-  fixedBecause: string | null;
-  minimum: number;
-  maximum: number;
-  /** The version of this setting. A plan based on an older version is refused. */
-  version: string;
-  decidedBy: DecidedBy;
-  change: DegreeChange | null;
-}
-
-/** A degree with a recommendation based on past failures. */
-export interface AdvisedDegree extends DegreeDetail {
-  /** Null if the degree is fixed, or the failures are still being read. */
-  recommended: { faults: number; servers: number; sentence: string } | null;
-  /** Automatic scaling raises it up to `faultsMax` faults tolerated; null if that is off. */
-  automatic: { faultsMax: number } | null;
-}
-
-/** Failures with the same cause of one component's servers, or of the agent, on one node. */
-export interface FailureSum {
-  component: Component;
-  node: string;
-  cause: string;
-  count: number;
-  /** Mean time between failures; null if there was only one. */
-  meanBetweenMs: number | null;
-  lastAt: string;
-}
-
-/** Newest first. */
-export interface FailureStatistics {
-  asOf: string;
-  /** The retention period for failures, in days. */
-  days: number;
-  failures: FailureSum[];
-}
-
-export interface DegreePlanStep {
-  action: "start" | "drain" | "stop";
-  server: string;
-  node: string;
-  why: string;
-  liveAfter: number;
-  faultsToleratedAfter: number;
-}
-
-export interface DegreeVerdict {
-  ok: boolean;
-  sentence: string;
-}
-
-/** A saved plan: nothing has changed yet. */
-export interface DegreePlan {
-  planId: string;
-  component: FeedComponent;
-  version: string;
-  from: DegreeStatus;
-  to: DegreeStatus;
-  steps: DegreePlanStep[];
-  bytesToCopy: number;
-  estimatedMs: number;
-  /** Whether the group stays available at every step. */
-  availability: DegreeVerdict;
-  /** Whether every verified version keeps t+1 copies at every step. */
-  durability: DegreeVerdict;
-  /** Whether the group then survives the loss of a failure domain; absent if its servers cannot be placed. */
-  domains?: DegreeVerdict;
-  warnings: string[];
-  blockers: { sentence: string; remedy: string }[];
-  expiresAt: string;
-}
-
-/** A plan in execution. Progress is the observed state, never the desired state. */
-export interface DegreeChange {
-  changeId: string;
-  component: FeedComponent;
-  state: DegreeChangeState;
-  previous: number;
-  wanted: number;
-  live: number;
-  stepsDone: number;
-  stepsTotal: number;
-  /** The current step, or what blocks it and why. */
-  detail: string;
-  startedAt: string;
-  endedAt: string | null;
-  startedBy: string;
+export interface ClusterSettings {
+  profile: string;
+  strictPaper: boolean;
+  application: { name: string; version: string };
+  clientUrl: string;
+  drillsAllowed: boolean;
+  /** What confines the application's code on each node. */
+  sandbox: { node: string; means: string[]; sentence: string }[];
 }

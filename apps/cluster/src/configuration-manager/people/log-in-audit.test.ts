@@ -1,6 +1,7 @@
 import type { LogInEvent } from "@redoubt/database/auth";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { AuditEntry, AuditRecord } from "../administration/index.ts";
+import type { AuditRecord } from "../api/actor.ts";
+import type { AuditEntry } from "../audit/types.ts";
 import { LogInAudit } from "./log-in-audit.ts";
 
 const at = new Date("2026-01-02T03:04:00.000Z");

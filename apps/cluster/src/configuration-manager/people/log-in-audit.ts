@@ -6,7 +6,7 @@
 import type { LogInEvent, LogInEvents, LogInListener } from "@redoubt/database/auth";
 import { roles } from "@redoubt/shared";
 import { untilStep } from "../../runtime/in-step.ts";
-import type { AuditRecord } from "../administration/index.ts";
+import type { AuditRecord } from "../api/actor.ts";
 import type { AuditLog } from "../audit/audit.ts";
 
 const PERIOD_MS = 2_000;

@@ -1,14 +1,8 @@
 /** Console users: applies administrators' changes to the login database. */
 import { isTransient } from "@redoubt/database";
 import { type AuthClient, AuthPeople, type ChangeOutcome, type PersonRow } from "@redoubt/database/auth";
-import {
-  type Actor,
-  AdministrationError,
-  type PasswordLink,
-  type Person,
-  type Role,
-  roles,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError, type Role, roles } from "../api/actor.ts";
+import type { PasswordLink, Person } from "./types.ts";
 
 export interface PeopleParts {
   /** Undefined until the login database is created. */

@@ -3,7 +3,9 @@ import { newSingleSignOnSchema } from "@redoubt/shared";
 import { z } from "zod";
 import { roles } from "../api/actor.ts";
 import { identifierInput, nameInput, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { People } from "./people.ts";
+import type { SingleSignOnDesk } from "./single-sign-on.ts";
 
 const HOUR_MS = 3_600_000;
 const emailInput = z.email("expected an e-mail address").trim().max(254, "expected at most 254 characters");
@@ -24,32 +26,30 @@ const sessionsInput = z.object({ email: emailInput, sessionId: identifierInput.o
 
 const subjectOf = (provider: { issuer: string } | null) => ({ subject: provider?.issuer ?? "no single sign-on" });
 
-export const peopleProcedures = router({
-  singleSignOn: read("people.read").query(({ ctx }) => ctx.port.singleSignOn.show()),
-  setSingleSignOn: change("people.manage", newSingleSignOnSchema.nullable(), subjectOf).mutation(({ ctx, input }) =>
-    ctx.port.singleSignOn.set(input),
+export const peopleProcedures = (singleSignOn: SingleSignOnDesk, people: People) => ({
+  singleSignOn: read("people.read").query(() => singleSignOn.show()),
+  setSingleSignOn: change("people.manage", newSingleSignOnSchema.nullable(), subjectOf).mutation(({ input }) =>
+    singleSignOn.set(input),
   ),
-  testSingleSignOn: change("people.manage", newSingleSignOnSchema, subjectOf).mutation(({ ctx, input }) =>
-    ctx.port.singleSignOn.test(input),
+  testSingleSignOn: change("people.manage", newSingleSignOnSchema, subjectOf).mutation(({ input }) =>
+    singleSignOn.test(input),
   ),
-  list: read("people.read").query(({ ctx }) => ctx.port.people.list()),
-  invite: change("people.manage", inviteInput, about).mutation(({ ctx, input: { forMs, ...person } }) =>
-    ctx.port.people.invite(person, forMs),
+  list: read("people.read").query(() => people.list()),
+  invite: change("people.manage", inviteInput, about).mutation(({ input: { forMs, ...person } }) =>
+    people.invite(person, forMs),
   ),
-  link: change("people.manage", linkInput, about).mutation(({ ctx, input }) =>
-    ctx.port.people.openLink(input.email, input.forMs),
-  ),
-  setRole: change("people.manage", newRoleInput, about).mutation(({ ctx, input }) =>
-    ctx.port.people.setRole(input.email, input.role),
+  link: change("people.manage", linkInput, about).mutation(({ input }) => people.openLink(input.email, input.forMs)),
+  setRole: change("people.manage", newRoleInput, about).mutation(({ input }) =>
+    people.setRole(input.email, input.role),
   ),
   disable: change("people.manage", disableInput, ({ email, reason }) => ({ subject: email, reason })).mutation(
-    ({ ctx, input }) => ctx.port.people.disable(input.email, input.reason, ctx.actor),
+    ({ ctx, input }) => people.disable(input.email, input.reason, ctx.actor),
   ),
-  enable: change("people.manage", personInput, about).mutation(({ ctx, input }) => ctx.port.people.enable(input.email)),
-  removeSecondFactor: change("people.manage", personInput, about).mutation(({ ctx, input }) =>
-    ctx.port.people.removeSecondFactor(input.email),
+  enable: change("people.manage", personInput, about).mutation(({ input }) => people.enable(input.email)),
+  removeSecondFactor: change("people.manage", personInput, about).mutation(({ input }) =>
+    people.removeSecondFactor(input.email),
   ),
-  endSessions: change("people.manage", sessionsInput, about).mutation(({ ctx, input }) =>
-    ctx.port.people.endSessions(input.email, input.sessionId),
+  endSessions: change("people.manage", sessionsInput, about).mutation(({ input }) =>
+    people.endSessions(input.email, input.sessionId),
   ),
 });

@@ -7,12 +7,14 @@ import {
   type AuthClient,
   AuthReader,
   createAuthClient,
+  listenForLogIns,
   LogInEvents,
   type LogInListener,
-  listenForLogIns,
 } from "@redoubt/database/auth";
 import type { JSONWebKeySet } from "jose";
-import { type Actor, type JwksProvider, roles, type SessionDirectory } from "../administration/index.ts";
+import { type Actor, roles } from "../api/actor.ts";
+import type { JwksProvider } from "../api/authentication.ts";
+import type { SessionDirectory } from "../api/feed.ts";
 
 export class ConsoleSessions implements JwksProvider, SessionDirectory {
   readonly #url: () => string | undefined;

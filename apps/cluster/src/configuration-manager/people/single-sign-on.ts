@@ -9,14 +9,15 @@ import {
   requestToken,
   SINGLE_SIGN_ON_CALLBACK,
   SINGLE_SIGN_ON_FILE,
-  type SingleSignOnSettings,
   singleSignOnSchema,
+  type SingleSignOnSettings,
   type TokenAnswer,
 } from "@redoubt/shared";
 import { z } from "zod";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
-import { AdministrationError, type NewSingleSignOn, type SingleSignOn } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
+import type { NewSingleSignOn, SingleSignOn } from "./types.ts";
 
 const ANSWER_MS = 5_000;
 const ANSWER_BYTES_MAX = 256 * 1024;

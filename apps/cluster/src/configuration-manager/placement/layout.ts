@@ -1,8 +1,8 @@
 /** The cluster's machines and failure domains, and where its servers are among them. */
 import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
-import type { HealthFinding } from "../administration/index.ts";
-import { isLive, type Registry } from "../membership/registry.ts";
+import type { HealthFinding } from "../health/types.ts";
 import type { Membership } from "../membership/membership.ts";
+import { isLive, type Registry } from "../membership/registry.ts";
 
 export interface LayoutParts {
   readonly membership: Pick<Membership, "placement"> & { readonly nodes: readonly PlaceableNode[] };

@@ -12,13 +12,13 @@ import {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { type Actor, AdministrationError } from "../api/actor.ts";
-import { type AuditLog, audited } from "../audit/audit.ts";
-import type { Incidents } from "../incidents/incidents.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
+import { audited } from "../audit/audit.ts";
 import { policies } from "../degrees/policies.ts";
-import { refuseInKubernetes } from "../nodes/kubernetes-refusal.ts";
+import type { Incidents } from "../incidents/incidents.ts";
 import type { PlacementAnswer, StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
+import { refuseInKubernetes } from "../nodes/kubernetes-refusal.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import type { StoredMove, StoredMoveJob } from "../storage/stored-moves.ts";
@@ -75,7 +75,7 @@ export class Moves {
   readonly #parts: MovesParts;
   readonly #memory: Pick<MemoryFile, "value" | "write" | "saved">;
   #run: MoveRun | undefined;
-  #audit: Pick<AuditLog, "append"> | undefined;
+  #audit: AuditTrail | undefined;
   #isStepping = false;
 
   constructor(parts: MovesParts, memory: Pick<MemoryFile, "value" | "write" | "saved">) {
@@ -86,7 +86,7 @@ export class Moves {
   }
 
   /** Continues the previous manager's job. To be called once the manager's records are open. */
-  open(audit: Pick<AuditLog, "append">): void {
+  open(audit: AuditTrail): void {
     const { server } = this.#parts;
     this.#audit = audit;
     const step = (): void => {

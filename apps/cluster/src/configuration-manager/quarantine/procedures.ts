@@ -1,14 +1,15 @@
 /** Quarantined requests: list, evidence, payload (a read with its own permission and audit entry), replay, claim, preview, decisions. */
-import { quarantineReasonSchema, quarantineStateSchema, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
+import { quarantineReasonSchema, quarantineStateSchema, type RequestId, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
-import type { BulkDecision, QuarantineDecision } from "../administration/index.ts";
 import { hashInput, identifierInput, limitInput, nameInput, reasonInput, requestIdInput } from "../api/inputs.ts";
 import { isAllowed } from "../api/permissions.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Quarantine } from "./quarantine.ts";
 import { decideRelease } from "./release-policy.ts";
-import type { RequestDecision } from "./review-sentences.ts";
-import { changesText, counted } from "./review-sentences.ts";
-import { change, read, router } from "../api/trpc.ts";
+import type { Replays } from "./replays.ts";
+import { changesText, counted, type RequestDecision } from "./review-sentences.ts";
+import type { BulkDecision, QuarantineDecision } from "./types.ts";
 
 const listInput = z.object({
   states: z.array(quarantineStateSchema).max(10).optional(),
@@ -75,13 +76,13 @@ function answerOf(
   return { requestId, state: done.state, rerunRequestId: done.runs[0]?.runsAs ?? null, effects: done.sentences };
 }
 
-export const quarantineProcedures = router({
+export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) => ({
   groups: read("metadata.read")
     .input(listInput.omit({ before: true }))
-    .query(({ ctx, input }) => ctx.port.quarantine.groups(input)),
+    .query(({ input }) => quarantine.groups(input)),
   preview: read("metadata.read")
     .input(decisionInput)
-    .mutation(({ ctx, input }) => ctx.port.quarantine.preview(decisionOf(input), ctx.actor)),
+    .mutation(({ ctx, input }) => quarantine.preview(decisionOf(input), ctx.actor)),
   decide: change("quarantine.claim", decisionInput.extend(reasoned), ({ decision, requestIds, reason }) => ({
     action: `quarantine.${decision}`,
     subject: requestIds.length === 1 ? requestIds.join() : requestsText(requestIds),
@@ -90,16 +91,16 @@ export const quarantineProcedures = router({
   })).mutation(async ({ ctx, input }) => {
     if (!isAllowed(ctx.actor.role, `quarantine.${input.decision}`))
       throw new TRPCError({ code: "FORBIDDEN", message: `Your role (${ctx.actor.role}) may not ${input.decision}.` });
-    const done = await ctx.port.quarantine.decide(decisionOf(input), input, ctx.actor);
+    const done = await quarantine.decide(decisionOf(input), input, ctx.actor);
     ctx.summarise(summaryOf(input.decision, done));
     return done;
   }),
   list: read("metadata.read")
     .input(listInput)
-    .query(({ ctx, input }) => ctx.port.quarantine.list(input)),
+    .query(({ input }) => quarantine.list(input)),
   item: read("metadata.read")
     .input(itemInput)
-    .query(({ ctx, input }) => ctx.port.quarantine.item(input.requestId)),
+    .query(({ input }) => quarantine.item(input.requestId)),
   payload: change("payload.unmask", payloadInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
     ({ ctx, input }) => {
       const unmask = input.unmask || !isAllowed(ctx.actor.role, "payload.read");
@@ -109,10 +110,10 @@ export const quarantineProcedures = router({
           message: "reason: expected why you need to read the payload unmasked",
         });
       }
-      return ctx.port.quarantine.payload({ requestId: input.requestId, unmask });
+      return quarantine.payload({ requestId: input.requestId, unmask });
     },
   ),
-  replayVersions: read("metadata.read").query(({ ctx }) => ctx.port.replays.versions()),
+  replayVersions: read("metadata.read").query(() => replays.versions()),
   replay: change("quarantine.replay", replayInput, ({ requestId, reason }) => ({
     subject: requestId,
     reason,
@@ -120,25 +121,25 @@ export const quarantineProcedures = router({
   })).mutation(async ({ ctx, input }) => {
     if (input.reason === undefined && (input.unmask || !isAllowed(ctx.actor.role, "payload.read")))
       throw new TRPCError({ code: "BAD_REQUEST", message: "reason: expected why you need to see the result" });
-    const { replay, summary } = await ctx.port.replays.run(input, ctx.actor);
+    const { replay, summary } = await replays.run(input, ctx.actor);
     ctx.summarise(`Replay ${requestsText([input.requestId])}${input.unmask ? " unmasked" : ""} ${summary}`);
     return replay;
   }),
   claim: change("quarantine.claim", itemInput, ({ requestId }) => ({ subject: requestId })).mutation(({ ctx, input }) =>
-    ctx.port.quarantine.claim(input.requestId, ctx.actor),
+    quarantine.claim(input.requestId, ctx.actor),
   ),
   release: change("quarantine.release", releaseInput, ofOne("release")).mutation(async ({ ctx, input }) => {
-    const decision = decideRelease(await ctx.port.quarantine.item(input.requestId), ctx.actor);
+    const decision = decideRelease(await quarantine.item(input.requestId), ctx.actor);
     if (decision.kind === "refuse") throw new TRPCError({ code: "FORBIDDEN", message: decision.sentence });
     if (decision.kind === "release")
-      return answerOf(ctx, "release", input.requestId, await ctx.port.quarantine.release(input, ctx.actor));
+      return answerOf(ctx, "release", input.requestId, await quarantine.release(input, ctx.actor));
     ctx.summarise(`Ask for the release of ${requestsText([input.requestId])}`);
-    return ctx.port.quarantine.requestRelease(input, ctx.actor);
+    return quarantine.requestRelease(input, ctx.actor);
   }),
   confirm: change("quarantine.confirm", reasonedInput, ofOne("confirm")).mutation(async ({ ctx, input }) =>
-    answerOf(ctx, "confirm", input.requestId, await ctx.port.quarantine.confirm(input, ctx.actor)),
+    answerOf(ctx, "confirm", input.requestId, await quarantine.confirm(input, ctx.actor)),
   ),
   reopen: change("quarantine.reopen", reasonedInput, ofOne("reopen")).mutation(async ({ ctx, input }) =>
-    answerOf(ctx, "reopen", input.requestId, await ctx.port.quarantine.reopen(input, ctx.actor)),
+    answerOf(ctx, "reopen", input.requestId, await quarantine.reopen(input, ctx.actor)),
   ),
 });

@@ -1,5 +1,5 @@
 /** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
-import { evaluateAccess, operationOf } from "@redoubt/application";
+import { type ContractJson, evaluateAccess, operationOf } from "@redoubt/application";
 import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { causeSentence, diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
 import {
@@ -9,8 +9,11 @@ import {
   type RequestHop,
   type RequestTraceSeen,
 } from "@redoubt/shared";
-import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "../administration/index.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import type { StateLink } from "../links/state-link.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "./types.ts";
 
 const SIMILAR_MAX = 20;
 
@@ -61,8 +64,16 @@ function evidenceOf(row: QuarantineRow): Evidence {
   };
 }
 
+export interface ItemParts {
+  readonly cluster: ClusterFile;
+  readonly contract: ContractJson;
+  readonly database: ManagerDatabase;
+  readonly registry: Registry;
+  readonly state: StateLink;
+}
+
 export async function quarantineItem(
-  parts: PortParts,
+  parts: ItemParts,
   row: QuarantineRow,
 ): Promise<Omit<QuarantineItem, "consequences" | "samePayload">> {
   const { contract } = parts;
@@ -118,7 +129,7 @@ function verdictSentence(row: QuarantineRow, { detail }: Evidence): string {
   return `Quarantined because the check “${checkTitle(row.check)}” failed (${row.check})${why}`;
 }
 
-function hostNote({ cluster }: PortParts, host: string): string | null {
+function hostNote({ cluster }: ItemParts, host: string): string | null {
   if (cluster.nodes.some(({ address }) => address === host)) return "This is the address of a node of the cluster.";
   if (host === "127.0.0.1" || host.startsWith("127.0."))
     return "This is the machine's own address, which all local callers share. It is never blocked.";
@@ -133,7 +144,7 @@ const OBJECTS_ASKED_MAX = 16;
 const VERSIONS_BACK = 100;
 
 /** The objects that the operation declares for this input, with the versions that the request's execution stored. */
-async function objectsOf(parts: PortParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
+async function objectsOf(parts: ItemParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
   const declared = declaredObjects(parts, row.operation, text);
   if (!wasExecuted) return declared;
   return Promise.all(
@@ -145,7 +156,7 @@ async function objectsOf(parts: PortParts, row: QuarantineRow, text: string, was
   );
 }
 
-function declaredObjects({ contract }: PortParts, operation: string, text: string): Touched {
+function declaredObjects({ contract }: ItemParts, operation: string, text: string): Touched {
   try {
     const access = evaluateAccess(contract, operation, JSON.parse(text));
     if (!access.ok) return [];
@@ -162,7 +173,7 @@ function declaredObjects({ contract }: PortParts, operation: string, text: strin
 
 /** The request's versions on the replicas that respond. All are aborted, because none was verified. */
 async function versionsLeft(
-  { state }: PortParts,
+  { state }: ItemParts,
   object: string,
   requestId: string,
 ): Promise<Touched[number]["versions"]> {
@@ -174,7 +185,7 @@ async function versionsLeft(
 
 /** Pure. */
 export function versionsOfRequest(
-  described: Awaited<ReturnType<PortParts["state"]["describe"]>>,
+  described: Awaited<ReturnType<StateLink["describe"]>>,
   requestId: string,
 ): Touched[number]["versions"] {
   const versions = new Map<string, Touched[number]["versions"][number]>();
@@ -191,7 +202,7 @@ export function versionsOfRequest(
 }
 
 async function confidenceOf(
-  { database, registry }: PortParts,
+  { database, registry }: ItemParts,
   { executionServer, hops, diagnosis }: Evidence,
 ): Promise<QuarantineItem["confidence"]> {
   const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
@@ -245,7 +256,7 @@ export function coincidence(
   return { acceptedElsewhere, sentence: `It failed on ${executionServer}; there is no result from another server.` };
 }
 
-async function historyOf({ database }: PortParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
+async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
   const [byHost, byClient, byOperation] = await database.answering((store) =>
     Promise.all([
       store.quarantine.list({ host: row.host, limit: SIMILAR_MAX }),

@@ -3,7 +3,7 @@
  * unless the caller gave a reason.
  */
 import type { ContractJson } from "@redoubt/application";
-import type { QuarantinePayload } from "../administration/index.ts";
+import type { QuarantinePayload } from "./types.ts";
 
 const BYTES_MAX = 256 * 1024;
 const DEPTH_MAX = 32;

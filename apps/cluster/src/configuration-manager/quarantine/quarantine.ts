@@ -3,27 +3,28 @@
  * and applies each decision; the rows here are updated when its events arrive.
  */
 import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoubt/database";
-import { type QuarantineState, quarantineStates, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
-import {
-  type Actor,
-  AdministrationError,
-  type BulkDecision,
-  type DecisionPreview,
-  type QuarantineDecision,
-  type QuarantineFilter,
-  type QuarantineGroup,
-  type QuarantineGroups,
-  type QuarantineItem,
-  type QuarantinePage,
-  type QuarantinePayload,
-} from "../administration/index.ts";
-import { decideRelease } from "./release-policy.ts";
-import type { RequestDecision } from "./review-sentences.ts";
-import { describeEffects } from "./review-sentences.ts";
-import type { PortParts } from "../administration-port/parts.ts";
-import { quarantineItem, toSummary } from "./quarantine-item.ts";
+import { type QuarantineState, quarantineStates, type RequestId, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { ApplicationVersions } from "../applications/application-versions.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { Signatures } from "../signatures/signatures.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
 import { confidentialNames, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
+import { decideRelease } from "./release-policy.ts";
+import { describeEffects, type RequestDecision } from "./review-sentences.ts";
+import type {
+  BulkDecision,
+  DecisionPreview,
+  QuarantineDecision,
+  QuarantineFilter,
+  QuarantineGroup,
+  QuarantineGroups,
+  QuarantineItem,
+  QuarantinePage,
+  QuarantinePayload,
+} from "./types.ts";
 
 const CLAIM_MS = 30 * 60_000;
 const UNDECIDED: readonly QuarantineState[] = ["new", "claimed", "waiting-second"];
@@ -40,12 +41,19 @@ interface Reasoned {
 
 type OfOne = Reasoned & { readonly requestId: RequestId };
 
+interface QuarantineParts extends ItemParts {
+  readonly feed: ManagerFeed;
+  readonly regulator: RegulatorLink;
+  readonly applications: ApplicationVersions;
+  readonly signatures: Signatures;
+}
+
 export class Quarantine {
-  readonly #parts: PortParts;
+  readonly #parts: QuarantineParts;
   /** Requests with a decision in progress. */
   readonly #deciding = new Set<string>();
 
-  constructor(parts: PortParts) {
+  constructor(parts: QuarantineParts) {
     this.#parts = parts;
   }
 

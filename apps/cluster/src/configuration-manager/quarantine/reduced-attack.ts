@@ -1,6 +1,6 @@
 /** Formats the reduced attack for the quarantine page, with its guilty fields marked and confidential ones masked. Pure. */
-import type { ReducedAttack, ReducedSegment } from "../administration/index.ts";
 import { MASK, pointerTo } from "./quarantine-payload.ts";
+import type { ReducedAttack, ReducedSegment } from "./types.ts";
 
 interface Reduced {
   /** JSON text. */

@@ -3,8 +3,9 @@
  * request and a different user with the approver role. Administrators and the CLI are not exempt.
  */
 
-import type { Actor, QuarantineItem } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import { isAllowed } from "../api/permissions.ts";
+import type { QuarantineItem } from "./types.ts";
 
 export type ReleaseDecision = { kind: "release" } | { kind: "request-second" } | { kind: "refuse"; sentence: string };
 

@@ -4,8 +4,8 @@
  */
 import { ACCOUNT_PART, type ContractJson, operationOf } from "@redoubt/application";
 import { type DryRunResult, hasSecretValue, parseStored } from "@redoubt/shared";
-import type { FieldChange, ObjectChange, ReplayChanges } from "../administration/index.ts";
 import { confidentialNames, MASK, pointerTo } from "./quarantine-payload.ts";
+import type { FieldChange, ObjectChange, ReplayChanges } from "./replay-types.ts";
 
 /** Changed fields that a replay shows. @limit Quarantine */
 const FIELDS_SHOWN_MAX = 500;

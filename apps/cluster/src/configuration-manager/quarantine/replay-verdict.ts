@@ -1,6 +1,6 @@
 /** Describes the outcome of a replay for the reviewer. Pure. */
 import { checkTitle, type DryRunVerdict } from "@redoubt/shared";
-import type { ReplayVersion } from "../administration/index.ts";
+import type { ReplayVersion } from "./replay-types.ts";
 
 export const versionName = ({ version, role, hash }: ReplayVersion): string =>
   `version ${version} (${role}, ${hash.slice(0, 12)})`;

@@ -1,13 +1,11 @@
 /** Replays a quarantined request on a loaded application version, as a dry run, and notes the verdict on the request. */
 import type { RequestId } from "@redoubt/shared";
-import {
-  type Actor,
-  AdministrationError,
-  type QuarantineReplay,
-  type ReplayVersion,
-} from "../administration/index.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { ApplicationVersions } from "../applications/application-versions.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { describeChanges } from "./replay-changes.ts";
+import type { QuarantineReplay, ReplayVersion } from "./replay-types.ts";
 import { verdictAdvice, verdictSentence, verdictSummary, versionName } from "./replay-verdict.ts";
 
 export interface ReplayOrder {
@@ -17,7 +15,11 @@ export interface ReplayOrder {
   readonly unmask: boolean;
 }
 
-type ReplayParts = Pick<PortParts, "database" | "regulator" | "applications">;
+interface ReplayParts {
+  readonly database: ManagerDatabase;
+  readonly regulator: RegulatorLink;
+  readonly applications: ApplicationVersions;
+}
 
 export class Replays {
   readonly #parts: ReplayParts;

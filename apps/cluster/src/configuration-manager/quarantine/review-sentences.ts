@@ -1,6 +1,6 @@
 /** The effects of a decision in sentences. Every sentence is derived from what the regulator computed. Pure. */
 import type { ReviewDecision, ReviewEffects, SenderEffect, SignatureEffect } from "@redoubt/shared";
-import type { DecisionPreview } from "../administration/index.ts";
+import type { DecisionPreview } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 

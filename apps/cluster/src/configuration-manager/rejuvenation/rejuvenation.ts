@@ -14,17 +14,18 @@ import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { inStep } from "../../runtime/in-step.ts";
 import { startedAtOf } from "../../runtime/incarnation.ts";
-import { type Actor, AdministrationError, type RenewalRound } from "../administration/index.ts";
-import type { Incidents } from "../incidents/incidents.ts";
-import type { Registry } from "../membership/registry.ts";
-import type { Membership } from "../membership/membership.ts";
-import type { AgentRenewal } from "./agent-renewal.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Seating } from "../degrees/member-admission.ts";
+import type { StandIns } from "../degrees/surge-servers.ts";
+import type { Incidents } from "../incidents/incidents.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { AgentRenewal } from "./agent-renewal.ts";
 import type { RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
-import type { StandIns } from "../degrees/surge-servers.ts";
 import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
+import type { RenewalRound } from "./types.ts";
 
 const LOOK_MS = 1_000;
 /** The polling interval while a process is being replaced, because the next ones wait for it. */

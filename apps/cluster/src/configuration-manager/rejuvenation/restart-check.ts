@@ -2,21 +2,34 @@
 import {
   checkRestart,
   contextHere,
-  type RestartTarget,
   restartProblem,
+  type RestartTarget,
 } from "../../node-agent/requests/restart-problem.ts";
-import type { Manager } from "../manager.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { Agents } from "../nodes/agents.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
 
 export type { RestartTarget };
 
 const ANSWER_MS = 5_000;
+
+interface RestartCheckParts {
+  readonly server: ServerProcess;
+  readonly cluster: ClusterFile;
+  readonly nodes: NodeRecords;
+  readonly registry: Registry;
+  readonly agents: Agents;
+  readonly monitoring: { readonly health: { readonly databases: readonly { name: string; problem: string | null }[] } };
+}
 
 /**
  * Why a new process might not start; undefined if no reason was found.
  * @param applications the versions that servers must load besides the first
  */
 export async function restartProblemOf(
-  { server, cluster, nodes, registry, agents, monitoring }: Manager,
+  { server, cluster, nodes, registry, agents, monitoring }: RestartCheckParts,
   target: RestartTarget,
   applications: readonly string[] = [],
 ): Promise<string | undefined> {

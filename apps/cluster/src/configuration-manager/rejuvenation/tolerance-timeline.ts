@@ -5,8 +5,8 @@
  */
 import type { ServerComponent } from "@redoubt/protocol";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
-import type { RenewalRound } from "../administration/index.ts";
 import type { MemoryFile } from "../storage/memory.ts";
+import type { RenewalRound } from "./types.ts";
 
 /** More than a full round needs. A flapping component loses its latest points. */
 const POINTS_MAX = 500;

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { isCancellationCause, type RequestId } from "@redoubt/shared";
-import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
+import { AdministrationError, UnconfirmedOrder } from "../api/actor.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { Entry } from "./request-records.ts";
 

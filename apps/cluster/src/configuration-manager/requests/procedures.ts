@@ -1,7 +1,8 @@
 /** Request records: the trace of one request, the logs L1, L2 and L3 (metadata only), and cancellation. */
 import { z } from "zod";
 import { limitInput, nameInput, reasonInput, requestIdInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Requests } from "./request-history.ts";
 
 const logInput = z.object({
   log: z.enum(["L1", "L2", "L3"]),
@@ -14,14 +15,14 @@ const logInput = z.object({
 });
 const cancelInput = z.object({ requestId: requestIdInput, reason: reasonInput });
 
-export const requestProcedures = router({
+export const requestProcedures = (requests: Requests) => ({
   show: read("metadata.read")
     .input(z.object({ requestId: requestIdInput }))
-    .query(({ ctx, input }) => ctx.port.requests.show(input.requestId)),
+    .query(({ input }) => requests.show(input.requestId)),
   log: read("metadata.read")
     .input(logInput)
-    .query(({ ctx, input }) => ctx.port.requests.log(input)),
+    .query(({ input }) => requests.log(input)),
   cancel: change("request.cancel", cancelInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
-    ({ ctx, input }) => ctx.port.requests.cancel(input.requestId, ctx.actor.name),
+    ({ ctx, input }) => requests.cancel(input.requestId, ctx.actor.name),
   ),
 });

@@ -4,7 +4,7 @@
  */
 import { causeSentence } from "@redoubt/protocol";
 import { checkTitle, type Diagnosis, isServiceFault, type RequestHop } from "@redoubt/shared";
-import type { HopTone, RequestAttribution, RequestFault } from "../administration/index.ts";
+import type { HopTone, RequestAttribution, RequestFault } from "./types.ts";
 
 /** The manager's records; each may be missing. */
 export interface FaultSources {

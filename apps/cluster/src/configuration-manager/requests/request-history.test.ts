@@ -1,10 +1,10 @@
 import type { AttributionRun, RequestHop, RequestTraceSeen, Verdict } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import type { RequestAttribution } from "../administration/index.ts";
 import type { StoredRequestStep } from "../links/state-link.ts";
 import { faultOf, type IncidentOfRequest } from "./request-fault.ts";
 import { unknownOf, withSlots } from "./request-history.ts";
 import { answersOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
+import type { RequestAttribution } from "./types.ts";
 
 const PASS: Verdict = { kind: "pass" };
 const FAIL: Verdict = { kind: "fail", check: "conserves", detail: "5 more than before" };

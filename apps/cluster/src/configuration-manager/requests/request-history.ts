@@ -3,34 +3,48 @@
  * the replicas' journals, and the manager's quarantine and incident records. Metadata only. Nothing is guessed: what no
  * source can supply is reported as unknown.
  */
+import type { ContractJson } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { isCancellationCause, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
-import {
-  AdministrationError,
-  type LogEntry,
-  type LogName,
-  type LogPage,
-  type RequestAttempt,
-  type RequestAttribution,
-  type RequestHistory,
-  type RequestHopTold,
-} from "../administration/index.ts";
-import type { StoredRequestStep } from "../links/state-link.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import { AdministrationError } from "../api/actor.ts";
+import type { TrafficView } from "../health/traffic.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { StateLink, StoredRequestStep } from "../links/state-link.ts";
+import type { Retention } from "../retention/retention.ts";
 import { droppedNote } from "../state-explorer/horizon.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { cancelRequest } from "./cancel-request.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
 import { answersOf, attemptOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
 import { objectsWritten, storedVersions, verifiedVersions } from "./request-versions.ts";
+import type {
+  LogEntry,
+  LogName,
+  LogPage,
+  RequestAttempt,
+  RequestAttribution,
+  RequestHistory,
+  RequestHopTold,
+} from "./types.ts";
 
 const PAGE_MAX = 500;
 
-export class Requests {
-  readonly #parts: PortParts;
+interface RequestParts {
+  readonly contract: ContractJson;
+  readonly database: ManagerDatabase;
+  readonly regulator: RegulatorLink;
+  readonly state: StateLink;
+  readonly traffic: TrafficView;
+}
 
-  constructor(parts: PortParts) {
+export class Requests {
+  readonly #parts: RequestParts;
+  readonly #retention: Pick<Retention, "horizon">;
+
+  constructor(parts: RequestParts, retention: Pick<Retention, "horizon">) {
     this.#parts = parts;
+    this.#retention = retention;
   }
 
   async show(requestId: RequestId): Promise<RequestHistory> {
@@ -38,11 +52,11 @@ export class Requests {
     const [found, decided, recorded] = await Promise.all([
       findInLogs(regulator, requestId),
       state.requestSteps(requestId),
-      recordsOf(this.#parts, requestId),
+      recordsOf(this.#parts.database, requestId),
     ]);
     const steps = decided?.steps;
     const keptFrom = decided?.kept.at == null ? null : new Date(decided.kept.at).toISOString();
-    const dropped = droppedNote(this.#parts.storedData.retention.horizon);
+    const dropped = droppedNote(this.#retention.horizon);
     if (found.entry === undefined && !steps?.length && recorded.isEmpty)
       throw new AdministrationError("not-found", notFound(keptFrom) + dropped, "requestId");
     const log = found.log ?? (recorded.quarantined ? "L1" : "L2");
@@ -53,10 +67,10 @@ export class Requests {
     const operation = shown.operation ?? recorded.quarantined?.operation ?? "unknown";
     const inputText = text(entry.inputText);
     const stored = await storedVersions(
-      { state },
+      state,
       requestId,
       verified,
-      objectsWritten(this.#parts, verified, operation, inputText),
+      objectsWritten(this.#parts.contract, verified, operation, inputText),
     );
     const names = { regulator: regulator.name, client: shown.client ?? "the client" };
     const receivedAt = receivedAtOf(entry, trace, steps) ?? recorded.quarantined?.at ?? shown.at;
@@ -158,7 +172,7 @@ interface Found {
   readonly answered: boolean;
 }
 
-async function findInLogs(regulator: PortParts["regulator"], requestId: RequestId): Promise<Found> {
+async function findInLogs(regulator: RegulatorLink, requestId: RequestId): Promise<Found> {
   const logs = ["L2", "L1", "L3"] as const;
   const pages = await Promise.all(logs.map((log) => regulator.readLog(log, 1, requestId).catch(() => undefined)));
   const index = pages.findIndex((page) => page?.entries[0] !== undefined);

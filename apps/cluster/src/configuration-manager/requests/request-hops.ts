@@ -2,15 +2,8 @@
  * Describes the hops that the regulator remembers of a request: attempts, tests and replies. Pure. Other hops are
  * omitted here; request-history.ts reports what is unknown.
  */
-import type { AttributionRun, RequestHop, RequestTraceSeen, Verdict } from "@redoubt/shared";
-import { checkTitle } from "@redoubt/shared";
-import type {
-  HopTone,
-  RequestAnswer,
-  RequestAttempt,
-  RequestHopTold,
-  RequestTest,
-} from "../administration/index.ts";
+import { type AttributionRun, checkTitle, type RequestHop, type RequestTraceSeen, type Verdict } from "@redoubt/shared";
+import type { HopTone, RequestAnswer, RequestAttempt, RequestHopTold, RequestTest } from "./types.ts";
 
 export interface HopNames {
   readonly regulator: string;

@@ -5,10 +5,10 @@
 import type { ManagerStore, QuarantineRow } from "@redoubt/database";
 import { diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
 import type { Diagnosis, QuarantineState, RequestId, RequestTraceSeen } from "@redoubt/shared";
-import type { RequestAttribution, RequestHistory } from "../administration/index.ts";
-import type { PortParts } from "../administration-port/parts.ts";
 import { whoOf } from "../quarantine/quarantine-item.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import type { IncidentOfRequest } from "./request-fault.ts";
+import type { RequestAttribution, RequestHistory } from "./types.ts";
 
 export type Entry = Readonly<Record<string, unknown>>;
 
@@ -40,7 +40,7 @@ export interface Recorded {
 
 const NOTHING = { quarantined: undefined, trace: undefined, attributions: [], incidents: [], isEmpty: true } as const;
 
-export async function recordsOf({ database }: PortParts, requestId: RequestId): Promise<Recorded> {
+export async function recordsOf(database: ManagerDatabase, requestId: RequestId): Promise<Recorded> {
   const found = await database.answering((store) => read(store, requestId)).catch(() => undefined);
   if (!found) return { ...NOTHING, isAway: true };
   const { row, attributions, incidents } = found;

@@ -2,11 +2,10 @@
  * The versions that a request wrote. Verified versions come from the masters' decisions. Pending and aborted ones come
  * from the replicas, which are queried for the objects that the request may have written.
  */
-import { evaluateAccess } from "@redoubt/application";
+import { type ContractJson, evaluateAccess } from "@redoubt/application";
 import type { RequestId } from "@redoubt/shared";
-import type { RequestVersion } from "../administration/index.ts";
-import type { StoredRequestStep } from "../links/state-link.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import type { StateLink, StoredRequestStep } from "../links/state-link.ts";
+import type { RequestVersion } from "./types.ts";
 
 /** The most objects for which replicas are queried. */
 const OBJECTS_ASKED_MAX = 8;
@@ -33,7 +32,7 @@ export function verifiedVersions(steps: readonly StoredRequestStep[]): RequestVe
 
 /** The objects that the request may have written: the known ones, or else those the contract declares for its input. */
 export function objectsWritten(
-  { contract }: Pick<PortParts, "contract">,
+  contract: ContractJson,
   verified: readonly RequestVersion[],
   operation: string,
   inputText: string | null,
@@ -50,13 +49,13 @@ export function objectsWritten(
 
 /** Adds what the replicas currently store of each object. `silent` is true if no replica answered. */
 export async function storedVersions(
-  { state }: Pick<PortParts, "state">,
+  state: StateLink,
   requestId: RequestId,
   verified: readonly RequestVersion[],
   objects: readonly string[],
 ): Promise<{ readonly versions: RequestVersion[]; readonly silent: boolean }> {
   const asked = objects.slice(0, OBJECTS_ASKED_MAX);
-  const told = await Promise.all(asked.map((object) => askReplicas({ state }, object, verified)));
+  const told = await Promise.all(asked.map((object) => askReplicas(state, object, verified)));
   const versions = new Map(verified.map((version) => [nameOf(version), { ...version }]));
   for (const [index, object] of asked.entries())
     for (const { server, versions: held } of told[index] ?? [])
@@ -83,7 +82,7 @@ export async function storedVersions(
   };
 }
 
-async function askReplicas({ state }: Pick<PortParts, "state">, object: string, verified: readonly RequestVersion[]) {
+async function askReplicas(state: StateLink, object: string, verified: readonly RequestVersion[]) {
   const own = verified.find((version) => version.object === object)?.number;
   if (own !== undefined)
     return state.describe(object, { from: Math.max(1, own - NUMBERS_AROUND), to: own + NUMBERS_AROUND });

@@ -138,3 +138,22 @@ export interface RequestHistory {
   /** Sentences that explain what could not be determined. */
   unknown: string[];
 }
+
+export type LogName = "L1" | "L2" | "L3";
+
+export interface LogEntry {
+  number: number;
+  requestId: string | null;
+  operation: string | null;
+  client: string | null;
+  host: string;
+  at: string;
+  outcome: string;
+  replyStatus: number | null;
+}
+
+export interface LogPage {
+  log: LogName;
+  total: number;
+  entries: LogEntry[];
+}

@@ -4,8 +4,8 @@ import { type CertificateFiles, readCertificate } from "../../adapters/certifica
 import { readServedCertificate, type Validity } from "../../adapters/certificates/served-certificate.ts";
 import { proxyFor } from "../../adapters/webhook/proxy-choice.ts";
 import { readProxyEnvironment } from "../../env.ts";
-import type { CertificateStatus } from "../administration/index.ts";
 import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { CertificateStatus } from "./types.ts";
 
 const FILES_CHECK_MS = 5_000;
 const LOCAL_CHECK_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Connects to each of the cluster's databases regularly, and reports those that refuse, hang or accept no writes. */
 import { connectClient } from "@redoubt/database";
-import type { DatabaseStatus } from "../administration/index.ts";
 import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { DatabaseStatus } from "./types.ts";
 
 const CHECK_MS = 8_000;
 const RETRY_MS = 1_000;

@@ -1,5 +1,5 @@
 /** Reports detector files that are not fully read, since they would otherwise look like files without findings. */
-import { type DetectorStatus, detectorTitles } from "../administration/index.ts";
+import { type DetectorStatus, detectorTitles } from "../detectors/types.ts";
 import type { Finding } from "../health/finding.ts";
 
 export function detectorFindings(feeds: readonly DetectorStatus[]): Finding[] {

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { FileSystemReader, type FileSystemReading } from "../../adapters/disk/file-systems.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
-import type { DiskStatus } from "../administration/index.ts";
-import type { Registry } from "../membership/registry.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { DiskStatus } from "./types.ts";
 
 const CHECK_MS = 5_000;
 const MIB = 1024 * 1024;

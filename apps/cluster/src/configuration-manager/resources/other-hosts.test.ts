@@ -1,7 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
-import type { Manager } from "../manager.ts";
-import { Resources } from "./resources.ts";
+import { type ResourceParts, Resources } from "./resources.ts";
 
 const scratch = temporaryDirectory();
 afterEach(() => scratch.remove());
@@ -16,7 +15,7 @@ test("a master on another host is judged by its reports, and not by the manager'
     nodes: { isHere: () => false },
     degrees: {},
     database: {},
-  } as unknown as Manager);
+  } as unknown as ResourceParts);
   let nowMs = 0;
   const problemAfter = async (seconds: number, eachSecond = (): unknown => undefined) => {
     for (let count = 0; count < seconds; count++) {
@@ -50,7 +49,7 @@ test("another host with little free space gets one warning, until it has clearly
     cluster: { portBase: 7400 },
     registry: { nodes },
     nodes: { isHere: (name: string) => name === "here" },
-  } as unknown as Manager);
+  } as unknown as ResourceParts);
   const warningsAt = async (freeGib: number) => {
     Object.assign(disk, { usedBytes: (50 - freeGib) * GIB, freeBytes: freeGib * GIB });
     await reportedDisks.poll();

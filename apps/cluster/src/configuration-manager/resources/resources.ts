@@ -1,14 +1,22 @@
 /** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
 import { serverNumber } from "@redoubt/protocol";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import type { ServerView } from "../membership/registry.ts";
-import type { Manager } from "../manager.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Degrees } from "../degrees/degrees.ts";
+import type { Detectors } from "../detectors/detectors.ts";
+import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
+import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
+import type { Retention } from "../retention/retention.ts";
+import type { ConsoleAddress } from "../senders/console-address.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { Certificates } from "./certificates.ts";
 import { Databases, type WatchedDatabase } from "./databases.ts";
 import { detectorFindings } from "./detector-findings.ts";
 import { Disks } from "./disks.ts";
-import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
 import { reportedProblem } from "./reported-database.ts";
 import { ReportedDisks } from "./reported-disks.ts";
 
@@ -16,26 +24,39 @@ import { ReportedDisks } from "./reported-disks.ts";
 const CLUSTER_START_MS = 240_000;
 const MASTER_START_MS = 20_000;
 
+export interface ResourceParts {
+  readonly server: ServerProcess;
+  readonly cluster: ClusterFile;
+  readonly database: ManagerDatabase;
+  readonly nodes: NodeRecords;
+  readonly registry: Registry;
+  readonly degrees: Degrees;
+  readonly consoleAddress: Pick<ConsoleAddress, "url">;
+  readonly rejuvenation: Pick<Rejuvenation, "blocked" | "isReplacing">;
+  readonly detectors: Pick<Detectors, "reported">;
+  readonly storedData: { readonly retention: Pick<Retention, "findings"> };
+}
+
 export class Resources {
   readonly disks: Disks;
   readonly reportedDisks: ReportedDisks;
   readonly certificates: Certificates;
   readonly databases: Databases;
-  readonly #manager: Manager;
+  readonly #parts: ResourceParts;
   readonly #running = new Set<ResourceCheck>();
   /** Of masters on other hosts, at the previous check. */
   readonly #counters = new WeakMap<ServerView, Readonly<Record<string, number>>>();
 
-  constructor(manager: Manager) {
-    const { server, cluster, registry, consoleAddress } = manager;
-    this.#manager = manager;
+  constructor(parts: ResourceParts) {
+    const { server, cluster, registry, consoleAddress } = parts;
+    this.#parts = parts;
     const here = {
       get servers() {
-        return registry.servers.filter(({ node }) => manager.nodes.isHere(node));
+        return registry.servers.filter(({ node }) => parts.nodes.isHere(node));
       },
     };
     this.disks = new Disks({ data: server.environment.data, registry: here });
-    this.reportedDisks = new ReportedDisks(() => registry.nodes.filter(({ name }) => !manager.nodes.isHere(name)));
+    this.reportedDisks = new ReportedDisks(() => registry.nodes.filter(({ name }) => !parts.nodes.isHere(name)));
     this.certificates = new Certificates({
       files: cluster.door?.tls,
       clientPort: portsOf(cluster.portBase).clientApi,
@@ -51,9 +72,9 @@ export class Resources {
       ...this.reportedDisks.findings,
       ...this.certificates.findings,
       ...this.databases.findings,
-      ...this.#manager.storedData.retention.findings,
-      ...this.#manager.rejuvenation.blocked.map(restartFinding),
-      ...detectorFindings(this.#manager.detectors.reported),
+      ...this.#parts.storedData.retention.findings,
+      ...this.#parts.rejuvenation.blocked.map(restartFinding),
+      ...detectorFindings(this.#parts.detectors.reported),
     ];
   }
 
@@ -64,14 +85,14 @@ export class Resources {
       this.#running.add(check);
       void check
         .poll(nowMs)
-        .catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, "a health check failed"))
+        .catch((error: unknown) => this.#parts.server.log.warn({ error: messageOf(error) }, "a health check failed"))
         .finally(() => this.#running.delete(check));
     }
   }
 
   /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
   #watchedDatabases(): WatchedDatabase[] {
-    const { server, cluster, registry, degrees, database, nodes } = this.#manager;
+    const { server, cluster, registry, degrees, database, nodes } = this.#parts;
     const { data } = server.environment;
     const masters = registry.of("state-master");
     const count = Math.max(0, ...masters.map((view) => serverNumber(view.server)));

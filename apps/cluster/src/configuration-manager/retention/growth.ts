@@ -1,6 +1,6 @@
 /** How fast each machine's disk fills, from the health history of its nodes. */
 import type { HealthFigureRow, ManagerStore } from "@redoubt/database";
-import type { DiskGrowth } from "../administration/index.ts";
+import type { DiskGrowth } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

@@ -1,8 +1,8 @@
 /** Has the masters set marks and move the horizon as the policy demands (docs/internals/protocol.md §11). */
 import { type HistorySize, planRetention, type RetentionPlan } from "@redoubt/protocol";
 import { formatDuration, type RetentionMessage, type RetentionStatus } from "@redoubt/shared";
-import type { RetentionHold, RetentionPolicy } from "../administration/index.ts";
 import type { Evidence } from "./evidence.ts";
+import type { RetentionHold, RetentionPolicy } from "./types.ts";
 
 /** After this many unanswered rounds the masters' status is too old to act on. */
 const UNANSWERED_MAX = 10;

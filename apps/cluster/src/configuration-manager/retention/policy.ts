@@ -2,7 +2,8 @@
 import { isAbsolute } from "node:path";
 import { formatBytes, formatDuration } from "@redoubt/shared";
 import { z } from "zod";
-import { type Actor, AdministrationError, type RetentionPolicy } from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { RetentionPolicy } from "./types.ts";
 
 /** The smallest size limit of a replica's history, in bytes. @limit Retention */
 const HISTORY_BYTES_MIN = 16 * 1024 * 1024;

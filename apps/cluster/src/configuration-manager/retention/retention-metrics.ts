@@ -1,8 +1,8 @@
 /** The Prometheus series about retention and the growth of disks. */
 import type { Metrics } from "../../adapters/metrics/index.ts";
-import type { DiskGrowth, ReplicaRetention, RetentionOverview } from "../administration/index.ts";
 import { isOn } from "./policy.ts";
 import type { Retention } from "./retention.ts";
+import type { DiskGrowth, ReplicaRetention, RetentionOverview } from "./types.ts";
 
 type Series<Item> = readonly (readonly [name: string, help: string, read: (item: Item) => number | boolean | null])[];
 

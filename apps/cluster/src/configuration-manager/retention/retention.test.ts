@@ -1,12 +1,12 @@
 import type { HealthFigureRow } from "@redoubt/database";
 import type { RetentionMessage } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import type { RetentionPolicy } from "../administration/index.ts";
 import { throughSnapshot } from "../state-explorer/horizon.ts";
 import { type Evidence, oldestEvidence } from "./evidence.ts";
 import { growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";
 import { changedPolicy, policyChangeSchema, RETENTION_OFF } from "./policy.ts";
+import type { RetentionPolicy } from "./types.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

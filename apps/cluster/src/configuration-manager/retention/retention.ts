@@ -3,30 +3,36 @@ import type { HistorySize } from "@redoubt/protocol";
 import type { Horizon } from "@redoubt/shared";
 import { messageOf } from "../../archive/file-errors.ts";
 import { archiveSegments, checkArchiveFolder } from "../../node-agent/requests/archive-segments.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type DiskGrowth,
-  type ReplicaRetention,
-  type RetentionOverview,
-  type RetentionPolicy,
-} from "../administration/index.ts";
-import type { ServerView } from "../membership/registry.ts";
-import type { Manager } from "../manager.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { Effects } from "../effects/effects.ts";
 import type { Finding } from "../health/finding.ts";
+import type { StateLink } from "../links/state-link.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
+import type { Agents } from "../nodes/agents.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { oldestEvidence } from "./evidence.ts";
 import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";
 import { changedPolicy, isOn, type PolicyChange, policySchema, RETENTION_OFF } from "./policy.ts";
+import type { DiskGrowth, ReplicaRetention, RetentionOverview, RetentionPolicy } from "./types.ts";
 
 const SETTING = "retention";
 const AGENT_TIMEOUT_MS = 5_000;
 
-export type RetentionParts = Pick<
-  Manager,
-  "server" | "cluster" | "database" | "registry" | "nodes" | "agents" | "state" | "effects"
->;
+export interface RetentionParts {
+  readonly server: ServerProcess;
+  readonly cluster: ClusterFile;
+  readonly database: ManagerDatabase;
+  readonly registry: Registry;
+  readonly nodes: NodeRecords;
+  readonly agents: Agents;
+  readonly state: StateLink;
+  readonly effects: Effects;
+}
 
 const countersOf = ({ state, health }: ServerView): Readonly<Record<string, number>> | undefined =>
   state === "up" || state === "starting" ? health?.counters : undefined;

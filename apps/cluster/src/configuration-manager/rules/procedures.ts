@@ -1,14 +1,9 @@
-/** Screening rules, and the backtests of rules and signatures. */
+/** Screening rules. */
 import { z } from "zod";
-import {
-  type RuleImport,
-  ruleDefinitionSchema,
-  ruleFileSchema,
-  ruleModeSchema,
-  ruleNameSchema,
-} from "./types.ts";
-import { identifierInput, limitInput, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { limitInput, reasonInput } from "../api/inputs.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Rules } from "./rules.ts";
+import { ruleDefinitionSchema, ruleFileSchema, type RuleImport, ruleModeSchema, ruleNameSchema } from "./types.ts";
 
 const named = z.object({ name: ruleNameSchema, reason: reasonInput.optional() });
 const options = z.object({ reason: reasonInput.optional(), skipBacktest: z.boolean().default(false) });
@@ -22,43 +17,42 @@ const importInput = options.extend({
   dryRun: z.boolean().default(false),
 });
 const backtestInput = z.object({ name: ruleNameSchema.optional(), expression, rate });
-const backtestIdInput = z.object({ backtestId: identifierInput });
 
 const skipped = (skipBacktest: boolean): string => (skipBacktest ? ", backtest not required" : "");
 const importText = ({ created, changed, removed }: RuleImport): string =>
   `${created.length} created, ${changed.length} changed, ${removed.length} removed`;
 
-export const ruleProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.rules.list()),
+export const ruleProcedures = (rules: Rules) => ({
+  list: read("metadata.read").query(() => rules.list()),
   history: read("metadata.read")
     .input(z.object({ name: ruleNameSchema.optional(), limit: limitInput }))
-    .query(({ ctx, input }) => ctx.port.rules.history(input.name, input.limit)),
-  export: read("metadata.read").query(({ ctx }) => ctx.port.rules.export()),
+    .query(({ input }) => rules.history(input.name, input.limit)),
+  export: read("metadata.read").query(() => rules.export()),
   // A mutation, because an expression may be too long for a URL.
   check: read("backtest.run")
     .input(z.object({ expression }))
-    .mutation(({ ctx, input }) => ctx.port.rules.check(input.expression)),
+    .mutation(({ input }) => rules.check(input.expression)),
   save: change("rule.manage", saveInput, ({ rule, revision, reason, skipBacktest }) => ({
     subject: rule.name,
     reason,
     summary: `${revision === null ? "Create" : "Change"} rule ${rule.name} (${rule.action}, ${rule.mode}${skipped(skipBacktest)})`,
-  })).mutation(({ ctx, input }) => ctx.port.rules.save(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => rules.save(input, ctx.actor)),
   setMode: change("rule.manage", modeInput, ({ name, mode, reason, skipBacktest }) => ({
     subject: name,
     reason,
     summary: `Set rule ${name} to ${mode}${skipped(skipBacktest)}`,
-  })).mutation(({ ctx, input }) => ctx.port.rules.setMode(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => rules.setMode(input, ctx.actor)),
   remove: change("rule.manage", named, ({ name, reason }) => ({
     subject: name,
     reason,
     summary: `Remove rule ${name}`,
-  })).mutation(({ ctx, input }) => ctx.port.rules.remove(input, ctx.actor)),
+  })).mutation(({ ctx, input }) => rules.remove(input, ctx.actor)),
   import: change("rule.manage", importInput, ({ file, reason, dryRun }) => ({
     subject: `${file.rules.length} rules`,
     reason,
     summary: dryRun ? "Preview an import of rules" : "Import rules",
   })).mutation(async ({ ctx, input }) => {
-    const outcome = await ctx.port.rules.import(input, ctx.actor);
+    const outcome = await rules.import(input, ctx.actor);
     if (!input.dryRun) ctx.summarise(`Import rules: ${importText(outcome)}${skipped(input.skipBacktest)}`);
     return outcome;
   }),
@@ -66,15 +60,5 @@ export const ruleProcedures = router({
   backtest: change("backtest.run", backtestInput, ({ name }) => ({
     subject: name ?? "unsaved rule",
     summary: name === undefined ? "Backtest an unsaved rule" : `Backtest rule ${name}`,
-  })).mutation(({ ctx, input }) => ctx.port.rules.backtest(input, ctx.actor)),
-});
-
-export const backtestProcedures = router({
-  get: read("backtest.run")
-    .input(backtestIdInput)
-    .query(({ ctx, input }) => ctx.port.backtests.get(input.backtestId)),
-  cancel: change("backtest.run", backtestIdInput, ({ backtestId }) => ({
-    subject: backtestId,
-    summary: "Cancel a backtest",
-  })).mutation(({ ctx, input }) => ctx.port.backtests.cancel(input.backtestId)),
+  })).mutation(({ ctx, input }) => rules.backtest(input, ctx.actor)),
 });

@@ -1,9 +1,8 @@
 import type { RuleRow } from "@redoubt/database";
 import { expect, test } from "vitest";
-import { ruleDefinitionSchema } from "./types.ts";
-import type { RuleBacktest, RuleDefinition } from "../administration/index.ts";
 import { planEdit, type RuleOrder } from "./rule-edits.ts";
 import { activeRules, predicateKey, withCounts } from "./rule-rows.ts";
+import { type RuleBacktest, type RuleDefinition, ruleDefinitionSchema } from "./types.ts";
 
 const author = { name: "ann", origin: "console", reason: null, at: new Date(0) };
 const figures: RuleBacktest = { at: "", verified: { scanned: 9, matched: 0 }, quarantined: { scanned: 1, matched: 1 } };

@@ -4,14 +4,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { RuleEdit, RuleRow, RuleWrite } from "@redoubt/database";
 import { type CompiledExpression, expressionErrorText } from "@redoubt/protocol";
 import { compileExpression } from "../../adapters/rule-language/index.ts";
-import {
-  AdministrationError,
-  RULES_MAX,
-  type RuleBacktest,
-  type RuleDefinition,
-  type RuleImport,
-} from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { definitionOf, predicateKey } from "./rule-rows.ts";
+import { type RuleBacktest, type RuleDefinition, type RuleImport, RULES_MAX } from "./types.ts";
 
 /** All rules together, as JSON, so that an export fits into one call to import it. @limit Screening rules */
 const RULES_BYTES_MAX = 200 * 1024;

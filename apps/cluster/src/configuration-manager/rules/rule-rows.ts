@@ -1,7 +1,7 @@
 /** Converts stored rules to what the regulator applies and to what administrators see. */
 import type { RuleRow, StoredRule } from "@redoubt/database";
 import { type ActiveRule, formatDuration, type RuleCounts } from "@redoubt/shared";
-import type { Rule, RuleBacktest, RuleDefinition, RulePredicate } from "../administration/index.ts";
+import type { Rule, RuleBacktest, RuleDefinition, RulePredicate } from "./types.ts";
 
 /** Rows were validated when they were written. The fields are in the order of an exported file. */
 export function definitionOf(row: StoredRule): RuleDefinition {

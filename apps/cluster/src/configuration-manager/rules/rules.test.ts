@@ -2,7 +2,7 @@ import { compileContract, defineContract } from "@redoubt/application";
 import { type BacktestedRequest, canonicalJson } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import { Rules, type RulesParts } from "./rules.ts";
 
 const reading = { title: "Read", readOnly: true, output: z.null(), access: [{ object: "a/1", mode: "read" }] } as const;

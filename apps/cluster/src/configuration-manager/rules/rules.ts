@@ -9,13 +9,17 @@ import { type ExpressionError, expressionErrorText, RuleMatcher, RuleScope } fro
 import { type RuleCounts, trimOldest } from "@redoubt/shared";
 import { checkInputFields, compileExpression } from "../../adapters/rule-language/index.ts";
 import { inputFormsOf } from "../../applications/input-forms.ts";
+import { type Actor, AdministrationError, UnconfirmedOrder } from "../api/actor.ts";
+import { Backtests } from "../backtest/backtests.ts";
+import type { Backtest } from "../backtest/types.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import { type Author, compileOrRefuse, planEdit, type RuleOrder } from "./rule-edits.ts";
+import { activeRules, definitionOf, predicateKey, showRule, summaryOf, withCounts } from "./rule-rows.ts";
 import {
-  type Actor,
-  AdministrationError,
-  type Backtest,
   type ExpressionCheck,
-  RULE_FILE_FORMAT,
   type Rule,
+  RULE_FILE_FORMAT,
   type RuleBacktest,
   type RuleChange,
   type RuleDefinition,
@@ -23,13 +27,7 @@ import {
   type RuleImport,
   type RuleList,
   type RulePredicate,
-  UnconfirmedOrder,
-} from "../administration/index.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import { Backtests } from "../backtest/backtests.ts";
-import { type Author, compileOrRefuse, planEdit, type RuleOrder } from "./rule-edits.ts";
-import { activeRules, definitionOf, predicateKey, showRule, summaryOf, withCounts } from "./rule-rows.ts";
+} from "./types.ts";
 
 /** A regulator that crashes loses the hits of at most this long. */
 const COUNT_EVERY_MS = 5_000;

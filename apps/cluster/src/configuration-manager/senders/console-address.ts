@@ -8,8 +8,9 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
-import type { Actor, ConsoleReach } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import type { ConsoleReach } from "./types.ts";
 
 const SETTING = "console.address";
 const PROXIES_SETTING = "console.trustedProxies";

@@ -8,9 +8,9 @@ import {
   mailSettingsSchema,
   sendMail,
 } from "../../adapters/mail/index.ts";
-import type { MailServer as MailServerView, NewMailServer } from "../administration/index.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
+import type { MailServer as MailServerView, NewMailServer } from "./types.ts";
 
 const FILE = "smtp.json";
 /** Settings without a password may also be stored under this database key. */

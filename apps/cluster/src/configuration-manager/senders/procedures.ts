@@ -4,8 +4,13 @@ import { z } from "zod";
 import { mailboxSchema } from "../../adapters/mail/index.ts";
 import { smsSettingsSchema } from "../../adapters/sms/index.ts";
 import { xmppAddress, xmppSettingsSchema } from "../../adapters/xmpp/index.ts";
-import { mailSecurities } from "./types.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { queryOf, type Route } from "../api/server.ts";
+import { change, read } from "../api/trpc.ts";
+import type { ConsoleAddress } from "./console-address.ts";
+import type { MailServer } from "./mail-server.ts";
+import type { SmsSender } from "./sms-sender.ts";
+import { mailSecurities, type Senders } from "./types.ts";
+import type { XmppSender } from "./xmpp-sender.ts";
 
 /** The console uses absolute paths, so it must be served at the root of its origin. */
 const isOrigin = (url: string): boolean => {
@@ -49,31 +54,49 @@ const xmppInput = z.object({
   password: passwordInput,
 });
 
-export const senderProcedures = router({
-  console: read("metadata.read").query(({ ctx }) => ctx.port.consoleAddress.show()),
+interface SenderSettings {
+  readonly mail: MailServer;
+  readonly xmpp: XmppSender;
+  readonly sms: SmsSender;
+  show(): Promise<Senders>;
+}
+
+export const senderProcedures = (
+  consoleAddress: ConsoleAddress,
+  senders: SenderSettings,
+  retryNow: (channel: "email" | "xmpp" | "sms") => Promise<unknown>,
+) => ({
+  console: read("metadata.read").query(() => consoleAddress.show()),
   nameConsole: change("alert.configure", consoleInput, ({ url }) => ({
     subject: url === undefined ? "trusted proxies" : (url ?? "this machine"),
-  })).mutation(({ ctx, input }) => ctx.port.consoleAddress.set(input.url, ctx.actor, input.trustedProxies)),
-  show: read("metadata.read").query(({ ctx }) => ctx.port.senders.show()),
+  })).mutation(({ ctx, input }) => consoleAddress.set(input.url, ctx.actor, input.trustedProxies)),
+  show: read("metadata.read").query(() => senders.show()),
   setMail: change("alert.configure", mailInput.nullable(), (server) => ({
     subject: server?.host ?? "no mail server",
-  })).mutation(async ({ ctx, input }) => {
-    await ctx.port.senders.mail.set(input);
-    await ctx.port.alerts.retryNow("email");
-    return ctx.port.senders.show();
+  })).mutation(async ({ input }) => {
+    await senders.mail.set(input);
+    await retryNow("email");
+    return senders.show();
   }),
   setXmpp: change("alert.configure", xmppInput.nullable(), (sender) => ({
     subject: sender?.account ?? "no XMPP account",
-  })).mutation(async ({ ctx, input }) => {
-    await ctx.port.senders.xmpp.set(input);
-    await ctx.port.alerts.retryNow("xmpp");
-    return ctx.port.senders.show();
+  })).mutation(async ({ input }) => {
+    await senders.xmpp.set(input);
+    await retryNow("xmpp");
+    return senders.show();
   }),
   setSms: change("alert.configure", smsSettingsSchema.nullable(), (gateway) => ({
     subject: gateway === null ? "no SMS gateway" : new URL(gateway.url).host,
-  })).mutation(async ({ ctx, input }) => {
-    ctx.port.senders.sms.set(input);
-    await ctx.port.alerts.retryNow("sms");
-    return ctx.port.senders.show();
+  })).mutation(async ({ input }) => {
+    senders.sms.set(input);
+    await retryNow("sms");
+    return senders.show();
   }),
+});
+
+/** The manager calls this through the console's public address, to check that the address leads here. */
+export const reachedRoute = (consoleAddress: ConsoleAddress): Route => ({
+  path: "/reached",
+  serve: async (request, response) =>
+    response.end(`{"reached":${consoleAddress.arrived(queryOf(request).get("by") ?? "")}}`),
 });

@@ -1,9 +1,9 @@
 /** The SMS gateway that alerts are sent through, and its last response. */
 import { join } from "node:path";
-import { type SmsSettings, sendSms, smsSettingsSchema, type TextMessage } from "../../adapters/sms/index.ts";
+import { sendSms, type SmsSettings, smsSettingsSchema, type TextMessage } from "../../adapters/sms/index.ts";
 import type { WebhookOutcome } from "../../adapters/webhook/index.ts";
-import type { NewSmsGateway, SmsGateway } from "../administration/index.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
+import type { NewSmsGateway, SmsGateway } from "./types.ts";
 
 const FILE = "sms.json";
 

@@ -9,8 +9,8 @@ import {
   type XmppSettings,
   xmppSettingsSchema,
 } from "../../adapters/xmpp/index.ts";
-import type { NewXmppSender, XmppSender as XmppSenderView } from "../administration/index.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
+import type { NewXmppSender, XmppSender as XmppSenderView } from "./types.ts";
 
 const FILE = "xmpp.json";
 

@@ -2,8 +2,9 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { readPiece } from "../../runtime/calls/file-operations.ts";
-import { AdministrationError, type LogLevel, type LogLine, logLevels } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { Agents } from "../nodes/agents.ts";
+import { type LogLevel, logLevels, type LogLine } from "./types.ts";
 
 const BYTES_READ_MAX = 256 * 1024;
 const TEXT_LENGTH_MAX = 2_000;

@@ -3,9 +3,11 @@
  * its process.
  */
 import { z } from "zod";
-import { logLevels } from "./types.ts";
 import { limitInput, nameInput, reasonInput } from "../api/inputs.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
+import type { Servers } from "./servers.ts";
+import { logLevels } from "./types.ts";
 
 const SERVERS_MAX = 100;
 
@@ -28,22 +30,22 @@ const renewInput = z.object({
 
 const logInput = z.object({ name: nameInput, limit: limitInput, level: z.enum(logLevels).default("debug") });
 
-export const serverProcedures = router({
+export const serverProcedures = (servers: Servers, rejuvenation: Rejuvenation) => ({
   /** The tail of a server's or node agent's log. */
   log: read("log.read")
     .input(logInput)
-    .query(({ ctx, input }) => ctx.port.servers.log(input)),
-  ages: read("metadata.read").query(({ ctx }) => ctx.port.servers.ages()),
+    .query(({ input }) => servers.log(input)),
+  ages: read("metadata.read").query(() => servers.ages()),
   /** The fault tolerance during the last rejuvenation round. */
-  round: read("metadata.read").query(({ ctx }) => ctx.port.rejuvenation.round()),
+  round: read("metadata.read").query(() => rejuvenation.round()),
   renew: change("server.renew", renewInput, ({ servers, reason }) => ({
     subject: servers.length === 0 ? "all servers" : servers.join(", "),
     reason,
-  })).mutation(({ ctx, input }) => ctx.port.rejuvenation.ask(input.servers, ctx.actor, input)),
-  end: change("server.end", endInput, ({ server, reason }) => ({ subject: server, reason })).mutation(
-    ({ ctx, input }) => ctx.port.servers.end(input),
+  })).mutation(({ ctx, input }) => rejuvenation.ask(input.servers, ctx.actor, input)),
+  end: change("server.end", endInput, ({ server, reason }) => ({ subject: server, reason })).mutation(({ input }) =>
+    servers.end(input),
   ),
-  start: change("server.end", startInput, ({ server, reason }) => ({ subject: server, reason })).mutation(
-    ({ ctx, input }) => ctx.port.servers.start(input.server),
+  start: change("server.end", startInput, ({ server, reason }) => ({ subject: server, reason })).mutation(({ input }) =>
+    servers.start(input.server),
   ),
 });

@@ -1,7 +1,7 @@
 /** Signatures and reports as administrators see them. Whatever quotes an attack is masked as its payload would be. Pure. */
 import { describePattern, quotesValue } from "@redoubt/protocol";
 import type { Condition, LearnedSignature, LearningReport, SignatureHits } from "@redoubt/shared";
-import type { LearningProgress, Signature } from "../administration/index.ts";
+import type { LearningProgress, Signature } from "./types.ts";
 
 export interface Reader {
   readonly mayReadPayloads: boolean;

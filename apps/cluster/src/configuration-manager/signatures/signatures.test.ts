@@ -1,6 +1,6 @@
 import type { DefenceSwitches, SignatureQuestionMessage } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import type { Actor } from "../administration/index.ts";
+import type { Actor } from "../api/actor.ts";
 import { Signatures, type SignaturesParts } from "./signatures.ts";
 
 const ADA = { name: "ada", role: "admin" } as Actor;

@@ -22,23 +22,15 @@ import { z } from "zod";
 import { type InputForms, inputFormsOf } from "../../applications/input-forms.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import {
-  type Actor,
-  AdministrationError,
-  type Backtest,
-  type LearningProgress,
-  type Pause,
-  pausables,
-  type SanctionPolicy,
-  type SignatureOverview,
-  UnconfirmedOrder,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError, UnconfirmedOrder } from "../api/actor.ts";
 import { isAllowed } from "../api/permissions.ts";
+import type { BacktestOrder, Backtests } from "../backtest/backtests.ts";
+import type { Backtest } from "../backtest/types.ts";
 import { Questions } from "../links/questions.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { BacktestOrder, Backtests } from "../backtest/backtests.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { exactRow, learnedRow, progressOf, type Reader } from "./signature-rows.ts";
+import { type LearningProgress, pausables, type Pause, type SanctionPolicy, type SignatureOverview } from "./types.ts";
 
 const SETTING = "screening.paused";
 const POLICY_SETTING = "sanctions.policy";

@@ -3,13 +3,26 @@
  * corruption is detected, repaired from other members, and never served in the meantime. The audit entry is written first.
  */
 import { corruptRecord, flipRecord } from "../../node-agent/requests/corrupt-record.ts";
-import { AdministrationError, type CorruptedRecord } from "../administration/index.ts";
-import type { PortParts } from "../administration-port/parts.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import { AdministrationError } from "../api/actor.ts";
+import type { StateLink } from "../links/state-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Agents } from "../nodes/agents.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
+import type { CorruptedRecord } from "./types.ts";
+
+interface CorruptionParts {
+  readonly server: ServerProcess;
+  readonly nodes: NodeRecords;
+  readonly agents: Agents;
+  readonly membership: Membership;
+  readonly state: StateLink;
+}
 
 export class Corruption {
-  readonly #parts: PortParts;
+  readonly #parts: CorruptionParts;
 
-  constructor(parts: PortParts) {
+  constructor(parts: CorruptionParts) {
     this.#parts = parts;
   }
 

@@ -3,8 +3,8 @@
  * reported by replicas. Within a slot, verified versions come before those that the slot aborted. Pure.
  */
 import type { ChangeDescription, ServerName, VersionCursor, VersionReference } from "@redoubt/shared";
-import type { FoundVersion } from "../administration/index.ts";
 import type { FoundVersions, StoredVersionEntry, ToldChanges } from "../links/state-link.ts";
+import type { FoundVersion } from "./types.ts";
 
 /** A change and the replicas that report it. */
 export interface KnownChange extends ChangeDescription {

@@ -1,11 +1,12 @@
 /** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
 import { weakQuorum } from "@redoubt/protocol";
 import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
-import { AdministrationError, type ObjectValue } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { StateLink } from "../links/state-link.ts";
 import { droppedNote, type HorizonMark } from "./horizon.ts";
+import type { ObjectValue } from "./types.ts";
 
 const MASK = "••••••";
 

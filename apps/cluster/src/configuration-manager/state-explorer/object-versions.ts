@@ -3,8 +3,8 @@
  * report what they store, with C1 computed from the stored bytes. A version that no master has verified is pending
  * while a replica holds it as pending, and invalid once none does.
  */
-import type { StateVersion } from "../administration/index.ts";
 import type { ObjectDescription, StoredVersionEntry } from "../links/state-link.ts";
+import type { StateVersion } from "./types.ts";
 
 type Described = readonly { readonly server: string; readonly versions: ObjectDescription["versions"] }[];
 

@@ -1,9 +1,13 @@
-/** The state explorer and the masters: objects, versions, their placement and its integrity. */
+/** The state explorer: objects, versions, their placement and its integrity. */
 import { z } from "zod";
 import { AdministrationError } from "../api/actor.ts";
 import { limitInput, nameInput, objectInput, reasonInput, requestIdInput } from "../api/inputs.ts";
 import { isAllowed } from "../api/permissions.ts";
-import { change, read, router } from "../api/trpc.ts";
+import { change, read } from "../api/trpc.ts";
+import type { Corruption } from "./corruption.ts";
+import type { ObjectValues } from "./object-values.ts";
+import type { StateExplorer } from "./state-explorer.ts";
+import type { VersionSearch } from "./version-search.ts";
 
 const timeInput = z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" });
 /** Page cursors are opaque: callers only pass back what the manager returned. */
@@ -17,14 +21,19 @@ const valueInput = z.object({
   reason: reasonInput.optional(),
 });
 
-export const stateProcedures = router({
+export const stateProcedures = (
+  values: ObjectValues,
+  state: StateExplorer,
+  versions: VersionSearch,
+  corruption: Corruption,
+) => ({
   /** Same rules as for a quarantined payload: audited, and unmasked only with a reason. */
   value: change("payload.unmask", valueInput, ({ object, reason }) => ({ subject: object, reason })).mutation(
     ({ ctx, input }) => {
       const needsReason = input.unmask || !isAllowed(ctx.actor.role, "payload.read");
       if (needsReason && input.reason === undefined)
         throw new AdministrationError("invalid", "reason: expected why you need to read this value", "reason");
-      return ctx.port.values.show(input);
+      return values.show(input);
     },
   ),
   list: read("metadata.read")
@@ -35,7 +44,7 @@ export const stateProcedures = router({
         limit: limitInput,
       }),
     )
-    .query(({ ctx, input }) => ctx.port.state.list(input)),
+    .query(({ input }) => state.list(input)),
   show: read("metadata.read")
     .input(
       z.object({
@@ -44,7 +53,7 @@ export const stateProcedures = router({
         limit: z.int().min(1, "expected at least 1").max(200, "expected at most 200").default(50),
       }),
     )
-    .query(({ ctx, input }) => ctx.port.state.show(input)),
+    .query(({ input }) => state.show(input)),
   versions: read("metadata.read")
     .input(
       z.object({
@@ -58,15 +67,10 @@ export const stateProcedures = router({
         limit: limitInput,
       }),
     )
-    .query(({ ctx, input }) => ctx.port.versions.search(input)),
+    .query(({ input }) => versions.search(input)),
   /** Deliberately corrupts a replica's disk. Single-machine clusters only. */
   corrupt: change("state.corrupt", z.object({ server: nameInput, object: objectInput }), ({ server, object }) => ({
     subject: `${object} on ${server}`,
-  })).mutation(({ ctx, input }) => ctx.port.corruption.cause(input)),
-  placement: read("metadata.read").query(({ ctx }) => ctx.port.state.placement()),
-});
-
-export const masterProcedures = router({
-  status: read("metadata.read").query(({ ctx }) => ctx.port.masters.status()),
-  compare: read("metadata.read").query(({ ctx }) => ctx.port.masters.compare()),
+  })).mutation(({ input }) => corruption.cause(input)),
+  placement: read("metadata.read").query(() => state.placement()),
 });

@@ -1,30 +1,37 @@
 /** The state explorer: objects and their versions from a master's database, and what each replica stores. */
-import { correlationOf } from "@redoubt/application";
+import { type ContractJson, correlationOf } from "@redoubt/application";
 import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protocol";
 import { createHasher } from "../../runtime/hasher.ts";
-import {
-  AdministrationError,
-  type ObjectPlacement,
-  type Placement,
-  type PlacementGroup,
-  type StateObjectHistory,
-  type StateObjectSummary,
-} from "../administration/index.ts";
-import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../links/state-link.ts";
-import type { PortParts } from "../administration-port/parts.ts";
-import { whyInvalid } from "./why-invalid.ts";
+import { AdministrationError } from "../api/actor.ts";
+import type { StorageMarks } from "../health/storage-marks.ts";
+import type { ObjectHeadEntry, PlacementAnswer, StateLink, StoredObjectVersions } from "../links/state-link.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { Retention } from "../retention/retention.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { isoOf } from "./found-versions.ts";
 import { droppedBeforeOf, throughSnapshot } from "./horizon.ts";
 import { mergeVersions } from "./object-versions.ts";
+import type { ObjectPlacement, Placement, PlacementGroup, StateObjectHistory, StateObjectSummary } from "./types.ts";
 import { NO_MASTER, toKeptFrom } from "./version-search.ts";
+import { whyInvalid } from "./why-invalid.ts";
 
 const hasher = createHasher();
 
-export class StateExplorer {
-  readonly #parts: PortParts;
+interface ExplorerParts {
+  readonly contract: ContractJson;
+  readonly database: ManagerDatabase;
+  readonly registry: Registry;
+  readonly state: StateLink;
+  readonly marks: StorageMarks;
+}
 
-  constructor(parts: PortParts) {
+export class StateExplorer {
+  readonly #parts: ExplorerParts;
+  readonly #retention: Pick<Retention, "horizon">;
+
+  constructor(parts: ExplorerParts, retention: Pick<Retention, "horizon">) {
     this.#parts = parts;
+    this.#retention = retention;
   }
 
   /** Sorted by name, starting after `after`. */
@@ -45,7 +52,7 @@ export class StateExplorer {
       state.objectVersions(object, limit, before === undefined ? undefined : { slot, number }),
       this.#placementOf(object),
     ]);
-    const { horizon } = this.#parts.storedData.retention;
+    const { horizon } = this.#retention;
     const kept = answer && throughSnapshot(answer.versions, horizon);
     const stored = kept?.versions;
     const oldest = stored?.at(-1);
@@ -63,7 +70,7 @@ export class StateExplorer {
         of: (server, record) => marks.of(server, record),
         corruptVersions: (server) => marks.corruptVersions(server, object),
       },
-      await whyInvalid(this.#parts, invalid),
+      await whyInvalid(this.#parts.database, invalid),
     );
     if (versions.length === 0 && before === undefined)
       throw new AdministrationError("not-found", `There is no object named ${object}.`, "object");

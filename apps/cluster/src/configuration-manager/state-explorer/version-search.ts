@@ -1,16 +1,11 @@
 /** The state explorer's search for versions and reads, across masters, replicas and the manager's own records. */
 import type { RequestId } from "@redoubt/shared";
-import {
-  AdministrationError,
-  type FoundRead,
-  type FoundVersion,
-  type VersionFilter,
-  type VersionPage,
-} from "../administration/index.ts";
-import type { ChangeSearch, FoundVersions, KeptMetadata } from "../links/state-link.ts";
-import type { PortParts } from "../administration-port/parts.ts";
-import { whyInvalid } from "./why-invalid.ts";
+import { AdministrationError } from "../api/actor.ts";
+import type { ChangeSearch, FoundVersions, KeptMetadata, StateLink } from "../links/state-link.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 import { isoOf, type KnownChange, mergeChanges, type Page, pageOf, readPlace, writePlace } from "./found-versions.ts";
+import type { FoundRead, FoundVersion, VersionFilter, VersionPage } from "./types.ts";
+import { whyInvalid } from "./why-invalid.ts";
 
 export const NO_MASTER = "No state master is responding; try again in a moment.";
 /** The most reads in one response. */
@@ -19,10 +14,15 @@ const NO_VERSIONS: FoundVersions = { versions: [], next: null, kept: { after: 0,
 
 export const toKeptFrom = ({ at }: KeptMetadata): string | null => (at === null ? null : isoOf(at));
 
-export class VersionSearch {
-  readonly #parts: PortParts;
+interface SearchParts {
+  readonly database: ManagerDatabase;
+  readonly state: StateLink;
+}
 
-  constructor(parts: PortParts) {
+export class VersionSearch {
+  readonly #parts: SearchParts;
+
+  constructor(parts: SearchParts) {
     this.#parts = parts;
   }
 
@@ -57,7 +57,7 @@ export class VersionSearch {
 
   async #withReasons({ rows }: Page): Promise<FoundVersion[]> {
     const ended = rows.flatMap(({ change }) => (change?.end ? [change] : []));
-    const why = await whyInvalid(this.#parts, ended);
+    const why = await whyInvalid(this.#parts.database, ended);
     return rows.map(({ version, change }) => (change?.end ? { ...version, why: why(change) } : version));
   }
 

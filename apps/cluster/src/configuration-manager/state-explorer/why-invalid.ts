@@ -4,7 +4,7 @@
  */
 import type { AttributionRow, ManagerStore } from "@redoubt/database";
 import { type AttributionEvidence, type ChangeEnd, checkTitle } from "@redoubt/shared";
-import type { PortParts } from "../administration-port/parts.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 
 interface Ended {
   readonly requestId: string;
@@ -16,10 +16,7 @@ interface Ended {
 export type WhyInvalid = (change: Ended) => string;
 
 /** Looks up all failed changes at once. Without the database, the explanation uses only the replicas' data. */
-export async function whyInvalid(
-  { database }: Pick<PortParts, "database">,
-  changes: readonly Ended[],
-): Promise<WhyInvalid> {
+export async function whyInvalid(database: ManagerDatabase, changes: readonly Ended[]): Promise<WhyInvalid> {
   const failed = changes.filter(({ end }) => end?.cause === "failed").map(({ requestId }) => requestId);
   const records =
     failed.length === 0 ? NOTHING : await database.answering((store) => read(store, failed)).catch(() => NOTHING);

@@ -14,7 +14,7 @@ import {
 import { DatabaseKeeper } from "../../adapters/postgres/index.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError } from "../api/actor.ts";
 import type { SharedMemory } from "./memory.ts";
 
 /** What the database needs from its host process. */

@@ -3,9 +3,9 @@
  * listeners in order. An event that arrives while the database is down is queued and delivered later, not dropped.
  */
 import type { ManagerOpening } from "@redoubt/database";
-import { type FeedEvent, type FeedFact, feedEventSchema, type TrafficCounters } from "@redoubt/shared";
+import { type FeedEvent, feedEventSchema, type FeedFact, type TrafficCounters } from "@redoubt/shared";
 import type { Logger } from "pino";
-import type { EventFeed } from "../administration/index.ts";
+import type { EventFeed } from "../api/feed.ts";
 import type { ManagerDatabase } from "./database.ts";
 
 const REMEMBERED_MAX = 4_000;

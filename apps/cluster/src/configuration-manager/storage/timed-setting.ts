@@ -1,7 +1,7 @@
 /** A short, user-maintained list stored with the cluster's settings. Each entry is dropped when it expires. */
 import type { ManagerOpening } from "@redoubt/database";
 import { z } from "zod";
-import { type Actor, AdministrationError } from "../administration/index.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { ManagerDatabase } from "./database.ts";
 
 const ENTRIES_MAX = 100;

@@ -1,13 +1,13 @@
 import { createTRPCClient, httpLink } from "@trpc/client";
 import { io } from "socket.io-client";
-import superjson from "superjson";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { MemoryFeed, recordingPort, tokenMaker } from "../../../fixtures/recording-port.ts";
-import type { AdministrationRouter } from "../administration/api.ts";
-import { AdministrationError } from "../administration/index.ts";
+import { MemoryFeed, recordedApi, recordingPort, tokenMaker } from "../../../fixtures/recording-port.ts";
+import { AdministrationError } from "../api/actor.ts";
 import { type AdministrationServer, startAdministrationServer } from "../api/server.ts";
+import type { AdministrationRouter } from "../router.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
 import { ApiTokens } from "./api-tokens.ts";
+import superjson from "superjson";
 
 const adminToken = "t".repeat(43);
 const recorded = recordingPort();
@@ -16,9 +16,12 @@ let db: TestDatabase;
 let server: AdministrationServer;
 
 async function serve(tokens: ApiTokens): Promise<AdministrationServer> {
+  const port = new Proxy(recorded.port, {
+    get: (port, name) => (name === "tokens" ? tokens : Reflect.get(port, name)),
+  });
   return startAdministrationServer({
     listen: { host: "127.0.0.1", port: 0 },
-    port: new Proxy(recorded.port, { get: (port, name) => (name === "tokens" ? tokens : Reflect.get(port, name)) }),
+    ...recordedApi({ port }),
     feed: new MemoryFeed(),
     adminToken,
     jwks: (await tokenMaker()).jwks,

@@ -4,15 +4,9 @@
  */
 import { createHash, randomBytes } from "node:crypto";
 import type { ApiTokenRow } from "@redoubt/database";
-import {
-  type Actor,
-  AdministrationError,
-  API_TOKEN_PREFIX,
-  type ApiTokenSummary,
-  type TokenRole,
-  tokenRoles,
-} from "../administration/index.ts";
+import { type Actor, AdministrationError, API_TOKEN_PREFIX } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import { type ApiTokenSummary, type TokenRole, tokenRoles } from "./types.ts";
 
 const ACTIVE_TOKENS_MAX = 1_000;
 const USE_SAVED_EVERY_MS = 60_000;

@@ -1,7 +1,8 @@
 /** API tokens. The token itself is returned once, by `create`. */
 import { z } from "zod";
+import { change, read } from "../api/trpc.ts";
+import type { ApiTokens } from "./api-tokens.ts";
 import { tokenRoles } from "./types.ts";
-import { change, read, router } from "../api/trpc.ts";
 
 const DAY_S = 86_400;
 
@@ -20,12 +21,12 @@ const createInput = z.object({
     .default(90 * DAY_S),
 });
 
-export const tokenProcedures = router({
-  list: read("token.read").query(({ ctx }) => ctx.port.tokens.list()),
+export const tokenProcedures = (tokens: ApiTokens) => ({
+  list: read("token.read").query(() => tokens.list()),
   create: change("token.manage", createInput, ({ name }) => ({ subject: name })).mutation(({ ctx, input }) =>
-    ctx.port.tokens.create(input, ctx.actor),
+    tokens.create(input, ctx.actor),
   ),
   revoke: change("token.manage", z.object({ name: tokenName }), ({ name }) => ({ subject: name })).mutation(
-    ({ ctx, input }) => ctx.port.tokens.revoke(input.name),
+    ({ input }) => tokens.revoke(input.name),
   ),
 });

@@ -1,9 +1,6 @@
 /** API tokens as the administration API shows them. Times are ISO 8601 UTC. */
 import type { Role } from "../api/actor.ts";
 
-/** Distinguishes an API token from the other bearer tokens, and lets secret scanners find it. */
-export const API_TOKEN_PREFIX = "rat_";
-
 /** Not `approver`: the second approval of a release must come from a second person. */
 export const tokenRoles = ["viewer", "operator", "reviewer", "admin", "auditor"] as const satisfies readonly Role[];
 export type TokenRole = (typeof tokenRoles)[number];

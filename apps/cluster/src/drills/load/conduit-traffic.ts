@@ -4,8 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { createClient, type Outcome } from "@redoubt/client";
 import { z } from "zod";
 import { until } from "../channel.ts";
-import type { SeenRequest } from "../results/report.ts";
-import type { Judgement } from "./lanes.ts";
+import type { Judgement, SeenRequest } from "./lanes.ts";
 import { type DrillTraffic, servedFromNow } from "./traffic.ts";
 
 export type ConduitStep = "publish" | "list" | "delete" | "change-password";

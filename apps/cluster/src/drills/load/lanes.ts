@@ -102,3 +102,11 @@ export function readStatement(body: unknown): Customer | undefined {
     savings: Number(match[4]),
   };
 }
+
+/** One request of the drill's clients, as they saw it. */
+export interface SeenRequest {
+  readonly requestId: string | undefined;
+  readonly startedAt: number;
+  readonly answeredAt: number;
+  readonly judgement: Judgement;
+}

@@ -6,15 +6,15 @@ import { type Client, createClient, type Outcome, runLoad } from "@redoubt/clien
 import { z } from "zod";
 import type { CustomerPair, LaneOperationName } from "../catalogue.ts";
 import { type ManagerChannel, until } from "../channel.ts";
-import type { SeenRequest } from "../results/report.ts";
 import {
-  type Customer,
   conclude,
+  type Customer,
   judge,
   type Lane,
   type LaneOperation,
   nextOperation,
   readStatement,
+  type SeenRequest,
 } from "./lanes.ts";
 
 /** How long a request is retried with the same key before it counts as unanswered. */

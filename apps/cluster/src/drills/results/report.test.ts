@@ -1,11 +1,11 @@
 import type { FeedEvent } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { DRILLS, type Drill } from "../catalogue.ts";
+import { type Drill, DRILLS } from "../catalogue.ts";
 import { FAULTS } from "../faults.ts";
-import type { Judgement } from "../load/lanes.ts";
+import type { Judgement, SeenRequest } from "../load/lanes.ts";
 import { servedFromNow } from "../load/traffic.ts";
 import type { Found } from "./evidence.ts";
-import { failedFor, reportByzantine, reportCrash, reportFailed, reportFaults, type SeenRequest } from "./report.ts";
+import { failedFor, reportByzantine, reportCrash, reportFailed, reportFaults } from "./report.ts";
 
 const T = Date.parse("2026-11-02T10:00:00.000Z");
 const at = (offset: number): string => new Date(T + offset).toISOString();

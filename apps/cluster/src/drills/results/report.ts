@@ -3,19 +3,11 @@
  * milliseconds on one machine.
  */
 import type { FeedEvent, FeedEventOf } from "@redoubt/shared";
-import type { DrillEvidence, DrillResult } from "../../configuration-manager/administration/index.ts";
+import type { DrillEvidence, DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import type { Drill } from "../catalogue.ts";
 import type { Fault } from "../faults.ts";
-import type { Judgement } from "../load/lanes.ts";
+import type { SeenRequest } from "../load/lanes.ts";
 import type { Found } from "./evidence.ts";
-
-/** One request of the drill's clients, as they saw it. */
-export interface SeenRequest {
-  readonly requestId: string | undefined;
-  readonly startedAt: number;
-  readonly answeredAt: number;
-  readonly judgement: Judgement;
-}
 
 interface Measured {
   readonly detectedAt: number | undefined;

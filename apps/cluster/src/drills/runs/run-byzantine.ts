@@ -1,19 +1,20 @@
 /** One drill of a compromised execution server: compromise, hand over the leases, let it begin, watch, clean up. */
-import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import { type ByzantineDrill, customersOf } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import {
   becomeHolder,
   begin,
-  type Compromised,
   compromise,
+  type Compromised,
   EndedTooEarly,
   loseLeases,
   restore,
 } from "../compromise.ts";
+import type { SeenRequest } from "../load/lanes.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
-import { type Found, findEvidence } from "../results/evidence.ts";
-import { reportByzantine, type SeenRequest } from "../results/report.ts";
+import { findEvidence, type Found } from "../results/evidence.ts";
+import { reportByzantine } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
 
 const RATE_PER_SECOND = 50;

@@ -2,10 +2,10 @@
  * A fault drill injects its faults in turn under load. It is survived if clients are served during each fault (where that is
  * possible) and after it, every reply is correct, and the final balances are exact. Detection is reported but not required.
  */
-import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import { customersOf, type FaultDrill } from "../catalogue.ts";
 import { isWhole, pause, until } from "../channel.ts";
-import { FAULTS, type Fault, type FaultScene } from "../faults.ts";
+import { type Fault, FAULTS, type FaultScene } from "../faults.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
 import { reportFaults } from "../results/report.ts";
 import type { Stage } from "../stage.ts";

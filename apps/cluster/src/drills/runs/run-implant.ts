@@ -4,10 +4,10 @@
  */
 import { IMPLANT_TRIGGER } from "@redoubt/adversary";
 import type { Client } from "@redoubt/client";
-import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import { customersOf, type ImplantDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
-import { becomeHolder, begin, type Compromised, compromise } from "../compromise.ts";
+import { becomeHolder, begin, compromise, type Compromised } from "../compromise.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
 import { findEvidence } from "../results/evidence.ts";
 import { reportByzantine } from "../results/report.ts";

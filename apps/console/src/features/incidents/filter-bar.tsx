@@ -3,7 +3,7 @@ import { Button } from "@/ui/button";
 import { useHydrated } from "@/ui/clock";
 import { SelectField, TextField } from "@/ui/field";
 import { TypedFilter } from "@/ui/typed-filter";
-import { fromLocalField, toLocalField } from "../state/search";
+import { fromLocalField, toLocalField } from "../state-explorer/search";
 import { type IncidentFilter, severities, states } from "./inputs";
 
 /** Next follows the URL without loading the page again. */

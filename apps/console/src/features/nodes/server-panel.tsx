@@ -17,7 +17,7 @@ import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { Health } from "../health/health";
 import { EventsAbout } from "../shell/events-about";
-import { addressOfServer } from "../state/search";
+import { addressOfServer } from "../state-explorer/search";
 import { LogTail } from "./log-tail";
 import { serverStateTones } from "./node-tones";
 import { ServerActions } from "./server-actions";

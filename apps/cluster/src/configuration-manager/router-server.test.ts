@@ -3,19 +3,20 @@ import { Readable } from "node:stream";
 import type { FeedEvent, FeedFact, FeedGreeting, TrafficCounters } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink } from "@trpc/client";
 import { io, type Socket } from "socket.io-client";
-import superjson from "superjson";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
   MemoryFeed,
+  recordedApi,
   type RecordingPort,
   recordingPort,
   type TokenMaker,
   tokenMaker,
 } from "../../fixtures/recording-port.ts";
-import type { AdministrationRouter } from "./administration/api.ts";
-import { roles } from "./administration/index.ts";
+import { roles } from "./api/actor.ts";
 import { permissions } from "./api/permissions.ts";
 import { type AdministrationServer, startAdministrationServer } from "./api/server.ts";
+import type { AdministrationRouter } from "./router.ts";
+import superjson from "superjson";
 
 const adminToken = "t".repeat(43);
 const origin = "http://127.0.0.1:7401";
@@ -52,7 +53,7 @@ beforeEach(async () => {
 
 const options = () => ({
   listen: { host: "127.0.0.1", port: 0 },
-  port: recorded.port,
+  ...recordedApi(recorded, feed),
   feed,
   adminToken,
   jwks: tokens.jwks,

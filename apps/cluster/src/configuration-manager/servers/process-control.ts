@@ -5,11 +5,11 @@
 import type { EndedProcess } from "@redoubt/protocol";
 import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry, ServerView } from "./registry.ts";
+import type { Registry, ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { MemoryFile } from "../storage/memory.ts";
-import type { CertificateDesk } from "./certificates.ts";
-import type { Membership } from "./membership.ts";
+import type { CertificateDesk } from "../membership/certificates.ts";
+import type { Membership } from "../membership/membership.ts";
 
 const DISCARDED_MAX = 200;
 /** An agent that still reports a discarded process as running this much later has not received the order. */

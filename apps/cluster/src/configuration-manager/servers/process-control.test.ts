@@ -2,10 +2,10 @@ import type { HealthReportMessage, ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { Registry } from "./registry.ts";
+import { Registry } from "../membership/registry.ts";
 import { type AgentMessageParts, takeAgentMessage } from "../agent-messages.ts";
 import { MemoryFile } from "../storage/memory.ts";
-import { CertificateDesk } from "./certificates.ts";
+import { CertificateDesk } from "../membership/certificates.ts";
 import { ProcessControl, type ProcessControlParts } from "./process-control.ts";
 
 const SERVER = "execution-server-1";

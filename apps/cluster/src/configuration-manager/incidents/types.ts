@@ -1,0 +1,39 @@
+/** API types for incidents. */
+import type { FeedSeverity } from "@redoubt/shared";
+
+export interface Incident {
+  incidentId: string;
+  title: string;
+  subject: string;
+  severity: FeedSeverity;
+  openedAt: string;
+  closedAt: string | null;
+  timeline: { at: string; text: string }[];
+}
+
+/** Related findings that are alerted as one incident, with its causes in order. */
+export interface IncidentGroup {
+  incidentId: string;
+  /** What happened to whom. */
+  title: string;
+  /** What the system did about it. */
+  did: string;
+  /** The action required of operators, if any. */
+  asks: string | null;
+  severity: FeedSeverity;
+  /** Servers, nodes, clients and operations. The first is one whose alerts are not silenced, if there is any. */
+  subjects: string[];
+  /** Null unless every finding of it is silenced. */
+  silencedUntil: string | null;
+  /** The console page where it is handled. */
+  path: string;
+  openedAt: string;
+  closedAt: string | null;
+  /** How it was resolved. */
+  end: string | null;
+  causes: { number: number; at: string; text: string }[];
+  /** The number of further causes that were not stored. */
+  moreCauses: number;
+  acknowledgedBy: string | null;
+  acknowledgedAt: string | null;
+}
