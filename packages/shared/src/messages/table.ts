@@ -18,8 +18,7 @@ export interface MessagesTo {
 
 export type AnyMessage = MessagesTo[keyof MessagesTo];
 
-/** Which component may send which message kind to which component. Control messages (`control.ts`) have their own rows. */
-export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component, readonly string[]>>>>> = {
+const ROWS = {
   "execution-server": {
     "traffic-regulator": ["dispatch", "shadowRun"],
     "state-replica": ["fetched", "acknowledged", "refused", "resend"],
@@ -72,4 +71,17 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
     "state-replica": ["objectDescription", "changesDescription"],
     "state-master": ["metadata", "stream", "storageEvents", "retentionStatus"],
   },
-};
+} as const satisfies { [To in keyof MessagesTo]: Senders<MessagesTo[To]["kind"]> };
+
+type Senders<Kind> = Readonly<Partial<Record<Component, readonly Kind[]>>>;
+type Listed<Row> = Extract<Row[keyof Row], readonly string[]>[number];
+/** Kinds that a component accepts and nobody may send to it. The compiler reports each as a missing property below. */
+type Forgotten = {
+  [To in keyof MessagesTo]: Exclude<MessagesTo[To]["kind"], Listed<(typeof ROWS)[To]>>;
+}[keyof MessagesTo];
+
+/** Who may send what: receiver → sender → kinds. Control messages (`control.ts`) have their own rows. */
+export const MAY_SEND: Readonly<Partial<Record<Component, Senders<string>>>> = ROWS satisfies Record<
+  Forgotten,
+  "needs a row"
+>;
