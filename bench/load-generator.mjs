@@ -4,7 +4,10 @@
  * parent ({@link Order}) and answers each with a {@link Result}. It checks every response's status, and that it belongs
  * to its request.
  */
+import { once } from "node:events";
 import { connect } from "node:net";
+import { setTimeout as pause } from "node:timers/promises";
+import { driveLoad } from "@redoubt/client";
 import { workloads } from "./workloads.mjs";
 
 /**
@@ -39,10 +42,9 @@ let requestsMade = 0;
 
 /** @param {Order} order @returns {Promise<Result>} */
 async function run({ url, key, paths, callers, seconds, workload: name, options, retries = false }) {
-  const { hostname, port } = new URL(url);
   const workload = workloads[name]?.(options);
   if (workload === undefined) throw new Error(`no workload "${name}"`);
-  const head = `host: ${hostname}:${port}\r\nauthorization: Bearer ${key}\r\ncontent-type: application/json\r\n`;
+  const head = `host: ${new URL(url).host}\r\nauthorization: Bearer ${key}\r\ncontent-type: application/json\r\n`;
   /** @type {number[]} */
   const latencies = [];
   /** @type {Record<string, number>} */
@@ -54,55 +56,29 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
   const startedAt = performance.now();
   const endAt = seconds === 0 ? Number.POSITIVE_INFINITY : startedAt + seconds * 1_000;
 
-  /** One caller, until the time is over. @param {number} caller @returns {Promise<void>} */
-  const call = (caller) =>
-    new Promise((resolve, reject) => {
-      const socket = connect({ host: hostname.replace(/^\[|\]$/g, ""), port: Number(port), noDelay: true });
-      /** @type {any} */
-      let asked;
-      let sent = "";
-      let sentAt = 0;
-      /** @type {Buffer | undefined} */
-      let received;
-      const next = () => {
-        sentAt = performance.now();
-        asked = sentAt < endAt ? workload.next(caller) : undefined;
-        if (asked === undefined) {
-          socket.end();
-          resolve();
-          return;
-        }
-        const body = JSON.stringify(asked.input);
-        sent = `POST ${pathOf(asked, paths)} HTTP/1.1\r\n${head}idempotency-key: ${RUN}-${++requestsMade}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
-        socket.write(sent);
-      };
-      socket.on("connect", next);
-      socket.on("data", (chunk) => {
-        received = received === undefined ? chunk : Buffer.concat([received, chunk]);
-        const answer = answerIn(received);
-        if (answer === undefined) return;
-        received = undefined;
-        statuses[answer.status] = (statuses[answer.status] ?? 0) + 1;
-        if (retries && answer.status === "503" && performance.now() - sentAt < RETRY_LIMIT_MS) {
-          setTimeout(() => socket.write(sent), RETRY_MS);
-          return;
-        }
-        if (answer.status === "503" && answer.body.includes("overloaded") && seconds > 0) {
-          refusalMs = Math.max(refusalMs, performance.now() - sentAt);
-          setTimeout(next, Math.min(RETRY_MS, endAt - performance.now() + 1));
-          return;
-        }
-        latencies.push(performance.now() - sentAt);
-        if (answer.status !== "200" || !workload.isRight(asked, answer.body)) {
-          if (wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
-        }
-        next();
-      });
-      socket.on("error", reject);
-      socket.on("close", () => reject(new Error(`${url} closed a connection`)));
-    });
+  const connections = await Promise.all(Array.from({ length: callers }, () => open(url)));
+  const isOver = (/** @type {number} */ _, /** @type {number} */ caller) => connections[caller]?.isClosed() ?? true;
 
-  await Promise.all(Array.from({ length: callers }, (_, caller) => call(caller)));
+  await driveLoad({ kind: "closed", callers }, isOver, async ({ caller, scheduledAt: sentAt }) => {
+    const { exchange, close } = /** @type {Awaited<ReturnType<typeof open>>} */ (connections[caller]);
+    const asked = sentAt < endAt ? workload.next(caller) : undefined;
+    if (asked === undefined) return close();
+    const body = JSON.stringify(asked.input);
+    const text = `POST ${pathOf(asked, paths)} HTTP/1.1\r\n${head}idempotency-key: ${RUN}-${++requestsMade}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+    let answer;
+    for (; ; await pause(RETRY_MS)) {
+      answer = await exchange(text);
+      statuses[answer.status] = (statuses[answer.status] ?? 0) + 1;
+      if (!retries || answer.status !== "503" || performance.now() - sentAt >= RETRY_LIMIT_MS) break;
+    }
+    if (answer.status === "503" && answer.body.includes("overloaded") && seconds > 0) {
+      refusalMs = Math.max(refusalMs, performance.now() - sentAt);
+      return pause(Math.max(0, Math.min(RETRY_MS, endAt - performance.now() + 1)));
+    }
+    latencies.push(performance.now() - sentAt);
+    const isRight = answer.status === "200" && workload.isRight(asked, answer.body);
+    if (!isRight && wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
+  });
   const elapsedMs = performance.now() - startedAt;
   const { user, system } = process.cpuUsage(cpuBefore);
   latencies.sort((left, right) => left - right);
@@ -116,6 +92,41 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
     latencyMs: { p50: quantile(0.5), p90: quantile(0.9), p99: quantile(0.99), max: quantile(1) },
     cpuMicroseconds: user + system,
     outcome: workload.outcome?.(),
+  };
+}
+
+/** A keep-alive connection with one request in flight. @param {string} url */
+async function open(url) {
+  const { hostname, port } = new URL(url);
+  const socket = connect({ host: hostname.replace(/^\[|\]$/g, ""), port: Number(port), noDelay: true });
+  await once(socket, "connect");
+  /** @type {{ resolve: (answer: { status: string, body: string }) => void, reject: (error: Error) => void } | undefined} */
+  let waiting;
+  /** @type {Buffer | undefined} */
+  let received;
+  let isClosed = false;
+  socket.on("data", (chunk) => {
+    received = received === undefined ? chunk : Buffer.concat([received, chunk]);
+    const answer = answerIn(received);
+    if (answer === undefined) return;
+    received = undefined;
+    waiting?.resolve(answer);
+  });
+  const closed = () => new Error(`${url} closed a connection`);
+  socket.on("error", (error) => waiting?.reject(error)).on("close", () => waiting?.reject(closed()));
+  return {
+    /** @param {string} text @returns {Promise<{ status: string, body: string }>} */
+    exchange: (text) =>
+      new Promise((resolve, reject) => {
+        waiting = { resolve, reject };
+        if (socket.destroyed) reject(closed());
+        else socket.write(text);
+      }),
+    isClosed: () => isClosed,
+    close() {
+      isClosed = true;
+      socket.end();
+    },
   };
 }
 

@@ -1,5 +1,5 @@
 /** The honest users' requests, which are checked, and the attackers', each of which meets a planted defect. */
-import { setTimeout as pause } from "node:timers/promises";
+import { driveLoad } from "@redoubt/client";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Answer} Answer */
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Visitor} Visitor */
@@ -70,12 +70,12 @@ export async function failingRequest(attacker, { honest, poisoned }, number) {
  * @param {(number: number) => Promise<Result>} send
  */
 export async function atRate(perSecond, seconds, send) {
-  const startedAt = performance.now();
+  /** @type {Result[]} */
   const results = [];
-  for (let number = 0; number < Math.floor(perSecond * seconds); number++) {
-    const waitMs = startedAt + (1_000 * number) / perSecond - performance.now();
-    if (waitMs > 0) await pause(waitMs);
-    results.push(send(number));
-  }
-  return Promise.all(results);
+  const isOver = (/** @type {number} */ number) => number >= Math.floor(perSecond * seconds);
+  if (!isOver(0))
+    await driveLoad({ kind: "open", ratePerSecond: perSecond }, isOver, async ({ number }) => {
+      results[number] = await send(number);
+    });
+  return results;
 }

@@ -2,6 +2,7 @@
  * Measures honest throughput with and without a flood of variants, in alternating order, so that other load on the
  * machine affects both. Honest callers never retry: every answer that is not the application's counts as an error.
  */
+import { driveLoad } from "@redoubt/client";
 import { setTimeout as pause } from "node:timers/promises";
 import { legitimateRequests } from "../../examples/vulnerable-shop/traffic/legitimate.mjs";
 import { attacksOn } from "../../examples/vulnerable-shop/traffic/variants.mjs";
@@ -16,7 +17,6 @@ import { CALLERS, senderOf } from "./legitimate.mjs";
 /** @typedef {Awaited<ReturnType<typeof measureFlood>>} FloodReport */
 
 const ADDRESSES = 100;
-const TICK_MS = 20;
 const WARM_UP_SECONDS = 5;
 /** The regulator reports the size of its logs once a second. */
 const REPORT_DELAY_MS = 1_200;
@@ -33,14 +33,12 @@ async function serveHonest(shop, requests, seconds, errors) {
   const end = performance.now() + seconds * 1_000;
   let served = 0;
   const call = async () => {
-    while (performance.now() < end) {
-      const request = requests.next().value;
-      const answer = await shop.cluster.send(senderOf(shop, request), request);
-      if (!answer.isVerified) errors.push(answer);
-      else if (performance.now() < end) served++;
-    }
+    const request = requests.next().value;
+    const answer = await shop.cluster.send(senderOf(shop, request), request);
+    if (!answer.isVerified) errors.push(answer);
+    else if (performance.now() < end) served++;
   };
-  await Promise.all(Array.from({ length: CALLERS }, call));
+  await driveLoad({ kind: "closed", callers: CALLERS }, () => performance.now() >= end, call);
   return served / seconds;
 }
 
@@ -53,13 +51,14 @@ async function serveHonest(shop, requests, seconds, errors) {
  * @returns {Promise<Answer[]>}
  */
 async function flood({ cluster }, clients, variants, rate) {
-  const start = performance.now();
+  /** @type {Answer[]} */
   const answers = [];
-  for (const [index, variant] of variants.entries()) {
-    while (performance.now() - start < (1_000 * index) / rate) await pause(TICK_MS);
-    answers.push(cluster.send(/** @type {Client} */ (clients[index % clients.length]), variant));
-  }
-  return Promise.all(answers);
+  const isOver = (/** @type {number} */ number) => number >= variants.length;
+  await driveLoad({ kind: "open", ratePerSecond: rate }, isOver, async ({ number }) => {
+    const client = /** @type {Client} */ (clients[number % clients.length]);
+    answers[number] = await cluster.send(client, /** @type {ShopRequest} */ (variants[number]));
+  });
+  return answers;
 }
 
 /** Work left over from a flood would slow the next quiet period, and so improve the ratio. @param {Shop} shop */

@@ -2,6 +2,7 @@
  * Closed-loop clients: each has one request in flight and retries it with the same key until it gets a definite answer.
  * Every request is recorded with its times, for the history check.
  */
+import { driveLoad } from "@redoubt/client";
 import { randomUUID } from "node:crypto";
 import { callUntilAnswered } from "../cluster/http.mjs";
 import { pause } from "../cluster/place.mjs";
@@ -28,8 +29,7 @@ export class Load {
   #lastAnswerAtMs = performance.now();
   #longestGapMs = 0;
   #isAsking = false;
-  /** @type {Promise<void>[]} */
-  #callers = [];
+  #running = Promise.resolve(0);
   #options;
 
   /**
@@ -44,13 +44,14 @@ export class Load {
   start() {
     this.#isAsking = true;
     this.#lastAnswerAtMs = performance.now();
-    this.#callers = Array.from({ length: this.#options.callers }, () => this.#ask());
+    const isOver = () => !this.#isAsking;
+    this.#running = driveLoad({ kind: "closed", ...this.#options }, isOver, (call) => this.#ask(call.scheduledAt));
   }
 
   /** Stops sending; resolves when every request in flight has been answered. */
   async drain() {
     this.#isAsking = false;
-    await Promise.all(this.#callers);
+    await this.#running;
   }
 
   /**
@@ -79,15 +80,11 @@ export class Load {
     return Math.max(this.#longestGapMs, performance.now() - this.#lastAnswerAtMs);
   }
 
-  async #ask() {
-    const { callers, ratePerSecond } = this.#options;
-    const periodMs = (1000 * callers) / ratePerSecond;
-    while (this.#isAsking) {
-      const startedAtMs = performance.now();
-      await this.#askOnce();
-      const restMs = periodMs - (performance.now() - startedAtMs);
-      if (restMs > 0) await pause(restMs);
-    }
+  /** Each caller sends its share of the rate at most. @param {number} startedAtMs */
+  async #ask(startedAtMs) {
+    await this.#askOnce();
+    const restMs = (1000 * this.#options.callers) / this.#options.ratePerSecond - (performance.now() - startedAtMs);
+    if (restMs > 0) await pause(restMs);
   }
 
   async #askOnce() {

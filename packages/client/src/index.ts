@@ -10,4 +10,12 @@ export type {
   Service,
 } from "./client.ts";
 export { createClient } from "./client.ts";
-export { type LoadOperation, type LoadOptions, type LoadResult, type LoadSummary, quantile, runLoad } from "./load.ts";
+export {
+  driveLoad,
+  type LoadOperation,
+  type LoadOptions,
+  type LoadResult,
+  type LoadSummary,
+  quantile,
+  runLoad,
+} from "./load.ts";

@@ -3,6 +3,7 @@
  * so a stall shows in full. In closed-loop mode a fixed number of callers each wait for their response. Every response
  * is passed to `onResult` unchecked.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { Client, Outcome } from "./client.ts";
 
 export interface LoadOperation {
@@ -33,11 +34,11 @@ interface CommonLoad<Operation extends LoadOperation> {
   readonly signal?: AbortSignal;
 }
 
-export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation> &
-  (
-    | { readonly kind: "open"; readonly ratePerSecond: number; readonly inFlightMax?: number }
-    | { readonly kind: "closed"; readonly callers: number }
-  );
+type Pacing =
+  | { readonly kind: "open"; readonly ratePerSecond: number; readonly inFlightMax?: number }
+  | { readonly kind: "closed"; readonly callers: number };
+
+export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation> & Pacing;
 
 export interface LoadSummary {
   readonly started: number;
@@ -53,6 +54,7 @@ export interface LoadSummary {
 }
 
 const IN_FLIGHT_MAX = 4_096;
+const NOTHING_TO_ASK_PAUSE_MS = 5;
 
 /** Resolves when every call that was started has its outcome. */
 export async function runLoad<Operation extends LoadOperation>(options: LoadOptions<Operation>): Promise<LoadSummary> {
@@ -66,6 +68,7 @@ export async function runLoad<Operation extends LoadOperation>(options: LoadOpti
     const operation = options.makeOperation(index);
     if (operation === undefined) {
       tally.passedOver++;
+      if (options.kind === "closed") await pause(NOTHING_TO_ASK_PAUSE_MS);
       return;
     }
     const client = options.clients[index++ % options.clients.length] ?? first;
@@ -82,56 +85,49 @@ export async function runLoad<Operation extends LoadOperation>(options: LoadOpti
   };
 
   const isOver = (): boolean => options.signal?.aborted === true || performance.now() - startedAt >= options.durationMs;
-  if (options.kind === "open") await keepSchedule(options, startedAt, isOver, tally, callOnce);
-  else await keepCalling(options.callers, isOver, tally, callOnce);
+  const pacing = options.kind === "open" ? { inFlightMax: IN_FLIGHT_MAX, ...options } : options;
+  const skipped = await driveLoad(pacing, isOver, ({ scheduledAt }) => callOnce(scheduledAt));
+  tally.passedOver += skipped;
   return tally.summary(performance.now() - startedAt);
 }
 
-async function keepSchedule(
-  options: { readonly ratePerSecond: number; readonly inFlightMax?: number },
-  startedAt: number,
-  isOver: () => boolean,
-  tally: Tally,
-  callOnce: (scheduledAt: number) => Promise<void>,
-): Promise<void> {
-  const { ratePerSecond, inFlightMax = IN_FLIGHT_MAX } = options;
+/**
+ * The schedule of {@link runLoad}, for any transport. Calls `send` until `isOver` is true of the next call's number, and
+ * waits for the calls in flight. Resolves to the number of calls that were skipped because too many were in flight.
+ */
+export async function driveLoad(
+  pacing: Pacing,
+  isOver: (number: number, caller: number) => boolean,
+  send: (call: { readonly number: number; readonly caller: number; readonly scheduledAt: number }) => Promise<unknown>,
+): Promise<number> {
+  let number = 0;
+  if (pacing.kind === "closed") {
+    const { callers } = pacing;
+    if (!Number.isInteger(callers) || callers < 1) throw new RangeError(`callers is ${callers}, expected 1 or more`);
+    const keepCalling = async (_: unknown, caller: number): Promise<void> => {
+      while (!isOver(number, caller)) await send({ number: number++, caller, scheduledAt: performance.now() });
+    };
+    await Promise.all(Array.from({ length: callers }, keepCalling));
+    return 0;
+  }
+  const { ratePerSecond, inFlightMax = Number.POSITIVE_INFINITY } = pacing;
   if (!(ratePerSecond > 0)) throw new RangeError(`ratePerSecond is ${ratePerSecond}, expected more than 0`);
-  const underWay = new Set<Promise<void>>();
-  for (let tick = 0; !isOver(); tick++) {
-    const scheduledAt = startedAt + (tick * 1_000) / ratePerSecond;
+  const inFlight = new Set<Promise<unknown>>();
+  let skipped = 0;
+  for (const startedAt = performance.now(); !isOver(number, 0); number++) {
+    const scheduledAt = startedAt + (number * 1_000) / ratePerSecond;
     const waitMs = scheduledAt - performance.now();
     if (waitMs > 0) await pause(waitMs);
-    if (isOver()) break;
-    if (underWay.size >= inFlightMax) {
-      tally.passedOver++;
-      continue;
+    if (isOver(number, 0)) break;
+    if (inFlight.size >= inFlightMax) skipped++;
+    else {
+      const call = send({ number, caller: 0, scheduledAt }).finally(() => inFlight.delete(call));
+      inFlight.add(call);
     }
-    const call = callOnce(scheduledAt).finally(() => underWay.delete(call));
-    underWay.add(call);
   }
-  await Promise.all(underWay);
+  await Promise.all(inFlight);
+  return skipped;
 }
-
-const NOTHING_TO_ASK_PAUSE_MS = 5;
-
-async function keepCalling(
-  callers: number,
-  isOver: () => boolean,
-  tally: Tally,
-  callOnce: (scheduledAt: number) => Promise<void>,
-): Promise<void> {
-  if (!Number.isInteger(callers) || callers < 1) throw new RangeError(`callers is ${callers}, expected 1 or more`);
-  const caller = async (): Promise<void> => {
-    while (!isOver()) {
-      const passedOver = tally.passedOver;
-      await callOnce(performance.now());
-      if (tally.passedOver > passedOver) await pause(NOTHING_TO_ASK_PAUSE_MS);
-    }
-  };
-  await Promise.all(Array.from({ length: callers }, caller));
-}
-
-const pause = (durationMs: number): Promise<void> => new Promise((resume) => setTimeout(resume, durationMs));
 
 class Tally {
   started = 0;
