@@ -5,7 +5,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { openJournal, recordCodec } from "@redoubt/cluster/bench";
 import { readFlags } from "./flags.mjs";
@@ -85,7 +85,7 @@ async function addScreening(name, ruleCount, signatureCount) {
   const deadline = performance.now() + READY_TIMEOUT_MS;
   while ((await statusOf(name, { from: 1, to: 2, amount: 1 }).catch(() => 0)) !== 200) {
     if (performance.now() > deadline) throw new Error("the regulator did not come back");
-    await setTimeout(200);
+    await pause(200);
   }
 }
 

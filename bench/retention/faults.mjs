@@ -1,7 +1,7 @@
 /** Disk faults of a replica whose journal continues from a snapshot. Each function resolves when the cluster has recovered. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { decodeSegmentHeader, locateRecord } from "@redoubt/cluster/bench";
 import { redoubtOn } from "../processes.mjs";
 
@@ -12,7 +12,7 @@ async function until(what, limitMs, isDone) {
   const startedAt = performance.now();
   while (!(await isDone())) {
     if (performance.now() - startedAt > limitMs) throw new Error(`${what} within ${limitMs} ms`);
-    await setTimeout(POLL_MS);
+    await pause(POLL_MS);
   }
   return Math.round(performance.now() - startedAt);
 }

@@ -1,4 +1,5 @@
 /** The data folder and ports of an end-to-end run, and helpers that run the `redoubt` command. */
+import { setTimeout as pause } from "node:timers/promises";
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -82,9 +83,6 @@ export async function redoubtJson(place, args, options = {}) {
   return { value: JSON.parse(lines[0] ?? ""), code, seconds };
 }
 
-/** @param {number} durationMs */
-export const pause = (durationMs) => new Promise((resume) => setTimeout(resume, durationMs));
-
 /**
  * Polls until the probe returns a value.
  * @template Value
@@ -107,3 +105,5 @@ export async function until(what, limitMs, poll, pollMs = POLL_MS) {
     await pause(pollMs);
   }
 }
+
+export { pause };

@@ -40,7 +40,7 @@ async function linksOf(page: Page): Promise<string[]> {
 }
 
 /** Adds the links on the page to those by which later ones are found. */
-async function poll(page: Page, { path, needsLogIn }: Route, links: Set<string>): Promise<void> {
+async function auditPage(page: Page, { path, needsLogIn }: Route, links: Set<string>): Promise<void> {
   const pattern = new RegExp(`^${path.replace(/\[\w+\]/g, "[^/?#]+")}$`);
   const address = path.includes("[") ? [...links].find((link) => pattern.test(link)) : path + (QUICK[path] ?? "");
   expect(address, `a link to ${path} on some page before it`).toBeDefined();
@@ -62,5 +62,5 @@ test("@long every page passes axe-core in light and dark mode, and fits a phone"
   await attack(run, run.client.url, { client: "axel", address: "127.9.0.41", body: reworded("axel") });
   const deposit = await callUntilAnswered(run.client, "deposit", { customer: 2, account: "checking", amount: 100 });
   const links = new Set([`/requests/${deposit.headers["redoubt-request-id"]}`, "/state/account%2F1"]);
-  for (const route of allRoutes()) await test.step(route.path, () => poll(page, route, links));
+  for (const route of allRoutes()) await test.step(route.path, () => auditPage(page, route, links));
 });

@@ -2,7 +2,7 @@
  * `npm run dev`: a temporary cluster with the bank and a client that sends small transfers until Ctrl-C, for working on
  * the console with live traffic. No data is kept.
  */
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { redoubt, startCluster } from "../setup/redoubt.mjs";
 
@@ -50,7 +50,7 @@ try {
   while (!stop.signal.aborted) {
     const status = await sendOne(started.client, stop.signal).catch(() => "no answer");
     answers[status] = (answers[status] ?? 0) + 1;
-    await delay(pauseMs, undefined, { signal: stop.signal }).catch(() => undefined);
+    await pause(pauseMs, undefined, { signal: stop.signal }).catch(() => undefined);
   }
 } catch (error) {
   if (!stop.signal.aborted) problem = /** @type {Error} */ (error).message;

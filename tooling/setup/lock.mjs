@@ -4,7 +4,7 @@
  */
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 
 const retryMs = 100;
 
@@ -101,7 +101,7 @@ export async function withLock(path, onWait, work) {
       hasRecorded = true;
       onWait(holder);
     }
-    await delay(holder === undefined ? 1 : retryMs);
+    await pause(holder === undefined ? 1 : retryMs);
   }
   try {
     return await work();

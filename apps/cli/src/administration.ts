@@ -1,6 +1,7 @@
 /**
  * Typed client of the administration API. It retries during a manager failover and turns API errors into CLI errors.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
@@ -44,7 +45,7 @@ async function fetchWithRetries(data: string, url: string, init: RequestInit): P
       const isOver = performance.now() - startedAt > TAKEOVER_MS || !isRunning(data);
       if (isOver || !mayRepeat(error, init.method)) throw error;
     }
-    await new Promise((resume) => setTimeout(resume, TRY_AGAIN_MS));
+    await pause(TRY_AGAIN_MS);
   }
 }
 

@@ -3,6 +3,7 @@
  * opened. The messages to one peer from one turn of the event loop form one frame: length, HMAC under the pair's key,
  * JSON.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { connect, createServer, type Server, type Socket } from "node:net";
 
@@ -116,6 +117,6 @@ async function connected(port: number): Promise<Socket> {
       socket.once("connect", () => resolve(true)).once("error", () => resolve(false));
     });
     if (isOpen) return socket.on("error", () => socket.destroy());
-    await new Promise((resume) => setTimeout(resume, CONNECT_AGAIN_MS));
+    await pause(CONNECT_AGAIN_MS);
   }
 }

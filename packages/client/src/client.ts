@@ -4,6 +4,7 @@
  * other response is returned as it is, including refusals and rejections. A 202 means that the request is held for
  * review until {@link Answer.held}; retry with the same key, or use {@link Client.lookUp}, to get the outcome.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { isRequestId, LIMITS } from "@redoubt/shared";
@@ -175,7 +176,7 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
           ? { ...readAnswer(tried.answer), ...done }
           : { kind: "no-answer", reason: tried.reason, ...done };
       }
-      await new Promise((resume) => setTimeout(resume, pauseMs));
+      await pause(pauseMs);
     }
   }
 

@@ -2,6 +2,7 @@
  * Sends requests to a remote cluster. Only the primary manager listens, so the addresses are tried in turn until one
  * answers or a failover has had time to finish. Redirects are never followed: they would take the token elsewhere.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { request as plainRequest } from "node:http";
 import { request as tlsRequest } from "node:https";
 import { Readable } from "node:stream";
@@ -77,7 +78,7 @@ export class RemoteTransport {
       }
       if (performance.now() > limit || failures.every(([, { isLasting }]) => isLasting))
         throw new CommandFailure(failures.map(([origin, { cause }]) => `cannot use ${origin}: ${cause}`).join("\n"));
-      await new Promise((resume) => setTimeout(resume, RETRY_MS));
+      await pause(RETRY_MS);
     }
   }
 }

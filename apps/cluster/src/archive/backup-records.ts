@@ -5,7 +5,8 @@
  * each finished or dead run into an audit entry, notes it in `backups.json` and deletes the record. So a backup is audited even if it
  * is killed, or taken while the cluster is stopped. Neither file is part of a backup.
  */
-import { chownSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
+import { chownSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { dataLayout } from "../runtime/data-layout.ts";
@@ -114,9 +115,8 @@ function giveToOwner(data: string, path: string): void {
 
 function writeJson(data: string, file: string, value: unknown): void {
   try {
-    writeFileSync(`${file}.tmp`, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o600, flush: true });
-    giveToOwner(data, `${file}.tmp`);
-    renameSync(`${file}.tmp`, file);
+    const prepare = (draft: string): void => giveToOwner(data, draft);
+    replaceFile(file, `${JSON.stringify(value, undefined, 2)}\n`, { mode: 0o600, prepare });
   } catch (error) {
     throw fileError(error, "write", file);
   }

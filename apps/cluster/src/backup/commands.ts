@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
 import { userInfo } from "node:os";
 import { resolve } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { recordOwnProcess } from "../adapters/supervisor/index.ts";
 import { ownProcessIdentity } from "../adapters/supervisor/process-identity.ts";
 import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../archive/backup-records.ts";
@@ -104,7 +104,7 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
 async function untilAudited(data: string, id: string): Promise<void> {
   if (keepers(dataLayout(data).run).length === 0) return;
   const deadline = performance.now() + AUDIT_WAIT_MS;
-  while (existsSync(runFile(data, id)) && performance.now() < deadline) await setTimeout(AUDIT_POLL_MS);
+  while (existsSync(runFile(data, id)) && performance.now() < deadline) await pause(AUDIT_POLL_MS);
 }
 
 export function verify(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Verified> {

@@ -1,4 +1,5 @@
 /** The drill's end of its channel to the manager: commands with their responses, and the event feed. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { FeedEvent } from "@redoubt/shared";
 import { z } from "zod";
 import { writeWord } from "../configuration-manager/drill-control/drill-ledger.ts";
@@ -12,8 +13,6 @@ import type {
 const POLL_MS = 10;
 /** All waiters share one status, which is fetched from the manager at most this often. */
 const STATUS_MS = 80;
-
-export const pause = (durationMs: number): Promise<void> => new Promise((resume) => setTimeout(resume, durationMs));
 
 /** Polls until there is a value; undefined after the timeout (ms). */
 export async function until<Value>(

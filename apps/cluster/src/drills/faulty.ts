@@ -8,7 +8,7 @@ import { realDisk } from "../adapters/journal/disk.ts";
 import { readServerEnvironment, type ServerEnvironment } from "../env.ts";
 import { ServerProcess, type ServerProcessHandlers } from "../runtime/server-process.ts";
 import { openActs } from "./acts.ts";
-import { pause } from "./channel.ts";
+import { setTimeout as pause } from "node:timers/promises";
 import { type OrderedFault, readOrderedFault } from "./ordered-fault.ts";
 
 const HOUR_MS = 3_600_000;

@@ -2,9 +2,10 @@
  * The archives of isolated servers: `<id>.tar.gz`, with its metadata in `<id>.json`. Their number and size are limited
  * so that they cannot fill the disk; the oldest are deleted first.
  */
+import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { statfs, writeFile } from "node:fs/promises";
+import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import type { IsolationArchive } from "./isolation-archive.ts";
@@ -88,11 +89,12 @@ export async function freeSpace(folder: string, bytes: number): Promise<number> 
   }
 }
 
-export async function keepAbout(folder: string, archive: IsolationArchive): Promise<void> {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const file = aboutFile(folder, archive.archiveId);
-  await writeFile(`${file}.tmp`, JSON.stringify(archive), { mode: 0o600 });
-  renameSync(`${file}.tmp`, file);
+export function keepAbout(folder: string, archive: IsolationArchive): void {
+  replaceFile(aboutFile(folder, archive.archiveId), JSON.stringify(archive), {
+    mode: 0o600,
+    flush: false,
+    folderMode: 0o700,
+  });
 }
 
 export async function hashOf(file: string): Promise<string> {

@@ -63,7 +63,7 @@ export async function capture(
     const failure = isLate ? `it took longer than ${limitMs / 1000} s` : (error as Error).message;
     archive = { ...about, bytes: 0, sha256: "", memoryBytes: 0, leftOut: [], failure };
   }
-  await keepAbout(places.archives, archive);
+  keepAbout(places.archives, archive);
   return archive;
 }
 

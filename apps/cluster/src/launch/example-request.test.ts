@@ -28,10 +28,10 @@ const take = {
   refusals: {},
   input: z.strictObject({ sku, count: z.int().min(5), at: z.iso.date(), note: z.string().optional() }),
 };
-const poll = { ...take, title: "Look", input: z.strictObject({ sku }), readOnly: true };
+const view = { ...take, title: "Look", input: z.strictObject({ sku }), readOnly: true };
 
 test("the example is a read request for an existing object", () => {
-  const contract = contractOf({ take, look: { ...poll, access: [{ ...access[0], mode: "read" }] } });
+  const contract = contractOf({ take, look: { ...view, access: [{ ...access[0], mode: "read" }] } });
   expect(exampleRequest(contract)).toEqual({ operation: "look", input: { sku: "bolt" }, isChange: false });
 });
 

@@ -2,6 +2,7 @@
  * Ensures that only one command at a time starts or stops a data folder's cluster. A start takes DATA/run/launch.lock
  * before writing anything else there, and holds it until the cluster is ready or has been stopped again.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { shellWord } from "@redoubt/shared";
@@ -61,7 +62,7 @@ export async function lockFolder(data: string, command: Purpose, print: (line: s
       print(`killing process ${holder.pid}, which has not exited within ${INTERRUPT_LIMIT_MS / 1000} s`);
       signal(holder, "SIGKILL");
     }
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }
 

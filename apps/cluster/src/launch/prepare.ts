@@ -5,17 +5,9 @@
  * All validation happens before the first write. The cluster file is written first; everything else is derived from it
  * and created only if missing. A first start that is killed at any point is therefore completed by the next.
  */
+import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { randomBytes } from "node:crypto";
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { DEFAULT_NODE_SLOTS, type DirectoryMessage } from "@redoubt/shared";
@@ -168,10 +160,7 @@ const canBind = (address: string): Promise<boolean> =>
 
 /** Written atomically, because the next start would accept a partial secret. */
 export function writeSecret(file: string, text: string): void {
-  const draft = `${file}.tmp`;
-  writeFileSync(draft, text, { mode: 0o600, flush: true });
-  chmodSync(draft, 0o600);
-  renameSync(draft, file);
+  replaceFile(file, text, { mode: 0o600, prepare: (draft) => chmodSync(draft, 0o600) });
 }
 
 async function makeSecrets(data: string): Promise<void> {

@@ -3,6 +3,7 @@
  * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
  * (configuration-manager/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies for seconds.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";
 import { isOnRequestPath, NODE_KEEPER } from "@redoubt/shared";
@@ -65,7 +66,7 @@ async function until({ print, interrupted }: Replacement, missing: () => Promise
       reportedAt = now;
       print(stillAt(`waiting: ${lack}`, startedAt));
     }
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }
 

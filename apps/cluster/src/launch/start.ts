@@ -3,6 +3,7 @@
  * cluster is ready.
  */
 
+import { setTimeout as pause } from "node:timers/promises";
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { NODE_KEEPER } from "@redoubt/shared";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
@@ -128,7 +129,7 @@ export async function awaitReady(
     for (let answer = await probe(url, interrupted); answer !== 200; answer = await probe(url, interrupted)) {
       interrupted.throwIfAborted();
       if (runningAgents(data).length === 0) throw new RefusedError("all node agents exited");
-      await new Promise((resume) => setTimeout(resume, POLL_MS));
+      await pause(POLL_MS);
       const now = performance.now();
       const pressure = processorPressure();
       // A process that answers with an internal error is not merely slow.

@@ -1,7 +1,8 @@
 /** Writes what an agent fetches from the manager into its data folder. Every file appears whole or not at all. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
 import { type Piece, piecesOf } from "../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -12,9 +13,7 @@ const BUNDLE_FILE_BYTES_MAX = 128 * 1024 * 1024;
 const FROM_CHART = [dataLayout("").clusterFile, dataLayout("").databases];
 
 export function writePrivate(file: string, text: string): void {
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  writeFileSync(`${file}.tmp`, text, { mode: 0o600, flush: true });
-  renameSync(`${file}.tmp`, file);
+  replaceFile(file, text, { mode: 0o600, folderMode: 0o700 });
 }
 
 export function hasBundle(applications: string, hash: string): boolean {

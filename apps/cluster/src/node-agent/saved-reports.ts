@@ -1,6 +1,7 @@
 /** The last reports on a node's servers, saved so that the next agent knows the processes that it adopts. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { ServerReport } from "@redoubt/shared";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 
@@ -16,9 +17,7 @@ export class SavedReports {
     const text = JSON.stringify(reports);
     if (text === this.#saved) return;
     tryWrite(() => {
-      mkdirSync(dirname(this.#file), { recursive: true });
-      writeFileSync(`${this.#file}.tmp`, text, { mode: 0o600 });
-      renameSync(`${this.#file}.tmp`, this.#file);
+      replaceFile(this.#file, text, { mode: 0o600, flush: false, folderMode: 0o777 });
       this.#saved = text;
     });
   }

@@ -1,5 +1,5 @@
 /** Everything that a server gets from its node agent, except its certificate: command, environment, directory and separation. */
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type DirectoryMessage, SEPARATED_COMPONENTS, type ServerOrder, type ServerReport } from "@redoubt/shared";
 import type { Logger } from "pino";
@@ -7,7 +7,7 @@ import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { engineFlags } from "../engine-flags.ts";
 import { inheritedEnvironment, readSeparationSetting, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
-import { writeForServer } from "../runtime/identity-files.ts";
+import { replaceForServer } from "../runtime/identity-files.ts";
 import { hasGivenFiles, isConsole } from "./separation/given-files.ts";
 import { prepareMasterJournal } from "./separation/master-journal.ts";
 import { Provisions } from "./separation/provisions.ts";
@@ -92,10 +92,7 @@ export class ServerStarts {
   #writeDirectory({ server }: ServerOrder): void {
     const file = dataLayout(this.#agent.data).directory(this.#agent.node, server);
     if (!this.#directory || !existsSync(dirname(file))) return;
-    tryWrite(() => {
-      writeForServer(`${file}.tmp`, JSON.stringify(this.#directory));
-      renameSync(`${file}.tmp`, file);
-    });
+    tryWrite(() => replaceForServer(file, JSON.stringify(this.#directory)));
   }
 
   environment(order: ServerOrder, incarnation: string): Record<string, string> {

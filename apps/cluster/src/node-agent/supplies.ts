@@ -1,7 +1,7 @@
 /** Fetches from the manager what this node's servers need and its folder lacks: bundles, secrets, a master's first start. */
 import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { DirectoryMessage, ServerOrder } from "@redoubt/shared";
 import type { Calls } from "../runtime/calls/calls.ts";
 import { CallError, type Operation } from "../runtime/calls/operation.ts";
@@ -64,7 +64,7 @@ export class Supplies {
       } catch (error) {
         this.#warn(error);
       }
-      await setTimeout(RETRY_MS);
+      await pause(RETRY_MS);
       if (!isWanted()) throw new Error(`${order.server} is no longer configured to run as requested`);
     }
   }

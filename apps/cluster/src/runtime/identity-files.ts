@@ -1,5 +1,6 @@
 /** A server's key and certificate files. */
-import { chmodSync, chownSync, mkdirSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
+import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Component, ServerName } from "@redoubt/shared";
 import { type CertificateAuthority, generateLinkKeyPair } from "../adapters/certificates/index.ts";
@@ -9,6 +10,14 @@ import { TLS_FILES } from "./data-layout.ts";
 /** Writes a private file. If its folder belongs to the group of a server's user id, that server may read it. */
 export function writeForServer(file: string, content: string | Uint8Array): void {
   writeFileSync(file, content, { mode: 0o600 });
+  shareWithServer(file);
+}
+
+/** Like {@link writeForServer}, atomically. */
+export const replaceForServer = (file: string, content: string | Uint8Array): void =>
+  replaceFile(file, content, { mode: 0o600, flush: false, prepare: shareWithServer });
+
+function shareWithServer(file: string): void {
   const { gid } = statSync(dirname(file));
   if (!isServerId(gid) || process.getuid?.() !== 0) return;
   chownSync(file, 0, gid);
@@ -18,9 +27,7 @@ export function writeForServer(file: string, content: string | Uint8Array): void
 /** Writes the certificate last and atomically: its presence and timestamp signal that all files are ready. */
 export function layDownKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
   writeForServer(join(folder, TLS_FILES.privateKey), privateKeyPem);
-  const certificate = join(folder, TLS_FILES.certificate);
-  writeForServer(`${certificate}.tmp`, certificatePem);
-  renameSync(`${certificate}.tmp`, certificate);
+  replaceForServer(join(folder, TLS_FILES.certificate), certificatePem);
 }
 
 /**

@@ -6,6 +6,7 @@
  * A clock change or a day's suspend invalidates all certificates at once, and no link is left to request new ones over.
  * The manager then issues its own, and agents get theirs at its join port with their node keys.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -23,7 +24,7 @@ export const identityTime = (folder: string): number | undefined =>
 
 /** Waits for the certificate, the last file written: a process starts while its agent is still requesting it. */
 export async function identityWritten(folder: string): Promise<void> {
-  while (identityTime(folder) === undefined) await new Promise((resume) => setTimeout(resume, IDENTITY_FILE_POLL_MS));
+  while (identityTime(folder) === undefined) await pause(IDENTITY_FILE_POLL_MS);
 }
 
 /** `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */

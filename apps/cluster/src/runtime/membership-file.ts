@@ -2,8 +2,8 @@
  * The membership that a node agent stores on disk, so that it can start its servers on its own after a power cut. It is
  * accepted only with the manager's signature.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
+import { existsSync, readFileSync } from "node:fs";
 import { type MembershipMessage, membershipText, type ServerOrder } from "@redoubt/shared";
 import { openEvidenceSigner, openEvidenceVerifier } from "../adapters/certificates/index.ts";
 
@@ -21,10 +21,7 @@ export function isSignedMembership(membership: MembershipMessage, publicKeyPem: 
 }
 
 export function writeMembership(file: string, membership: MembershipMessage): void {
-  mkdirSync(dirname(file), { recursive: true });
-  const draft = `${file}.${process.pid}.tmp`;
-  writeFileSync(draft, JSON.stringify(membership), { mode: 0o600, flush: true });
-  renameSync(draft, file);
+  replaceFile(file, JSON.stringify(membership), { mode: 0o600, folderMode: 0o777, isShared: true });
 }
 
 /** Undefined if the file is missing; throws if the manager's signature is invalid. */

@@ -1,6 +1,6 @@
 /** The database of a separated server. Its node agent supervises the database, and names it in a file. */
 import { existsSync, readFileSync, unwatchFile, watchFile } from "node:fs";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 const START_POLL_MS = 25;
@@ -18,7 +18,7 @@ export class GivenDatabase {
 
   /** Resolves when the database is first ready. */
   async start(): Promise<void> {
-    while (!existsSync(this.#file)) await delay(START_POLL_MS);
+    while (!existsSync(this.#file)) await pause(START_POLL_MS);
     unwatchFile(this.#file);
     if (this.#onChange) watchFile(this.#file, { interval: CHANGE_POLL_MS, persistent: false }, this.#onChange);
   }

@@ -4,6 +4,7 @@
  * checkpoints. A master whose journal is corrupt or lost starts a new one, rejoins as a new member, and copies state
  * and rows from its peers (docs/internals/protocol.md §8).
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MasterStore } from "@redoubt/database";
@@ -246,6 +247,6 @@ async function handOver(core: StateMaster, driver: MasterDriver): Promise<void> 
   const until = performance.now() + HAND_OVER_MS;
   while (core.isPrimary && core.status().seats.length > 1 && performance.now() < until) {
     driver.input({ kind: "handOver" });
-    await new Promise((resume) => setTimeout(resume, 20));
+    await pause(20);
   }
 }

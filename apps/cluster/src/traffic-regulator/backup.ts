@@ -3,7 +3,7 @@
  * This file supplies messages and timers, and binds the client address, which succeeds only once the primary has released it.
  * Across hosts that address is no lock, and `RegulatorPeers` decides instead (ADR 0040).
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import {
   decideFailover,
   LogCopy,
@@ -190,7 +190,7 @@ export class RegulatorBackup {
         return;
       }
       // Connections are refused between the primary's close and this open, so there is hardly a pause between tries.
-      while (this.#isHandover && !this.#isGone && !listener.isOpen && !(await listener.tryOpen())) await sleep(1);
+      while (this.#isHandover && !this.#isGone && !listener.isOpen && !(await listener.tryOpen())) await pause(1);
       if (this.#succession.kind === "takeDoor") await listener.tryOpen();
       const decided = this.#succession;
       if (decided.kind === "wait" && listener.isOpen && !this.#isHandover) await listener.close();

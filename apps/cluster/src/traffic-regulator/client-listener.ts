@@ -2,7 +2,7 @@
  * Listens on the client address, which only one regulator of a host can bind at a time. Requests go to the core, or from a backup to
  * the primary on another host. During a failover it queues requests until the new primary is ready, so that clients need not retry.
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { AdmitRequest } from "@redoubt/protocol";
 import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
 import { isLoopback } from "../adapters/link/index.ts";
@@ -174,7 +174,7 @@ export class ClientListener implements ClientApiPorts {
 
   /** Releases the address to a backup first, and closes once the requests in progress have been answered. */
   async handOver(): Promise<void> {
-    await sleep(HANDOVER_NOTICE_MS);
+    await pause(HANDOVER_NOTICE_MS);
     await this.drain();
     await this.close();
   }

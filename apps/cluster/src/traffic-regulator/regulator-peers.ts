@@ -2,7 +2,7 @@
  * A regulator's contact with the regulators on other hosts (ADR 0040): heartbeats, relaying, and the client listener
  * that every one of them keeps open. `RegulatorView` makes the decisions. It does nothing while all regulators share a host.
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { type FailoverDecision, ObserverClock, REGULATOR_HEARTBEAT_MS, RegulatorView } from "@redoubt/protocol";
 import type { ControlMessage, Epoch, PeerAddress, RegulatorStatusMessage, ServerName } from "@redoubt/shared";
 import { isLoopback } from "../adapters/link/index.ts";
@@ -150,9 +150,9 @@ export class RegulatorPeers {
     if (this.#parts.status().role === "primary") {
       this.#stage = "leaving";
       this.beat();
-      await sleep(LEAVING_MS.notice);
+      await pause(LEAVING_MS.notice);
       for (let waited = 0; !this.#relayed.isIdle && waited < LEAVING_MS.finish; waited += LEAVING_MS.poll)
-        await sleep(LEAVING_MS.poll);
+        await pause(LEAVING_MS.poll);
       this.#stage = "resigned";
       this.beat();
     }

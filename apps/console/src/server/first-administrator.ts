@@ -4,7 +4,7 @@
  * process crashes between creating the user and setting the password, nobody can log in yet, so the next start finishes
  * the work.
  */
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { environment } from "../env";
 import { auth } from "./auth";
 
@@ -21,7 +21,7 @@ export async function ensureFirstAdministrator(): Promise<void> {
       return await createIfMissing();
     } catch (error) {
       if (tries === 1 || tries === TRIES_MAX) console.error("The console cannot use the login database.", error);
-      await setTimeout(RETRY_MS);
+      await pause(RETRY_MS);
     }
   }
   process.exit(1);

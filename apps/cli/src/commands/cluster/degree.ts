@@ -1,4 +1,5 @@
 /** `redoubt degree`: shows and changes replication degrees. Every change is planned before it is applied. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { ServerComponent } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -149,6 +150,6 @@ async function awaitChange(
       if (detail !== printed) note(`${component}: ${detail}`);
       printed = detail;
     }
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }

@@ -1,5 +1,5 @@
 /** `redoubt node remove`, `rebalance` and `moves`: they show the plan, start it, and follow it to its end. */
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -33,7 +33,7 @@ function printPreview({ moves, warnings }: Preview): void {
 /** Waits through a manager failover. */
 async function awaitJob({ nodes }: Administration, { id }: Job): Promise<Job> {
   let shown = "";
-  for (let heardAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
+  for (let heardAtMs = performance.now(); ; await pause(POLL_MS)) {
     const job = await nodes.moves.query().catch(() => undefined);
     if (job === undefined) {
       if (performance.now() - heardAtMs < SILENCE_LIMIT_MS) continue;

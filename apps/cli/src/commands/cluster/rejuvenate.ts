@@ -1,4 +1,5 @@
 /** `redoubt rejuvenate`: a rolling restart that gives each server a clean process. Returns when all have restarted. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -47,7 +48,7 @@ async function endOfRound(administration: Administration) {
   for (const limit = performance.now() + ROUND_LIMIT_MS; ; ) {
     const round = await administration.servers.round.query().catch(() => null);
     if (round?.endedAt || performance.now() > limit) return round;
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }
 
@@ -89,7 +90,7 @@ async function awaitAll(administration: Administration, asked: readonly string[]
       throw new CommandFailure(
         `timed out waiting for ${[...waiting].join(", ")} to restart; see redoubt rejuvenate --list for the cause`,
       );
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }
 

@@ -1,4 +1,5 @@
 /** `redoubt server`: stops or starts one server and waits for the result, or prints its log. */
+import { setTimeout as pause } from "node:timers/promises";
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -99,6 +100,6 @@ async function waitFor(
     const server = nodes.flatMap(({ servers }) => servers).find((each) => each.name === name);
     if (server && isDone(server)) return;
     if (performance.now() > limit) throw new CommandFailure(`${problem} after ${DONE_LIMIT_MS / 1000} s`);
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
 }

@@ -1,4 +1,5 @@
 /** Follows and prints the backtest of a rule or a signature. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { Administration } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, shortened } from "../../output.ts";
@@ -17,7 +18,7 @@ export async function followBacktest(administration: Administration, backtestId:
   };
   process.once("SIGINT", interrupt);
   try {
-    for (let reportedAt = performance.now(); ; await new Promise((resume) => setTimeout(resume, POLL_MS))) {
+    for (let reportedAt = performance.now(); ; await pause(POLL_MS)) {
       const { backtests } = administration;
       const result = await (isInterrupted
         ? backtests.cancel.mutate({ backtestId })

@@ -1,4 +1,5 @@
 /** `redoubt isolate` and `redoubt isolated`: freezes a server, archives it for forensics and replaces it. */
+import { setTimeout as pause } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import { createWriteStream, existsSync, openSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -74,7 +75,7 @@ async function awaitArchive(administration: Administration, server: string, arch
     const archive = archives.find((each) => each.archiveId === archiveId);
     const isUp = nodes.some(({ servers }) => servers.some(({ name, state }) => name === server && state === "up"));
     if (archive && isUp && !underWay.includes(server)) return archive;
-    await new Promise((resume) => setTimeout(resume, POLL_MS));
+    await pause(POLL_MS);
   }
   throw new CommandFailure(`${server} is still down after ${BACK_LIMIT_MS / 1000} s; see redoubt status`);
 }

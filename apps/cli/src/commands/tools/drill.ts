@@ -1,4 +1,5 @@
 /** `redoubt drill`: injects attacks and faults into a running cluster and reports the results. */
+import { setTimeout as pause } from "node:timers/promises";
 import { DRILL_TITLES } from "@redoubt/adversary/drill-titles";
 import { TRPCClientError } from "@trpc/client";
 import { Argument, type Command, InvalidArgumentError } from "commander";
@@ -124,8 +125,6 @@ async function startWhenFree(administration: Administration, drill: string): Pro
     }
   }
 }
-
-const pause = (durationMs: number): Promise<void> => new Promise((resume) => setTimeout(resume, durationMs));
 
 const milliseconds = (duration: number | null): string => (duration === null ? "–" : `${duration} ms`);
 

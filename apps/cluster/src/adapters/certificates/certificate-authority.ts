@@ -4,9 +4,10 @@
  * Anyone who reads the key can impersonate any server, so opening fails unless only the owner can access the file. It
  * issues short-lived certificates and keeps no list of them; the configuration manager handles revocation.
  */
+import { replaceFile } from "../disk/replace-file.ts";
 import "reflect-metadata";
 import { createPrivateKey, X509Certificate as NodeCertificate, randomBytes, webcrypto } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import * as x509 from "@peculiar/x509";
@@ -95,8 +96,8 @@ export async function createCertificateAuthority(
   const certificatePem = await signAuthority(clusterName, privateKeyPem, publicKeyPem);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   // The certificate is written last: without it, a key left by a crash has signed nothing and may be replaced.
-  writeAtomically(join(directory, KEY_FILE), privateKeyPem, 0o600);
-  writeAtomically(join(directory, CERTIFICATE_FILE), certificatePem, 0o644);
+  replaceFile(join(directory, KEY_FILE), privateKeyPem, { mode: 0o600, isShared: true });
+  replaceFile(join(directory, CERTIFICATE_FILE), certificatePem, { mode: 0o644, isShared: true });
   return openCertificateAuthority(directory);
 }
 
@@ -111,7 +112,7 @@ export async function renewedCertificateAuthority(directory: string, now = Date.
   const publicKeyPem = publicKey.export({ type: "spki", format: "pem" }).toString();
   const privateKeyPem = readFileSync(join(directory, KEY_FILE), "utf8");
   const certificatePem = await signAuthority(authority.clusterName, privateKeyPem, publicKeyPem);
-  writeAtomically(join(directory, CERTIFICATE_FILE), certificatePem, 0o644);
+  replaceFile(join(directory, CERTIFICATE_FILE), certificatePem, { mode: 0o644, isShared: true });
   return openCertificateAuthority(directory);
 }
 
@@ -137,12 +138,6 @@ async function signAuthority(clusterName: string, privateKeyPem: string, publicK
     webcrypto,
   );
   return certificate.toString("pem");
-}
-
-function writeAtomically(path: string, text: string, mode: number): void {
-  const draft = `${path}.${process.pid}.tmp`;
-  writeFileSync(draft, text, { mode, flush: true });
-  renameSync(draft, path);
 }
 
 /**

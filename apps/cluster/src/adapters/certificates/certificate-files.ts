@@ -2,8 +2,9 @@
  * The certificate of the client API: two PEM files, one with the certificate and its chain, one with the key. They are polled, and a
  * renewed pair is used once it is valid and the two match.
  */
+import { replaceFile } from "../disk/replace-file.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { decodeTextFile } from "@redoubt/shared";
 import { tryWrite } from "../disk/file-systems.ts";
@@ -57,14 +58,11 @@ export function readCertificateOrLastGood(files: CertificateFiles): ClientCertif
 }
 
 function keepCopy(file: string, certificate: ClientCertificate): void {
-  const draft = `${file}.${process.pid}.tmp`;
   const text = JSON.stringify(certificate);
-  const isKept = tryWrite(() => {
+  tryWrite(() => {
     if (existsSync(file) && readFileSync(file, "utf8") === text) return;
-    writeFileSync(draft, text, { mode: 0o600 });
-    renameSync(draft, file);
+    replaceFile(file, text, { mode: 0o600, flush: false, isShared: true });
   });
-  if (!isKept) tryWrite(() => rmSync(draft, { force: true }));
 }
 
 function read(file: string): string {

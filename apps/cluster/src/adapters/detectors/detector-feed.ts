@@ -2,8 +2,8 @@
  * Follows one file of an intrusion detection system, and keeps its findings across restarts until the manager acknowledges them.
  * Equal findings are counted and the number of different ones is limited, so a flood cannot exhaust memory.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { replaceFile } from "../disk/replace-file.ts";
+import { readFileSync } from "node:fs";
 import {
   type DetectorFeed,
   type DetectorFinding,
@@ -170,9 +170,7 @@ export class FollowedFeed {
     if (text === this.#saved) return;
     const { stateFile } = this.#parts;
     tryWrite(() => {
-      mkdirSync(dirname(stateFile), { recursive: true });
-      writeFileSync(`${stateFile}.tmp`, text, { mode: 0o600 });
-      renameSync(`${stateFile}.tmp`, stateFile);
+      replaceFile(stateFile, text, { mode: 0o600, flush: false, folderMode: 0o777 });
       this.#saved = text;
     });
   }

@@ -4,7 +4,7 @@
  */
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { UserIds } from "./unprivileged-user.ts";
 
 const isLinux = process.platform === "linux";
@@ -39,7 +39,7 @@ export async function waitForEnd(identity: ProcessIdentity, timeoutMs: number): 
   const end = performance.now() + timeoutMs;
   while (isAlive(identity)) {
     if (performance.now() > end) return false;
-    await delay(20);
+    await pause(20);
   }
   return true;
 }

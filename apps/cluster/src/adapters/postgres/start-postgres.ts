@@ -8,7 +8,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { limitLog } from "../logging/log-files.ts";
 import type { PostgresBuild } from "./builds/build.ts";
 import { buildFor } from "./builds/record.ts";
@@ -118,7 +118,7 @@ async function adopt(folder: DataFolder, ids: UserIds, options: StartPostgresOpt
       const end = performance.now() + startTimeoutMs;
       while (isAlive(postmaster) && performance.now() < end) {
         if (await answers(folder, lock.port)) return { process: postmaster, port: lock.port, adopted: true };
-        await delay(50);
+        await pause(50);
       }
     }
     await stopPostgres(postmaster);
@@ -169,7 +169,7 @@ async function launch(
         `Postgres on port ${port} was not ready after ${startTimeoutMs} ms:\n${await lastLogLines(folder)}`,
       );
     }
-    await delay(pauseMs);
+    await pause(pauseMs);
   }
 }
 

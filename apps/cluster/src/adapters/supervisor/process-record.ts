@@ -4,17 +4,8 @@
  * It is written to a temporary file and renamed, so readers never see a partial record. It states which process was
  * started under a name; whether that process is still alive is checked with the kernel each time (process-identity.ts).
  */
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from "node:fs";
+import { replaceFile } from "../disk/replace-file.ts";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tryWrite } from "../disk/file-systems.ts";
 import type { Enclosure } from "./enclosure.ts";
@@ -45,17 +36,8 @@ function recordPath(runDirectory: string, name: string): string {
 
 /** Replaces the record of that name. */
 export function writeProcessRecord(runDirectory: string, record: ProcessRecord): void {
-  mkdirSync(runDirectory, { recursive: true });
-  const path = recordPath(runDirectory, record.name);
-  const draft = `${path}.${process.pid}.tmp`;
-  const descriptor = openSync(draft, "w", 0o644);
-  try {
-    writeSync(descriptor, `${JSON.stringify(record)}\n`);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-  renameSync(draft, path);
+  const options = { mode: 0o644, folderMode: 0o777, isShared: true };
+  replaceFile(recordPath(runDirectory, record.name), `${JSON.stringify(record)}\n`, options);
 }
 
 /** Records the calling process under a name, for processes started by a user instead of a supervisor. */

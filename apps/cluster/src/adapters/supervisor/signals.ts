@@ -5,6 +5,7 @@
  * (setsid). KILL, STOP and CONT go to the whole group, so that they include its workers. TERM goes to the process
  * alone, which shuts down in the right order.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { clearEnclosure, enclosedProcesses, killEnclosed } from "./enclosure.ts";
 import { processFamily } from "./process-family.ts";
 import { readProcessIdentity } from "./process-identity.ts";
@@ -96,7 +97,7 @@ export async function waitForEnd(record: ProcessRecord, timeoutMs: number): Prom
   const deadline = performance.now() + timeoutMs;
   while (isAlive(record)) {
     if (performance.now() >= deadline) return false;
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await pause(POLL_MS);
   }
   return true;
 }

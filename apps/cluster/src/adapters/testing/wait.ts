@@ -1,4 +1,5 @@
 /** Lets tests wait for a condition instead of a fixed time. */
+import { setTimeout as pause } from "node:timers/promises";
 
 /** Resolves as soon as `condition` is true (polled every 5 ms); rejects after `timeoutMs` naming what was awaited. */
 export async function waitUntil(
@@ -9,6 +10,6 @@ export async function waitUntil(
   const deadline = performance.now() + timeoutMs;
   while (!(await condition())) {
     if (performance.now() > deadline) throw new Error(`waited ${timeoutMs} ms in vain for: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await pause(5);
   }
 }

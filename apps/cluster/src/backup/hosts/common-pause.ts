@@ -2,7 +2,7 @@
  * One moment on several hosts, shown without comparing clocks (ADR 0025). The work starts after every agent has acknowledged
  * its pause. After the work, every agent confirms that its pause has lasted. So all servers stood still during the work.
  */
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { messageOf } from "../../archive/file-errors.ts";
 import { PAUSE_ATTEMPTS_MAX, PAUSE_MS_MAX } from "../../archive/pause.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
@@ -76,9 +76,6 @@ export async function inCommonPause(order: PauseOrder, work: () => Promise<void>
       if (spoiled.get(node) === SPOILED_MAX) node.leaveOut(error);
     }
     // The servers are not paused again for a host that has died.
-    await Promise.all([
-      setTimeout(restMs, undefined, { signal: interrupted }),
-      ...takingPart().map((node) => node.check()),
-    ]);
+    await Promise.all([pause(restMs, undefined, { signal: interrupted }), ...takingPart().map((node) => node.check())]);
   }
 }

@@ -3,7 +3,8 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { portsOf } from "../../runtime/ports.ts";
-import { type ManagerChannel, pause } from "../channel.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import type { ManagerChannel } from "../channel.ts";
 import { Hosts } from "./hosts.ts";
 import { enterTunnel, splice, type TunnelSettings } from "./tunnel.ts";
 

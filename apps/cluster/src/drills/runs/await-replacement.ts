@@ -2,7 +2,8 @@
 import { replacementStates } from "@redoubt/shared";
 import { z } from "zod";
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
-import { type ManagerChannel, pause, until } from "../channel.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import { type ManagerChannel, until } from "../channel.ts";
 import type { Compromised } from "../compromise.ts";
 import { findServer } from "../stage.ts";
 

@@ -4,7 +4,8 @@
  */
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import { customersOf, type FaultDrill } from "../catalogue.ts";
-import { isWhole, pause, until } from "../channel.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import { isWhole, until } from "../channel.ts";
 import { type Fault, FAULTS, type FaultScene } from "../faults.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
 import { reportFaults } from "../results/report.ts";

@@ -1,5 +1,5 @@
 /** `redoubt join`, and `redoubt up` in a joined folder. A start that fails stops what it has started. */
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { shellWord } from "@redoubt/shared";
 import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
 import { readJoinToken, readPostgresEnvironment, readSeparationSetting } from "../../env.ts";
@@ -114,7 +114,7 @@ async function start(command: HostCommand, node: NodeFile, needsManager: boolean
 }
 
 async function awaitLinks({ data, interrupted }: HostCommand, node: NodeFile, needsManager: boolean) {
-  for (let usedMs = 0, polledAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
+  for (let usedMs = 0, polledAtMs = performance.now(); ; await pause(POLL_MS)) {
     interrupted.throwIfAborted();
     const status = await joinedStatus(data, node);
     if (status.problem === null) return status;

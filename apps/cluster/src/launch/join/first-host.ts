@@ -1,6 +1,6 @@
 /** What the start of a first host waits for. Its other hosts may be off, or may not have joined yet. */
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { MembershipMessage } from "@redoubt/shared";
 import type { ClusterStatus } from "../../configuration-manager/overview/types.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -54,7 +54,7 @@ export async function awaitFirstHost(
   }
   for (const endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs; ) {
     if (shortage(status) === undefined) break;
-    await setTimeout(POLL_MS);
+    await pause(POLL_MS);
     interrupted.throwIfAborted();
     status = await running.status().catch(() => status);
   }

@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { writePrivate } from "../../node-agent/fetched-files.ts";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
@@ -43,7 +43,7 @@ export async function retried<Result>(
   timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<Result> {
-  for (const endsAtMs = performance.now() + timeoutMs; ; await setTimeout(RETRY_MS)) {
+  for (const endsAtMs = performance.now() + timeoutMs; ; await pause(RETRY_MS)) {
     signal?.throwIfAborted();
     try {
       return await attempt();

@@ -1,6 +1,6 @@
 /** How a pod finds the active manager, and proves to it which pod it is. */
 import { readFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { UsageError } from "../../runtime/command-errors.ts";
 import { podOf, SERVICE_ACCOUNT } from "../../runtime/configuration/helm-release.ts";
 import { type NodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
@@ -35,7 +35,7 @@ export async function joinAsPod(
   if (pin === undefined) throw new UsageError(`the ConfigMap ${release.prefix}-authority has no pin yet`);
   const managers = managersOf(settings).map(endpointText);
   const reasons = new Map<string, string>();
-  for (; ; await setTimeout(RETRY_MS, undefined, { signal }))
+  for (; ; await pause(RETRY_MS, undefined, { signal }))
     for (const manager of managers) {
       try {
         const request = { data, manager, pin, credential: credentialOf(settings), address: pod.address };

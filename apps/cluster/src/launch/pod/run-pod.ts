@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
 import type { ProcessStart } from "../../adapters/supervisor/index.ts";
@@ -82,7 +82,7 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
   print(`starting the agent of ${pod.server}`);
   try {
     await startDetached(data, prepared.starts, signal);
-    for (; runningAgents(data).length > 0; await setTimeout(TICK_MS, undefined, { signal })) {
+    for (; runningAgents(data).length > 0; await pause(TICK_MS, undefined, { signal })) {
       logs.copy();
       probes.askManager(prepared).catch((error: unknown) => print(`warning: ${error}`));
     }

@@ -2,7 +2,7 @@
  * Masters, regulators and the console need a few files from outside their own folder. Those files are often private to
  * root and are replaced by renaming, so the agent gives the server copies, in a folder laid out like the data folder.
  */
-import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
 import { SINGLE_SIGN_ON_FILE, type ServerOrder } from "@redoubt/shared";
@@ -11,7 +11,7 @@ import { isServerId } from "../../adapters/supervisor/index.ts";
 import { inheritedEnvironment } from "../../env.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
-import { writeForServer } from "../../runtime/identity-files.ts";
+import { replaceForServer } from "../../runtime/identity-files.ts";
 
 /** The file of each TLS parameter of a database URL, and its default in ~/.postgresql. */
 const DATABASE_FILES = {
@@ -108,8 +108,7 @@ export class GivenFiles {
       if (content === undefined) rmSync(file, { force: true });
       else {
         this.#makeFolder(dirname(file));
-        writeForServer(`${file}.tmp`, Buffer.from(content, "latin1"));
-        renameSync(`${file}.tmp`, file);
+        replaceForServer(file, Buffer.from(content, "latin1"));
       }
       this.#written.set(file, content);
     });

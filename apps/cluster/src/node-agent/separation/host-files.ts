@@ -3,7 +3,8 @@
  * of a single file would keep showing the old one. So the agent keeps copies in a folder, and the server gets that
  * folder and links into it.
  */
-import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import type { Mount } from "./view.ts";
@@ -59,11 +60,8 @@ export class HostFiles {
     const found = statSync(original, { throwIfNoEntry: false });
     const version = found ? `${found.dev} ${found.ino} ${found.ctimeMs} ${found.size}` : "missing";
     if (this.#copied.get(name) === version) return;
-    if (found) {
-      writeFileSync(`${copy}.tmp`, readFileSync(original));
-      chmodSync(`${copy}.tmp`, 0o644);
-      renameSync(`${copy}.tmp`, copy);
-    } else rmSync(copy, { force: true });
+    if (found) replaceFile(copy, readFileSync(original), { flush: false, prepare: (draft) => chmodSync(draft, 0o644) });
+    else rmSync(copy, { force: true });
     this.#copied.set(name, version);
   }
 

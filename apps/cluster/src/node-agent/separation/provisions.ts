@@ -3,7 +3,7 @@
  * itself: it keeps the server's copies of files current, and runs its bundled PostgreSQL.
  */
 import { type FSWatcher, watch } from "node:fs";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { ServerOrder } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
@@ -112,7 +112,7 @@ export class Provisions {
       } catch (error) {
         const reason = error instanceof Error ? error.message : error;
         log.error({ postgres: name, error: reason }, "the database did not start; trying again");
-        await delay(RETRY_MS);
+        await pause(RETRY_MS);
       }
     }
   }

@@ -2,7 +2,8 @@
  * DATA/cluster.json: the cluster configuration, set at the first start. `redoubt up` writes it and the manager reads
  * it.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
+import { existsSync, readFileSync } from "node:fs";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
@@ -75,6 +76,5 @@ export function readClusterFile(data: string): ClusterFile | undefined {
 
 export function writeClusterFile(data: string, cluster: ClusterFile): void {
   const file = dataLayout(data).clusterFile;
-  writeFileSync(`${file}.tmp`, `${JSON.stringify(cluster, undefined, 2)}\n`, { flush: true });
-  renameSync(`${file}.tmp`, file);
+  replaceFile(file, `${JSON.stringify(cluster, undefined, 2)}\n`);
 }

@@ -1,5 +1,6 @@
 /** DATA/node.json: what a joined host knows about itself and its cluster. Only joined folders have it. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
+import { existsSync, readFileSync } from "node:fs";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
@@ -36,6 +37,5 @@ export function readNodeFile(data: string): NodeFile | undefined {
 
 export function writeNodeFile(data: string, node: NodeFile): void {
   const file = dataLayout(data).nodeFile;
-  writeFileSync(`${file}.tmp`, `${JSON.stringify(node, undefined, 2)}\n`, { flush: true });
-  renameSync(`${file}.tmp`, file);
+  replaceFile(file, `${JSON.stringify(node, undefined, 2)}\n`);
 }

@@ -7,6 +7,7 @@
  * was restored from a backup. They are copied from other masters before anything newer is written, so a database is
  * always complete up to its applied slot. That slot is reported to the core.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { MasterStore, ObjectClusterRow, RetentionRow } from "@redoubt/database";
 import type { ApplyEffect } from "@redoubt/protocol";
 import type { RowsMessage, ServerName } from "@redoubt/shared";
@@ -52,8 +53,6 @@ const toRetentionRow = (base: NonNullable<RowsMessage["base"]>): RetentionRow =>
   chainDigest: base.chainDigest,
   ...(base.droppedThrough !== undefined && { droppedThrough: BigInt(base.droppedThrough) }),
 });
-
-const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms).unref());
 
 export class MasterMetadata {
   readonly #parts: MasterMetadataParts;
@@ -146,7 +145,7 @@ export class MasterMetadata {
           "metadata is queued until Postgres is available",
         );
         this.#parts.onFailure();
-        await pause(RETRY_MS);
+        await pause(RETRY_MS, undefined, { ref: false });
       }
     }
     this.#busy = false;
@@ -175,8 +174,9 @@ export class MasterMetadata {
     if (applied < missing) return this.#copy(store, applied, missing);
     if (this.#queue.length === 0) return false;
     if (this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
-      await pause(BATCH_DELAY_MS);
-      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await pause(BUSY_BATCH_DELAY_MS);
+      await pause(BATCH_DELAY_MS, undefined, { ref: false });
+      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2)
+        await pause(BUSY_BATCH_DELAY_MS, undefined, { ref: false });
     }
     await this.#write(store, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
@@ -215,7 +215,7 @@ export class MasterMetadata {
     if (this.#closed) return false;
     if (!message || message.rows.length === 0) {
       this.#parts.log.warn({ after, through }, "the database is missing rows that no other master has supplied yet");
-      await pause(RETRY_MS);
+      await pause(RETRY_MS, undefined, { ref: false });
       return true;
     }
     await this.#write(
@@ -225,7 +225,7 @@ export class MasterMetadata {
     );
     const bytes = message.rows.reduce((sum, row) => sum + row.payload.length, 0);
     const { copied } = this;
-    await pause(COPY_PAUSE_MS);
+    await pause(COPY_PAUSE_MS, undefined, { ref: false });
     this.#copied = {
       rows: copied.rows + message.rows.length,
       bytes: copied.bytes + bytes,

@@ -3,7 +3,7 @@
  * the disk, the clock and CPU load.
  */
 import { cpus, setPriority } from "node:os";
-import { setTimeout as rest } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { type ByteRange, type Stretch, type SweepEvent, type SweepPlan, SweepReader } from "@redoubt/protocol";
 import { realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
@@ -48,7 +48,7 @@ async function paced<Content>(
   load: () => Promise<{ readonly content: Content; readonly bytes: number }>,
 ): Promise<Content> {
   for (let left = readAt - performance.now(); left > 0; left = readAt - performance.now()) {
-    await rest(Math.min(left, REST_MS_MAX));
+    await pause(Math.min(left, REST_MS_MAX));
     if (left > REST_MS_MAX) report({ kind: "resting" });
   }
   const startedAt = performance.now();

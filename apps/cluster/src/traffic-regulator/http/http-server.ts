@@ -1,6 +1,6 @@
 /** Accepts connections up to the limit, checks their timeouts periodically, and drains them at shutdown. */
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { problemResponse } from "@redoubt/protocol";
 import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
 import { httpProblemResponse } from "../../adapters/http/http-problems.ts";
@@ -119,7 +119,7 @@ export class HttpServer implements ConnectionPorts {
   /** Stops listening and closes each open connection after a response. {@link close} closes the rest. */
   async drain(): Promise<void> {
     for (const server of this.#servers) server.close();
-    await sleep(DRAIN_MS.rebind);
+    await pause(DRAIN_MS.rebind);
     this.isClosing = true;
     await this.#until(() => this.#connections.size === 0, DRAIN_MS.reconnect);
     for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
@@ -128,7 +128,7 @@ export class HttpServer implements ConnectionPorts {
 
   async #until(isDone: () => boolean, limitMs: number): Promise<void> {
     const endsAt = performance.now() + limitMs;
-    while (!isDone() && performance.now() < endsAt) await sleep(DRAIN_POLL_MS);
+    while (!isDone() && performance.now() < endsAt) await pause(DRAIN_POLL_MS);
   }
 
   /**

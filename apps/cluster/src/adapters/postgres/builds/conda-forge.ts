@@ -8,7 +8,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { takeLock } from "../../supervisor/process-lock.ts";
 import { makeReadable } from "../native-files.ts";
@@ -76,7 +76,7 @@ async function lock(file: string, { onLog, signal }: CondaOptions): Promise<() =
     const { pid } = attempt.holder;
     if (isFirst) onLog(`waiting for process ${pid}, which is installing PostgreSQL`);
     if (performance.now() > deadline) throw new Error(`process ${pid} has not finished installing it`);
-    await delay(LOCK_POLL_MS, undefined, { signal });
+    await pause(LOCK_POLL_MS, undefined, { signal });
   }
 }
 

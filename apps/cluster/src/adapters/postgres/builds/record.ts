@@ -3,8 +3,8 @@
  * chooses the build; servers and `backup` follow the record. Backups omit it, because a restore creates new databases with the
  * build of its own machine.
  */
-import { randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../disk/replace-file.ts";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { readPostgresEnvironment } from "../../../env.ts";
@@ -44,14 +44,7 @@ function writeRecord(parent: string, record: BuildRecord): void {
   const file = join(parent, RECORD_FILE);
   const text = JSON.stringify(record, undefined, 2);
   if (readText(file) === text) return;
-  mkdirSync(parent, { recursive: true });
-  const draft = `${file}.${randomUUID()}`;
-  try {
-    writeFileSync(draft, `${text}\n`, { flush: true, mode: 0o644 });
-    renameSync(draft, file);
-  } finally {
-    rmSync(draft, { force: true });
-  }
+  replaceFile(file, `${text}\n`, { mode: 0o644, folderMode: 0o777, isShared: true });
 }
 
 /** PostgreSQL's own data directory of an instance; see data-folder.ts for `location`. */
