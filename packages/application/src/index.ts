@@ -51,6 +51,10 @@ export {
   type ContractReaders,
   normalizedInput,
   normalizedValue,
+  /** @deprecated Use `normalizedInput`. */
+  normalizedInput as meantInput,
+  /** @deprecated Use `normalizedValue`. */
+  normalizedValue as meantValue,
   readersOf,
   valueProblem,
 } from "./rules/contract-readers.ts";

@@ -66,7 +66,7 @@ describe("open loop", () => {
       ratePerSecond: 200,
       durationMs: 200,
       deadlineMs: 5_000,
-      inFlightMax: 3,
+      underWayMax: 3,
       makeOperation: (index) => (index === 0 ? operation : undefined),
     });
     await expect.poll(() => waiting.length).toBe(1);

@@ -35,7 +35,7 @@ interface CommonLoad<Operation extends LoadOperation> {
 }
 
 type Pacing =
-  | { readonly kind: "open"; readonly ratePerSecond: number; readonly inFlightMax?: number }
+  | { readonly kind: "open"; readonly ratePerSecond: number; readonly underWayMax?: number }
   | { readonly kind: "closed"; readonly callers: number };
 
 export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation> & Pacing;
@@ -85,7 +85,7 @@ export async function runLoad<Operation extends LoadOperation>(options: LoadOpti
   };
 
   const isOver = (): boolean => options.signal?.aborted === true || performance.now() - startedAt >= options.durationMs;
-  const pacing = options.kind === "open" ? { inFlightMax: IN_FLIGHT_MAX, ...options } : options;
+  const pacing = options.kind === "open" ? { underWayMax: IN_FLIGHT_MAX, ...options } : options;
   const skipped = await driveLoad(pacing, isOver, ({ scheduledAt }) => callOnce(scheduledAt));
   tally.passedOver += skipped;
   return tally.summary(performance.now() - startedAt);
@@ -110,7 +110,7 @@ export async function driveLoad(
     await Promise.all(Array.from({ length: callers }, keepCalling));
     return 0;
   }
-  const { ratePerSecond, inFlightMax = Number.POSITIVE_INFINITY } = pacing;
+  const { ratePerSecond, underWayMax = Number.POSITIVE_INFINITY } = pacing;
   if (!(ratePerSecond > 0)) throw new RangeError(`ratePerSecond is ${ratePerSecond}, expected more than 0`);
   const inFlight = new Set<Promise<unknown>>();
   let skipped = 0;
@@ -119,7 +119,7 @@ export async function driveLoad(
     const waitMs = scheduledAt - performance.now();
     if (waitMs > 0) await pause(waitMs);
     if (isOver(number, 0)) break;
-    if (inFlight.size >= inFlightMax) skipped++;
+    if (inFlight.size >= underWayMax) skipped++;
     else {
       const call = send({ number, caller: 0, scheduledAt }).finally(() => inFlight.delete(call));
       inFlight.add(call);
