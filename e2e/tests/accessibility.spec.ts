@@ -30,7 +30,7 @@ const QUICK: Readonly<Record<string, string>> = {
   "/requests": "?log=L3",
   "/state": "?show=versions&server=execution-server-99",
 };
-const lookLimitMs = 240_000;
+const auditTimeoutMs = 240_000;
 const desk = { width: 1440, height: 900 };
 const telephone = { width: 390, height: 844 };
 
@@ -57,7 +57,7 @@ async function auditPage(page: Page, { path, needsLogIn }: Route, links: Set<str
 }
 
 test("@long every page passes axe-core in light and dark mode, and fits a phone", async ({ page, run }) => {
-  test.setTimeout(lookLimitMs);
+  test.setTimeout(auditTimeoutMs);
   // So that there is something in quarantine, and an incident.
   await attack(run, run.client.url, { client: "axel", address: "127.9.0.41", body: reworded("axel") });
   const deposit = await callUntilAnswered(run.client, "deposit", { customer: 2, account: "checking", amount: 100 });

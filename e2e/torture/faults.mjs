@@ -75,9 +75,9 @@ export async function killAndMeasure(place, chosen) {
         waiting.delete(victim.name);
         restarts.push({ role: victim.role, name: victim.name, ms: Math.round(performance.now() - killedAtMs) });
       }
-      const nodesAway = now.nodes.filter(({ pid, state }) => state !== "up" || pid === null || !isAlive(pid));
-      missing = `short of ${[...now.short, ...nodesAway.map(({ name }) => name)].join(", ") || "nothing"}`;
-      if (waiting.size > 0 || now.short.length > 0 || nodesAway.length > 0) return undefined;
+      const nodesDown = now.nodes.filter(({ pid, state }) => state !== "up" || pid === null || !isAlive(pid));
+      missing = `short of ${[...now.short, ...nodesDown.map(({ name }) => name)].join(", ") || "nothing"}`;
+      if (waiting.size > 0 || now.short.length > 0 || nodesDown.length > 0) return undefined;
       return (await answersWell(`http://127.0.0.1:${place.portBase}/readyz`)) ? true : undefined;
     });
   } catch (error) {

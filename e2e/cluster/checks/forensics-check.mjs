@@ -4,7 +4,7 @@ import { ask } from "../../torture/administration.mjs";
 import { check } from "../harness.mjs";
 import { redoubtJson, until } from "../place.mjs";
 
-const LOOK_LIMIT_MS = 15_000;
+const POLL_TIMEOUT_MS = 15_000;
 
 /**
  * @param {import("../place.mjs").Place} place
@@ -29,7 +29,7 @@ export function checkForensics(place, when, needs, filter = {}) {
   /** @param {any} page */
   const poisoned = (page) => page.versions.filter((/** @type {any} */ each) => each.requestId === requestId);
   check(`state list --server explains the invalid version ${when}`, [recorded], async () => {
-    const version = await until("an invalid version", LOOK_LIMIT_MS, async () => {
+    const version = await until("an invalid version", POLL_TIMEOUT_MS, async () => {
       const filters = Object.entries(filter).flatMap(([name, value]) => [`--${name}`, value]);
       const args = ["state", "list", "--server", server, "--last", "1h", "--limit", "500", ...filters];
       const { value } = await redoubtJson(place, args);

@@ -14,11 +14,11 @@ import { newCaller } from "./poison-check.mjs";
 const DEADLINE_MS = 1_000;
 const TOLERANCE = 0.1;
 /** Time for the node agent to report the process's CPU use, and for the event to reach the feed. */
-const TOLD_MS = 750;
+const REPORTED_MS = 750;
 /** The replicas of an idle cluster are probed this long before a missed deadline counts. */
 const PROBED_MS = 500;
 /** On a busy machine, an inconclusive probe is repeated after half of the elapsed time. */
-const SECOND_LOOK = 1.5;
+const SECOND_CHECK = 1.5;
 
 /**
  * @param {import("../place.mjs").Place} place
@@ -34,7 +34,7 @@ export function checkHang(place, caller) {
     assert.equal(reply.status, 403, reply.text);
     const foundAfter = await firstLasted(place, /** @type {string} */ (reply.headers["redoubt-request-id"]));
     assert.ok(foundAfter >= DEADLINE_MS * (1 - TOLERANCE), `found after ${foundAfter} ms`);
-    assert.ok(foundAfter <= DEADLINE_MS + TOLD_MS, `found after ${foundAfter} ms`);
+    assert.ok(foundAfter <= DEADLINE_MS + REPORTED_MS, `found after ${foundAfter} ms`);
     return `found after ${foundAfter} ms: ${event.cause}`;
   });
   check(
@@ -62,7 +62,7 @@ export function checkHang(place, caller) {
       const [, limitMs] = event.cause.match(/no change within (\d+) ms, and its process was stopped/) ?? [];
       const detail = `found after ${foundAfter} ms: ${event.cause}`;
       assert.ok(
-        foundAfter >= Number(limitMs) && foundAfter <= SECOND_LOOK * Number(limitMs) + PROBED_MS + TOLD_MS,
+        foundAfter >= Number(limitMs) && foundAfter <= SECOND_CHECK * Number(limitMs) + PROBED_MS + REPORTED_MS,
         detail,
       );
       for (const reply of replies) assert.equal(reply.status, 200, reply.text);

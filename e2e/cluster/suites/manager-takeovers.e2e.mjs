@@ -23,7 +23,7 @@ const MOMENTS_MS = [0, 100, 250, 500, 1_000];
 const attempts = countFrom("E2E_ATTEMPTS", 20);
 
 /** @param {Place} place @param {number} count */
-const wholeManagers = (place, count) =>
+const inSyncManagers = (place, count) =>
   soon(`${count} configuration managers, one of them the primary`, CHANGE_LIMIT_MS, async () => {
     const { servers } = await poll(place);
     const managers = servers.filter(({ component }) => component === MANAGER);
@@ -54,7 +54,7 @@ async function endsAsOrdered(place, component, changeId, wanted) {
 
 /** @param {Place} place @param {number} turn @returns {Promise<{ name: string, ms: number }>} */
 async function killAmidChange(place, turn) {
-  const primary = await wholeManagers(place, 2);
+  const primary = await inSyncManagers(place, 2);
   // Execution servers start and stop at once. Replicas copy the state first, and leave their group before they stop.
   const component = turn % 4 < 2 ? "execution-server" : "state-replica";
   const { wanted } = await degreeOf(place, component);
@@ -88,7 +88,7 @@ const cluster = useCluster(["--degree", `${MANAGER}=2`, "--degree", "traffic-reg
 const { place, caller } = cluster;
 
 beforeAll(async () => {
-  await wholeManagers(place, 2);
+  await inSyncManagers(place, 2);
   await redoubtJson(place, ["client", "add", "wanda"]);
   await redoubtJson(place, ["hosts", "block", "198.51.100.7", "--reason", "for the check"]);
 });
@@ -106,7 +106,7 @@ check("clients, blocks and the audit log survive the failovers", [after([failedO
   assert.ok(applied >= Math.min(attempts, 50), `${applied} changes are on record`);
 });
 check("a frozen manager is replaced", async () => {
-  const primary = await wholeManagers(place, 2);
+  const primary = await inSyncManagers(place, 2);
   process.kill(/** @type {number} */ (primary.pid), "SIGSTOP");
   const next = await soon("another manager", ANSWER_LIMIT_MS, async () => {
     const { servers } = await poll(place);
@@ -117,7 +117,7 @@ check("a frozen manager is replaced", async () => {
   return `${next.name} in place of ${primary.name}`;
 });
 check("the manager and the regulator fail over at the same time", async () => {
-  const primary = await wholeManagers(place, 2);
+  const primary = await inSyncManagers(place, 2);
   const { servers } = await poll(place);
   const regulator = servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary");
   for (const { pid } of [primary, regulator ?? primary]) process.kill(/** @type {number} */ (pid), "SIGKILL");
@@ -136,7 +136,7 @@ check("the manager and the regulator fail over at the same time", async () => {
 check("managers go from 2 to 1 and back, whichever is the primary", async () => {
   for (const count of [1, 2]) {
     await redoubtJson(place, ["degree", "apply", MANAGER, "--count", String(count)]);
-    await wholeManagers(place, count);
+    await inSyncManagers(place, count);
   }
 });
 checkShutdown(cluster);

@@ -27,7 +27,7 @@ const RATE_PER_SECOND = 50;
 const takeovers = countFrom("E2E_ATTEMPTS", 30);
 
 /** @param {Place} place @param {number} count */
-const wholeRegulators = (place, count) =>
+const inSyncRegulators = (place, count) =>
   soon(`${count} traffic regulators, one of them the primary`, IN_SYNC_TIMEOUT_MS, async () => {
     const { servers } = await poll(place);
     const regulators = servers.filter(({ component }) => component === "traffic-regulator");
@@ -50,7 +50,7 @@ function checkTakeovers(place, caller, loaded) {
       const times = [];
       const primaries = new Set();
       for (let turn = 0; turn < takeovers; turn++) {
-        const primary = await wholeRegulators(place, 2);
+        const primary = await inSyncRegulators(place, 2);
         primaries.add(primary.name);
         process.kill(/** @type {number} */ (primary.pid), "SIGKILL");
         const killedAtMs = performance.now();
@@ -96,7 +96,7 @@ function checkMemory(place, caller, needs) {
 const cluster = useCluster(["--degree", "traffic-regulator=2"]);
 const { place, caller } = cluster;
 beforeAll(async () => {
-  await wholeRegulators(place, 2);
+  await inSyncRegulators(place, 2);
 });
 
 checkFirstStart(cluster);
@@ -110,10 +110,10 @@ const loaded = step([loadStarted], () => load.answers(100, LOADED_LIMIT_MS));
 const failedOver = checkTakeovers(place, caller, loaded);
 checkMemory(place, caller, [attacked, after([failedOver])]);
 const resized = check("regulators go from 2 to 1 and back under load", [loaded], async () => {
-  await wholeRegulators(place, 2);
+  await inSyncRegulators(place, 2);
   for (const count of [1, 2]) {
     await redoubtJson(place, ["degree", "apply", "traffic-regulator", "--count", String(count)]);
-    await wholeRegulators(place, count);
+    await inSyncRegulators(place, count);
     await load.answers(20, LOADED_LIMIT_MS);
   }
 });

@@ -15,7 +15,7 @@ import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases } from "../runtime/databases.ts";
-import { GATHERED_NODES, type Gathered, gather, refuseFormerDatabases } from "./hosts/one-machine.ts";
+import { MERGED_NODES, type MergedHosts, mergeHosts, refuseFormerDatabases } from "./hosts/one-machine.ts";
 import { names } from "./inventory.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
 import { RestoredDatabases } from "./restored-databases.ts";
@@ -79,20 +79,20 @@ async function restoreInto(
   try {
     const portBase = place.portBase ?? inventory.cluster.portBase;
     const { host, nodes: savedNodes } = inventory.cluster;
-    const nodes = await nodesHere(host ? GATHERED_NODES : savedNodes.length, portBase);
-    const gathered = host && gather(inventory, nodes);
-    const folders = await extract({ file: record.file, data, databases, gathered }, inspection, reading);
+    const nodes = await nodesHere(host ? MERGED_NODES : savedNodes.length, portBase);
+    const merged = host && mergeHosts(inventory, nodes);
+    const folders = await extract({ file: record.file, data, databases, gathered: merged }, inspection, reading);
     await databases.finish();
     await createCertificateAuthority(dataLayout(data).authority, inventory.cluster.name);
-    if (gathered) noteAdministratorShown(data);
+    if (merged) noteAdministratorShown(data);
     // They may have been prepared with a wider mode.
     for (const folder of [dataLayout(data).secrets, dataLayout(data).authority]) chmodSync(folder, 0o700);
     recordDatabases(data, place.databases);
     const warnings = [...inspection.warnings, ...gaps.map(rebuiltAfterRestore), ...ownerWarning(data)];
-    warnings.push(...(gathered?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
+    warnings.push(...(merged?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
     const result = { endedAt: new Date().toISOString(), error: null, moment: about.moment, bytes, warnings };
     writeRunRecord(data, { ...record, result });
-    writeClusterFile(data, { ...(gathered?.cluster ?? inventory.cluster), portBase, nodes });
+    writeClusterFile(data, { ...(merged?.cluster ?? inventory.cluster), portBase, nodes });
     interrupted.throwIfAborted();
     await target.commit([...folders, dataLayout(data).authority, ...databases.folders]);
     return { data, portBase, cluster: about.cluster, moment: about.moment, warnings };
@@ -115,12 +115,12 @@ interface Extraction {
   readonly data: string;
   readonly databases: RestoredDatabases;
   /** For a cluster that other hosts could join. */
-  readonly gathered: Gathered | undefined;
+  readonly gathered: MergedHosts | undefined;
 }
 
 /** @returns the folders in which files were created */
 async function extract(
-  { file, data, databases, gathered }: Extraction,
+  { file, data, databases, gathered: merged }: Extraction,
   { about, inventory, gaps, bytes }: Inspection,
   { key, progress, interrupted }: Reading,
 ): Promise<Set<string>> {
@@ -136,13 +136,13 @@ async function extract(
       for await (const _piece of pieces);
       return;
     }
-    const path = join(data, gathered?.folders.get(dirname(name)) ?? dirname(name), basename(name));
+    const path = join(data, merged?.folders.get(dirname(name)) ?? dirname(name), basename(name));
     const isCode = top === names.applications;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: isCode ? 0o755 : 0o700 });
       folders.add(dirname(path));
       await pipeline(pieces, newFile(path, isCode ? 0o644 : 0o600));
-      if (gathered && name === inventory.memoryFile) writeSecret(path, gathered.memory);
+      if (merged && name === inventory.memoryFile) writeSecret(path, merged.memory);
     } catch (error) {
       throw fileError(error, "write", path);
     }

@@ -18,7 +18,7 @@ const STEP_LIMIT_MS = 120_000;
 const all = (status: DrillStatus): DrillServer[] => status.nodes.flatMap(({ servers }) => servers);
 
 /** Writes a new application version with the same behaviour, which every server then has to load. */
-function layDownVersion(data: string, current: string): string {
+function installVersion(data: string, current: string): string {
   const { applications } = dataLayout(data);
   const folder = join(applications, `drill-${process.pid}`);
   rmSync(folder, { recursive: true, force: true });
@@ -72,7 +72,7 @@ export const simultaneousChanges: FaultScene = {
     const replicas = serversOf(await channel.status(), COMPONENT).length;
     const at = Date.now();
     const current = String(await channel.order({ kind: "currentVersion" }));
-    const upgraded = channel.order({ kind: "deploy", hash: layDownVersion(data, current) });
+    const upgraded = channel.order({ kind: "deploy", hash: installVersion(data, current) });
     const joined = wantReplicas(stage, replicas + JOINING);
     await channel.order({ kind: "renew", servers: before.map(({ name }) => name) });
     const everything = Promise.all([upgraded, joined, awaitNewProcesses(stage, before)]);

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { CertificateMessage, CertifyMessage, MembershipMessage } from "@redoubt/shared";
 import { authorityPin, generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
-import { layDownKeys } from "../runtime/identity-files.ts";
+import { writeKeys } from "../runtime/identity-files.ts";
 import { identityAge } from "../runtime/identity-renewal.ts";
 import { checkInAt } from "../runtime/joining/client.ts";
 import { knownManagers } from "../runtime/joining/known-managers.ts";
@@ -104,7 +104,7 @@ export class AgentIdentity {
       const keys = await generateLinkKeyPair();
       const question = { server, component: "node-agent", incarnation, publicKeyPem: keys.publicKeyPem } as const;
       const { certificatePem } = await this.certify(question, isWanted);
-      layDownKeys(this.#folder, keys.privateKeyPem, certificatePem);
+      writeKeys(this.#folder, keys.privateKeyPem, certificatePem);
       this.#server.identityChanged();
     } finally {
       this.#isRenewing = false;
@@ -126,7 +126,7 @@ export class AgentIdentity {
         revokedSerials: directory?.revokedSerials,
       });
       if (certificatePem !== null) {
-        layDownKeys(this.#folder, privateKeyPem, certificatePem);
+        writeKeys(this.#folder, privateKeyPem, certificatePem);
         this.#server.identityChanged();
         log.warn("the certificate had expired or was revoked, and the manager replaced it");
       }

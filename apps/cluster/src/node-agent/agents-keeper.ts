@@ -58,7 +58,7 @@ function othersAfter(node: string, nodes: readonly string[]): readonly string[] 
 
 export class AgentsKeeper {
   readonly #parts: AgentsKeeperParts;
-  readonly #lifeLine = new LifeLine(() => this.#lookIn(POLL_MS));
+  readonly #lifeLine = new LifeLine(() => this.#pollIn(POLL_MS));
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
   readonly #starts = new Map<string, { readonly at: number; readonly pauseMs: number }>();
@@ -69,7 +69,7 @@ export class AgentsKeeper {
 
   constructor(parts: AgentsKeeperParts) {
     this.#parts = parts;
-    this.#lookIn(POLL_MS);
+    this.#pollIn(POLL_MS);
   }
 
   close(): void {
@@ -78,12 +78,12 @@ export class AgentsKeeper {
     this.#lifeLine.close();
   }
 
-  #lookIn(pauseMs: number): void {
+  #pollIn(pauseMs: number): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => {
       void this.look();
-      this.#lookIn(this.#lifeLine.isHeld ? untilStep(HELD_POLL_MS) : POLL_MS);
+      this.#pollIn(this.#lifeLine.isHeld ? untilStep(HELD_POLL_MS) : POLL_MS);
     }, pauseMs);
   }
 

@@ -20,7 +20,7 @@ import {
   stop,
 } from "../adapters/supervisor/index.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
-import { layDownKeys, writeForServer } from "../runtime/identity-files.ts";
+import { writeKeys, writeForServer } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
 import type { Separated } from "./separation/separator.ts";
@@ -134,7 +134,7 @@ export class ServerRunner {
       this.#update({ incarnation, state: "starting", pid: null });
       await this.#dependencies.prepare?.(order);
       const separated = await this.#dependencies.separate(order);
-      const certified = this.#layDownIdentity(order, incarnation);
+      const certified = this.#writeIdentity(order, incarnation);
       // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
       const { rebuild } = order;
@@ -231,7 +231,7 @@ export class ServerRunner {
       const keys = await generateLinkKeyPair();
       const { certificatePem, serial } = await this.#dependencies.certify(this.order, incarnation, keys.publicKeyPem);
       if (this.#report.incarnation !== incarnation) return;
-      layDownKeys(folder, keys.privateKeyPem, certificatePem);
+      writeKeys(folder, keys.privateKeyPem, certificatePem);
       this.#update({ serial });
     } finally {
       if (this.#renewing === incarnation) this.#renewing = undefined;
@@ -259,7 +259,7 @@ export class ServerRunner {
   }
 
   /** The manager issues its own certificate: it holds the CA, and nothing else is running at a cold start. */
-  async #layDownIdentity(order: ServerOrder, incarnation: string): Promise<{ serial: string; evidenceKeyPem: string }> {
+  async #writeIdentity(order: ServerOrder, incarnation: string): Promise<{ serial: string; evidenceKeyPem: string }> {
     if (isSelfCertified(order)) return { serial: "", evidenceKeyPem: "" };
     const folder = this.#dependencies.tlsFolder(order.server);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -273,7 +273,7 @@ export class ServerRunner {
     const write = (file: string, text: string): void => writeForServer(join(folder, file), text);
     write(TLS_FILES.authority, this.#dependencies.authorityPem);
     if (evidence) write(TLS_FILES.evidenceKey, evidence.privateKeyPem);
-    layDownKeys(folder, keys.privateKeyPem, certificatePem);
+    writeKeys(folder, keys.privateKeyPem, certificatePem);
     return { serial, evidenceKeyPem: evidence?.publicKeyPem ?? "" };
   }
 

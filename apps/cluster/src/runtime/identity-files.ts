@@ -25,7 +25,7 @@ function shareWithServer(file: string): void {
 }
 
 /** Writes the certificate last and atomically: its presence and timestamp signal that all files are ready. */
-export function layDownKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
+export function writeKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
   writeForServer(join(folder, TLS_FILES.privateKey), privateKeyPem);
   replaceForServer(join(folder, TLS_FILES.certificate), certificatePem);
 }
@@ -43,5 +43,5 @@ export async function certifyHere(
   const { certificatePem } = await authority.issueCertificate({ component, server, publicKeyPem });
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   writeFileSync(join(folder, TLS_FILES.authority), authority.certificatePem, { mode: 0o600 });
-  layDownKeys(folder, privateKeyPem, certificatePem);
+  writeKeys(folder, privateKeyPem, certificatePem);
 }

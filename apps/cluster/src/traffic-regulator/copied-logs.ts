@@ -23,7 +23,7 @@ export class CopiedLogs {
   readonly core: TrafficRegulator;
   readonly journal: Journal;
   readonly #checkpoints: Checkpoints;
-  #isEnding = false;
+  #isStopping = false;
 
   private constructor(core: TrafficRegulator, journal: Journal, server: ServerProcess) {
     this.core = core;
@@ -34,7 +34,7 @@ export class CopiedLogs {
     this.#checkpoints.begin();
     // The journal is closed before the links, which were opened first.
     server.onStop(async () => {
-      this.#isEnding = true;
+      this.#isStopping = true;
     });
   }
 
@@ -53,7 +53,7 @@ export class CopiedLogs {
   }
 
   take(records: readonly Uint8Array[]): void {
-    if (this.#isEnding) return;
+    if (this.#isStopping) return;
     const first = this.journal.records;
     for (const record of records) this.journal.append(record, "written");
     step(this.core, { kind: "replay", first, records: records.map(recordCodec.decode) as never });

@@ -93,8 +93,8 @@ async function run(
   for (;;) {
     const now = await administration.drills.result.query({ drillId }).catch((error: unknown) => {
       // One drill kills the manager; its successor knows about the run.
-      const isAway = error instanceof TRPCClientError && !error.data;
-      if (!isAway || performance.now() - answeredAt > DOWN_LIMIT_MS) throw error;
+      const isDown = error instanceof TRPCClientError && !error.data;
+      if (!isDown || performance.now() - answeredAt > DOWN_LIMIT_MS) throw error;
       return undefined;
     });
     if (!now) {

@@ -6,7 +6,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { componentOf } from "@redoubt/shared";
 import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
-import { layDownKeys } from "../../runtime/identity-files.ts";
+import { writeKeys } from "../../runtime/identity-files.ts";
 import { openCertificateAuthority } from "../certificates/certificate-authority.ts";
 import { generateLinkKeyPair } from "../certificates/index.ts";
 
@@ -22,6 +22,6 @@ for (const { server, folder } of certified) {
   const { privateKeyPem, publicKeyPem } = await generateLinkKeyPair();
   const request = { component: componentOf(server) ?? "node-agent", server, publicKeyPem };
   const issued = await authority.issueCertificate({ ...request, lifetimeHours: Number(lifetimeMs) / 3_600_000 });
-  layDownKeys(folder, privateKeyPem, issued.certificatePem);
+  writeKeys(folder, privateKeyPem, issued.certificatePem);
 }
 console.log(certified.length);

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { readInventory } from "../inventory.ts";
 import { MEMORY, put, writeStoredCluster } from "../stored-cluster.test-support.ts";
-import { GATHERED_NODES, gather } from "./one-machine.ts";
+import { MERGED_NODES, mergeHosts } from "./one-machine.ts";
 
 test("a restore ends the running moves, and keeps the orders that have another cause", async () => {
   const scratch = temporaryDirectory();
@@ -24,8 +24,8 @@ test("a restore ends the running moves, and keeps the orders that have another c
   ];
   put(scratch.path, MEMORY, JSON.stringify({ placement, moveJob: { state: "running", moves } }));
   const inventory = readInventory((name) => readFileSync(join(scratch.path, name)));
-  const nodes = Array.from({ length: GATHERED_NODES }, (_, at) => ({ name: `node-${at + 1}`, address: "", port: 0 }));
-  const memory = JSON.parse(gather(inventory, nodes).memory);
+  const nodes = Array.from({ length: MERGED_NODES }, (_, at) => ({ name: `node-${at + 1}`, address: "", port: 0 }));
+  const memory = JSON.parse(mergeHosts(inventory, nodes).memory);
   expect(memory.moveJob).toBeUndefined();
   expect(memory.placement.map(({ node, ended, rebuild }: Record<string, string>) => [node, ended ?? rebuild])).toEqual([
     ["node-1", undefined],

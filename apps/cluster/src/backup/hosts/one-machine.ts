@@ -15,9 +15,9 @@ import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { type Inventory, names } from "../inventory.ts";
 
 /** As in a new cluster on one machine, and few enough to share one address when it grows again. */
-export const GATHERED_NODES = 5;
+export const MERGED_NODES = 5;
 
-export interface Gathered {
+export interface MergedHosts {
   readonly cluster: ClusterFile;
   /** The text of the manager's memory. */
   readonly memory: string;
@@ -69,7 +69,7 @@ function addressWarnings({ door, remote }: ClusterFile): string[] {
 }
 
 /** @param nodes of the restored cluster */
-export function gather(inventory: Inventory, nodes: ClusterFile["nodes"]): Gathered {
+export function mergeHosts(inventory: Inventory, nodes: ClusterFile["nodes"]): MergedHosts {
   const { host: _host, kubernetes: _kubernetes, ...rest } = inventory.cluster;
   const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const saved = JSON.parse(inventory.memory) as ManagerMemory;

@@ -12,7 +12,7 @@ function partiesOf(answer: (operation: string) => object = () => ({})) {
   return { hostile: client, victim: client, customers: { first: 1, second: 2 } };
 }
 
-async function doorThatAnswers(...statuses: number[]) {
+async function endpointThatAnswers(...statuses: number[]) {
   const text = statuses.map((status) => `HTTP/1.1 ${status} \r\n\r\n`).join("");
   const server = createServer((socket) => socket.once("data", () => socket.end(text))).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
@@ -36,11 +36,11 @@ test("so does one that serves only the flood", async () => {
 });
 
 test("so does one that answers a smuggled request", async () => {
-  await expect(smuggle(partiesOf(), await doorThatAnswers(400, 200))).rejects.toThrow("got 400, 200");
+  await expect(smuggle(partiesOf(), await endpointThatAnswers(400, 200))).rejects.toThrow("got 400, 200");
 });
 
 test("so does one that lets the attack pass, or learns too much from it", async () => {
-  await expect(poison(partiesOf(), await doorThatAnswers(200))).rejects.toThrow("403 expected, got 200");
+  await expect(poison(partiesOf(), await endpointThatAnswers(200))).rejects.toThrow("403 expected, got 200");
   const refusing = partiesOf(() => ({ status: 403 }));
-  await expect(poison(refusing, await doorThatAnswers(403))).rejects.toThrow("an honest request like the attack");
+  await expect(poison(refusing, await endpointThatAnswers(403))).rejects.toThrow("an honest request like the attack");
 });

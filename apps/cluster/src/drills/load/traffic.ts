@@ -96,9 +96,9 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
   if (client === undefined) throw new RangeError("clients is empty, expected at least one");
   const lanes = await openLanes(clients, client, plan.customers);
   const seen: SeenRequest[] = [];
-  const ending = new AbortController();
+  const stopping = new AbortController();
   let isResting = false;
-  const takeIn = (operation: LaneOperation, outcome: Outcome, startedAt: number, latencyMs: number): void => {
+  const recordOutcome = (operation: LaneOperation, outcome: Outcome, startedAt: number, latencyMs: number): void => {
     const judgement = judge(operation, outcome);
     conclude(operation, judgement);
     const requestId = outcome.kind === "answer" ? outcome.requestId : undefined;
@@ -111,9 +111,9 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
     ratePerSecond: plan.ratePerSecond,
     durationMs: FOREVER_MS,
     deadlineMs: REQUEST_DEADLINE_MS,
-    signal: ending.signal,
+    signal: stopping.signal,
     makeOperation: (index) => (isResting ? undefined : takeIdle(lanes, index, plan.operations)),
-    onResult: ({ operation, outcome, startedAt, latencyMs }) => takeIn(operation, outcome, startedAt, latencyMs),
+    onResult: ({ operation, outcome, startedAt, latencyMs }) => recordOutcome(operation, outcome, startedAt, latencyMs),
   });
   const countRight = (): number => seen.filter(({ judgement }) => judgement === "right").length;
   return {
@@ -131,13 +131,13 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
     },
     servedFromNow: (limitMs) => servedFromNow(seen, limitMs),
     async end() {
-      ending.abort();
+      stopping.abort();
       await load;
     },
     async finish() {
-      ending.abort();
+      stopping.abort();
       await load;
-      await compareBalances(client, lanes, takeIn);
+      await compareBalances(client, lanes, recordOutcome);
       return seen;
     },
   };
@@ -204,7 +204,7 @@ async function readCustomer(client: Client, customer: number): Promise<Customer>
 async function compareBalances(
   client: Client,
   lanes: readonly Lane[],
-  takeIn: (operation: LaneOperation, outcome: Outcome, startedAt: number, latencyMs: number) => void,
+  recordOutcome: (operation: LaneOperation, outcome: Outcome, startedAt: number, latencyMs: number) => void,
 ): Promise<void> {
   const sound = lanes.filter(({ state }) => state !== "ended");
   const expected = sound.flatMap((lane) => [lane.first, lane.second].map(({ customer }) => ({ lane, customer })));
@@ -213,7 +213,7 @@ async function compareBalances(
       const after = { first: lane.first, second: lane.second };
       const startedAt = Date.now();
       const outcome = await client.call("balance", { customer }, { deadlineMs: REQUEST_DEADLINE_MS });
-      takeIn({ lane, operation: "balance", input: { customer }, after }, outcome, startedAt, outcome.latencyMs);
+      recordOutcome({ lane, operation: "balance", input: { customer }, after }, outcome, startedAt, outcome.latencyMs);
     }),
   );
 }

@@ -10,7 +10,7 @@ import { writePrivate } from "../../node-agent/fetched-files.ts";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
-import { layDownKeys } from "../../runtime/identity-files.ts";
+import { writeKeys } from "../../runtime/identity-files.ts";
 import { parseEndpoint } from "../../runtime/joining/addresses.ts";
 import { type CheckedIn, checkInAt } from "../../runtime/joining/client.ts";
 import { JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
@@ -97,6 +97,6 @@ function writeIdentity(data: string, welcome: CheckedIn): void {
   for (const closed of [layout.secrets, folder]) mkdirSync(closed, { recursive: true, mode: 0o700 });
   writePrivate(join(folder, TLS_FILES.authority), authorityPem);
   writePrivate(join(folder, "membership-key.pem"), membershipKey);
-  layDownKeys(folder, privateKeyPem, certificatePem);
+  writeKeys(folder, privateKeyPem, certificatePem);
   if (membership) writeMembership(layout.membership(node.name), membership);
 }

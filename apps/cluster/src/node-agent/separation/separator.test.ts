@@ -25,7 +25,7 @@ import {
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import { dataLayout, SERVER_ENTRY } from "../../runtime/data-layout.ts";
-import { layDownKeys } from "../../runtime/identity-files.ts";
+import { writeKeys } from "../../runtime/identity-files.ts";
 import { delegateToServer } from "../../workers/control-groups.ts";
 import { SANDBOX_PROGRAMS, type SandboxPrograms } from "../../workers/sandbox.ts";
 import { type Separated, Separator } from "./separator.ts";
@@ -97,7 +97,7 @@ for (const [name, programs, privateFiles] of [
     if (!privateFiles) chmodSync(scratch.path, 0o755);
     const separated = await separator(programs).separate(REPLICA);
     expect(separated.separation).toMatchObject({ mechanism: "user", privateFiles });
-    layDownKeys(join(data, OWN, "tls"), "key", "certificate");
+    writeKeys(join(data, OWN, "tls"), "key", "certificate");
     expect(run(separated, `${READ_ALL} ${OWN}/journal/*.segment ${OWN}/tls/private-key.pem`)).toMatch(
       /^bundle(own)+key$/,
     );

@@ -11,7 +11,7 @@ afterEach(async () => {
   for (const each of opened.splice(0).reverse()) await each.close();
 });
 
-async function openDoor(...options: Parameters<typeof openBankListener>): Promise<BankListener> {
+async function openListener(...options: Parameters<typeof openBankListener>): Promise<BankListener> {
   const listener = await openBankListener(...options);
   opened.push(listener.api);
   return listener;
@@ -32,7 +32,7 @@ const pay = (amount: number): string => {
 const HEALTH = "GET /healthz HTTP/1.1\r\nHost: bank\r\n\r\n";
 
 test("a client that sends 20 MB before it reads gets its 413", async () => {
-  const client = dial(await openDoor());
+  const client = dial(await openListener());
   client.send(head(20_000_000));
   expect(await client.sendAll(Buffer.alloc(20_000_000, "x"))).toBeFalsy();
   const answer = await client.read();
@@ -42,7 +42,7 @@ test("a client that sends 20 MB before it reads gets its 413", async () => {
 });
 
 test("a closing server reports the outcome of an admitted transfer as unknown", async () => {
-  const listener = await openDoor();
+  const listener = await openListener();
   const [waiting, unfinished, idle] = [dial(listener), dial(listener), dial(listener)];
   const isHeld = new Promise<void>((resolve) => {
     listener.hold = () => resolve();
@@ -63,7 +63,7 @@ test("a closing server reports the outcome of an admitted transfer as unknown", 
 });
 
 test("a half-closed client gets its response even after a long wait", async () => {
-  const listener = await openDoor();
+  const listener = await openListener();
   const client = dial(listener);
   const held = new Promise<() => void>((resolve) => {
     listener.hold = resolve;
@@ -80,7 +80,7 @@ test("a half-closed client gets its response even after a long wait", async () =
 });
 
 test("a connection beyond the limit gets an error response", async () => {
-  const listener = await openDoor({ limits: { connectionsMax: 1 } });
+  const listener = await openListener({ limits: { connectionsMax: 1 } });
   const [first, second] = [dial(listener), dial(listener)];
   first.send(HEALTH);
   expect(await first.read()).toMatchObject({ status: 200 });
@@ -90,7 +90,7 @@ test("a connection beyond the limit gets an error response", async () => {
 });
 
 test("incomplete requests share a memory limit, and release their part when they close", async () => {
-  const listener = await openDoor({ limits: { heldBytesMax: 10_000 } });
+  const listener = await openListener({ limits: { heldBytesMax: 10_000 } });
   const [first, second] = [dial(listener), dial(listener)];
   first.send(head(9_000) + "x".repeat(8_000));
   second.send(head(9_000) + "x".repeat(8_000));
@@ -105,7 +105,7 @@ test("incomplete requests share a memory limit, and release their part when they
 
 test("unread responses do not pile up, and all arrive once the client reads", async () => {
   const openApi = { description: "x".repeat(100_000) };
-  const listener = await openDoor({ openApi });
+  const listener = await openListener({ openApi });
   const socket = connect(listener.api.port, "127.0.0.1");
   opened.push({ close: () => socket.destroy() });
   const count = 1_000;
@@ -130,7 +130,7 @@ test("unread responses do not pile up, and all arrive once the client reads", as
 
 test("a client that reads no response, and one that never finishes its header, are disconnected", async () => {
   const limits = { answerTimeoutMs: 200, keepAliveMs: 100, headersTimeoutMs: 200 };
-  const listener = await openDoor({ limits, openApi: { description: "x".repeat(100_000) } });
+  const listener = await openListener({ limits, openApi: { description: "x".repeat(100_000) } });
   const [silent, deaf] = [dial(listener), connect(listener.api.port, "127.0.0.1")];
   silent.send("GET /healthz HTTP/1.1\r\n");
   deaf.pause();
@@ -170,7 +170,7 @@ async function openBadLine(port: number, random: () => number): Promise<{ url: s
 }
 
 test("over a connection that breaks anywhere, retries with one key pay once and get the true outcome", async () => {
-  const listener = await openDoor();
+  const listener = await openListener();
   const line = await openBadLine(listener.api.port, seededRandom(7));
   const client = createClient({ url: line.url, key: "key", connectionsMax: 8 });
   opened.push(client);

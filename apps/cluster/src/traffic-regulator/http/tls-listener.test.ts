@@ -15,7 +15,7 @@ afterEach(async () => {
   for (const end of ends.splice(0)) await end();
 });
 
-async function openDoor(name = "service.example") {
+async function openListener(name = "service.example") {
   const files = await writeCertificate(name);
   const listener = await openBankListener({ certificate: readCertificate(files) });
   ends.push(() => listener.api.close());
@@ -41,7 +41,7 @@ async function pay(api: ClientApi, certificate: string, servername: string, key:
 }
 
 test("one port serves TLS, and plain HTTP for local clients", async () => {
-  const { api, paid, files } = await openDoor();
+  const { api, paid, files } = await openListener();
   expect(await pay(api, files.certificate, "service.example", "a")).toEqual({ status: 200, paid: 5 });
   const plain = await fetch(`${api.url}/v1/operations/pay`, {
     method: "POST",
@@ -53,7 +53,7 @@ test("one port serves TLS, and plain HTTP for local clients", async () => {
 });
 
 test("a certificate that was renewed in its files is shown to the next client", async () => {
-  const { api, files } = await openDoor();
+  const { api, files } = await openListener();
   const renewed = await writeCertificate("renewed.example");
   const taken = new Promise<void>((resolve) => {
     const onRenewed = (certificate: ReturnType<typeof readCertificate>): void => {
@@ -69,7 +69,7 @@ test("a certificate that was renewed in its files is shown to the next client", 
 });
 
 test("mismatched files are reported, and the old certificate stays in use", async () => {
-  const { files } = await openDoor();
+  const { files } = await openListener();
   const other = await writeCertificate("other.example");
   const reason = new Promise((resolve) => {
     ends.push(watchCertificate(files, { onRenewed: () => resolve("taken"), onUnusable: resolve }, 5));

@@ -9,7 +9,7 @@ export const START_MS = Date.parse("2026-03-01T12:00:00Z");
 export const MINUTE = 60;
 
 /** A feed with events at given seconds, and the notifications that they cause. */
-export class Told {
+export class Reported {
   readonly notices: { stage: string; key: string; subject: string; text: string; atSecond: number }[] = [];
   readonly saved = new Map<string, string>();
   grouping: IncidentGrouping;

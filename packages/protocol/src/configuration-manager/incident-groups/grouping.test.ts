@@ -11,7 +11,7 @@ import {
   quarantine,
   START_MS,
   server,
-  Told,
+  Reported,
 } from "./feed.test-support.ts";
 import type { Silence } from "./findings.ts";
 import type { IncidentGroup } from "./group.ts";
@@ -19,7 +19,7 @@ import { IncidentGrouping } from "./grouping.ts";
 
 describe("an attack", () => {
   const attack = () =>
-    new Told().at(0, discard("e-1")).at(1, discard("e-2")).at(2, discard("e-3")).at(3, quarantine(), block());
+    new Reported().at(0, discard("e-1")).at(1, discard("e-2")).at(2, discard("e-3")).at(3, quarantine(), block());
 
   test("is notified once with its discards, quarantine and block, and once more when it is decided", () => {
     const told = attack()
@@ -46,7 +46,7 @@ describe("an attack", () => {
 
   test("with one payload from four clients is one message, and one more when all four are decided", () => {
     const digits = ["a", "b", "c", "d"];
-    const told = new Told();
+    const told = new Reported();
     for (const [index, digit] of digits.entries())
       told.at(index * 20 * MINUTE, { ...quarantine(digit, `client-${digit}`), payloadKey: "f".repeat(64) } as FeedFact);
     expect(told.pass(90 * MINUTE).stages).toEqual(["opened"]);
@@ -64,7 +64,7 @@ describe("an attack", () => {
   });
 
   test("raises no separate alert for the processes it kills, in any order of events", () => {
-    const told = new Told().at(0, server("e-1", "up", "down"), discard("e-1")).at(1, discard("e-2"));
+    const told = new Reported().at(0, server("e-1", "up", "down"), discard("e-1")).at(1, discard("e-2"));
     told
       .at(2, server("e-2", "up", "down"), server("e-2", "down", "up"), server("e-1", "down", "up"))
       .at(3, quarantine());
@@ -75,7 +75,7 @@ describe("an attack", () => {
 
   test("that turns out to be a server fault is reported as one", () => {
     const convicted: FeedFact = { ...discard("e-1"), verdict: "convicted", severity: "critical" } as FeedFact;
-    const told = new Told()
+    const told = new Reported()
       .at(0, discard("e-1"))
       .at(2, convicted)
       .pass(5 * MINUTE);
@@ -86,7 +86,7 @@ describe("an attack", () => {
 
 describe("a server", () => {
   test("that is killed three times in a minute is notified once, and again when it stays up", () => {
-    const told = new Told();
+    const told = new Reported();
     for (const second of [0, 20, 40]) {
       told.at(second, server("e-1", "up", "down")).at(second + 1, server("e-1", "down", "starting"));
       told.at(second + 3, server("e-1", "starting", "up"));
@@ -98,7 +98,7 @@ describe("a server", () => {
   });
 
   test("that fails with its node is part of the node's incident", () => {
-    const told = new Told().at(0, server("e-1", "up", "down"), node("down"), server("e-2", "up", "down"));
+    const told = new Reported().at(0, server("e-1", "up", "down"), node("down"), server("e-2", "up", "down"));
     told.at(60, node("up"), server("e-1", "down", "up"), server("e-2", "down", "up"));
     expect(told.pass(5 * MINUTE).notices).toMatchObject([
       { stage: "opened", subject: expect.stringContaining("node-2 is down") },
@@ -110,7 +110,7 @@ describe("a server", () => {
 describe("any other incident", () => {
   test("is notified again only when it escalates", () => {
     const finding = (id: string, severity?: "critical") => opened(id, "intrusion-suspected", severity, "node-1");
-    const told = new Told().at(0, finding("r-1")).at(5, finding("r-2"));
+    const told = new Reported().at(0, finding("r-1")).at(5, finding("r-2"));
     expect(told.stages).toEqual(["opened"]);
     told.at(10, finding("r-3", "critical")).pass(11);
     expect(told.stages).toEqual(["opened", "worse"]);
@@ -122,15 +122,15 @@ describe("any other incident", () => {
   test("is notified when its silence ends, unless it is resolved by then", () => {
     const until = START_MS + 10 * MINUTE * 1000;
     const silence: Silence = ({ subjects }) => (subjects.includes("r-1") ? until : null);
-    expect(new Told(silence).at(0, opened("r-1", "disk-full")).at(60, closed("r-1")).pass(3600).stages).toEqual([]);
-    const told = new Told(silence).at(0, opened("r-1", "disk-full"), opened("r-2", "nodes-needed"));
+    expect(new Reported(silence).at(0, opened("r-1", "disk-full")).at(60, closed("r-1")).pass(3600).stages).toEqual([]);
+    const told = new Reported(silence).at(0, opened("r-1", "disk-full"), opened("r-2", "nodes-needed"));
     expect(told.pass(9 * MINUTE).stages).toEqual(["opened"]);
     expect(told.pass(11 * MINUTE).stages).toEqual(["opened", "opened"]);
   });
 
   test("is not notified if it was resolved just before its silence ends", () => {
     let until: number | null = START_MS + 3_600_000;
-    const told = new Told(() => until).at(0, server("e-1", "up", "down")).at(5, server("e-1", "down", "up"));
+    const told = new Reported(() => until).at(0, server("e-1", "up", "down")).at(5, server("e-1", "down", "up"));
     until = null;
     told.grouping.endSilences(START_MS + 6_000);
     expect(told.pass(7).stages).toEqual([]);
@@ -139,8 +139,8 @@ describe("any other incident", () => {
 });
 
 test("a manager restarted from saved state repeats no notification and loses none", () => {
-  const whole = new Told().at(0, discard("e-1")).at(3, quarantine(), block()).at(300, decide("released")).pass(400);
-  const first = new Told().at(0, discard("e-1")).at(3, quarantine(), block());
+  const whole = new Reported().at(0, discard("e-1")).at(3, quarantine(), block()).at(300, decide("released")).pass(400);
+  const first = new Reported().at(0, discard("e-1")).at(3, quarantine(), block());
   for (const saved of first.saved.values()) {
     const group = JSON.parse(saved) as IncidentGroup;
     if (group.closedAtMs === null) first.grouping = new IncidentGrouping([group]);
@@ -149,6 +149,6 @@ test("a manager restarted from saved state repeats no notification and loses non
 });
 
 test("a client's text cannot break out of its line", () => {
-  const told = new Told().at(0, quarantine("a", "x\r\nBcc: everybody@example.org\u202e")).pass(1);
+  const told = new Reported().at(0, quarantine("a", "x\r\nBcc: everybody@example.org\u202e")).pass(1);
   expect(told.notices[0]?.subject).toContain("from x Bcc: everybody@example.org");
 });

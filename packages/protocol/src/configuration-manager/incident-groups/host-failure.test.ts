@@ -1,15 +1,15 @@
 import type { FeedFact } from "@redoubt/shared";
 import { expect, test } from "vitest";
-import { closed, discard, MINUTE, node, opened, server, Told } from "./feed.test-support.ts";
+import { closed, discard, MINUTE, node, opened, server, Reported } from "./feed.test-support.ts";
 import { NODE_REMOVED } from "./signals.ts";
 
-const onHosts = () => new Told(undefined, { hasSeveralMachines: true });
+const onHosts = () => new Reported(undefined, { hasSeveralMachines: true });
 const changed = (fact: FeedFact, fields: object): FeedFact => ({ ...fact, ...fields }) as FeedFact;
 const silent = (name: string) => changed(server(name, "up", "down"), { cause: "silent for 6.0 s" });
 const failover = (id: string, at = "node-2") => changed(opened(id, "failover"), { node: at });
 const late = changed(discard("e-1"), { node: "node-2", cause: "a deadline passed (timeout): no answer" });
 const hung = changed(late, { verdict: "convicted" });
-const subjects = (told: Told) => told.pass(30 * MINUTE).notices.map(({ subject }) => subject.replace(/ \(.*/, ""));
+const subjects = (told: Reported) => told.pass(30 * MINUTE).notices.map(({ subject }) => subject.replace(/ \(.*/, ""));
 const ONE_ALERT = ["[warning] node-2 is down", "[resolved] node-2 is down"];
 
 test("a lost host is one alert with the timeouts, failovers and silent servers that come before and after it", () => {
@@ -68,5 +68,5 @@ test("a crash is reported at once, and a failover on one machine too", () => {
       .at(0, server("r-1", "up", "down"))
       .pass(1).stages,
   ).toEqual(["opened"]);
-  expect(new Told().at(0, failover("f-1")).pass(1).stages).toEqual(["opened"]);
+  expect(new Reported().at(0, failover("f-1")).pass(1).stages).toEqual(["opened"]);
 });

@@ -1,17 +1,17 @@
 import type { FeedFact } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { closed, decide, discard, MINUTE, opened, quarantine, START_MS, server, Told } from "./feed.test-support.ts";
+import { closed, decide, discard, MINUTE, opened, quarantine, START_MS, server, Reported } from "./feed.test-support.ts";
 import { resolvedAtOf } from "./group.ts";
 import { SERVER_REMOVED } from "./signals.ts";
 
 const HOUR = 60 * MINUTE;
-const silencing = (...names: string[]): Told =>
-  new Told(({ subjects }) => (subjects.some((name) => names.includes(name)) ? START_MS + HOUR * 1000 : null));
-const subjectsOf = ({ notices }: Told): string[] => notices.map(({ subject }) => subject);
+const silencing = (...names: string[]): Reported =>
+  new Reported(({ subjects }) => (subjects.some((name) => names.includes(name)) ? START_MS + HOUR * 1000 : null));
+const subjectsOf = ({ notices }: Reported): string[] => notices.map(({ subject }) => subject);
 const convict = (name: string): FeedFact =>
   ({ ...discard(name), verdict: "convicted", severity: "critical" }) as FeedFact;
 /** What the Incidents page shows of the only incident: how long it lasted, or that it is open. */
-function shown({ saved }: Told): number | "open" {
+function shown({ saved }: Reported): number | "open" {
   const group = JSON.parse([...saved.values()][0] ?? "");
   const resolvedAtMs = resolvedAtOf(group);
   return resolvedAtMs === null ? "open" : (resolvedAtMs - group.openedAtMs) / 1000;
@@ -29,7 +29,7 @@ describe("silences and notifications apply per subject", () => {
   });
 
   test.each(kinds)("%s on a second subject is reported and resolved by itself", (kind) => {
-    const told = new Told().at(0, opened("node-4", kind)).at(5, opened("node-5", kind)).at(9, closed("node-5"));
+    const told = new Reported().at(0, opened("node-4", kind)).at(5, opened("node-5", kind)).at(9, closed("node-5"));
     expect(subjectsOf(told.pass(HOUR))).toEqual([
       `[warning] ${kind} node-4`,
       `[warning] ${kind} node-5`,
@@ -60,7 +60,7 @@ describe("silences and notifications apply per subject", () => {
 
 describe("one state, one duration", () => {
   test("a crash is resolved when the server is up, and page and message give the same duration", () => {
-    const told = new Told().at(0, server("e-1", "up", "down"));
+    const told = new Reported().at(0, server("e-1", "up", "down"));
     expect(shown(told)).toBe("open");
     expect(shown(told.at(4, server("e-1", "starting", "up")))).toBe(4);
     expect(shown(told.pass(HOUR))).toBe(4);
@@ -68,40 +68,40 @@ describe("one state, one duration", () => {
   });
 
   test("a second crash before the last message reopens the incident", () => {
-    const told = new Told().at(0, server("e-1", "up", "down")).at(4, server("e-1", "starting", "up"));
+    const told = new Reported().at(0, server("e-1", "up", "down")).at(4, server("e-1", "starting", "up"));
     expect(shown(told.at(30, server("e-1", "up", "down")))).toBe("open");
     expect(shown(told.at(33, server("e-1", "starting", "up")))).toBe(33);
   });
 
   test.each(["convicted", "exonerated"])("a suspicion is resolved by the verdict %s, as in the feed", (verdict) => {
-    const told = new Told().at(0, discard("e-1")).at(2, { ...discard("e-1"), verdict } as FeedFact);
+    const told = new Reported().at(0, discard("e-1")).at(2, { ...discard("e-1"), verdict } as FeedFact);
     expect(shown(told)).toBe(2);
   });
 
   test("a server that is removed while it is down is resolved", () => {
     const removal = { ...closed("7", "server-down"), subject: "e-1", resolution: SERVER_REMOVED } as FeedFact;
-    expect(shown(new Told().at(0, server("e-1", "up", "down")).at(9, removal))).toBe(9);
+    expect(shown(new Reported().at(0, server("e-1", "up", "down")).at(9, removal))).toBe(9);
   });
 
   test("an incident that expires is not called resolved", () => {
-    const told = new Told().at(0, opened("r-1", "disk-full")).pass(8 * 24 * HOUR);
+    const told = new Reported().at(0, opened("r-1", "disk-full")).pass(8 * 24 * HOUR);
     expect(subjectsOf(told)).toEqual(["[warning] disk-full r-1", "[expired] disk-full r-1"]);
   });
 });
 
 test("a process that is replaced on purpose opens no incident", () => {
   const replaced = { ...server("e-1", "up", "down"), severity: "info" } as FeedFact;
-  expect(new Told().at(0, replaced).pass(HOUR).saved.size).toBe(0);
+  expect(new Reported().at(0, replaced).pass(HOUR).saved.size).toBe(0);
 });
 
 describe("critical incidents", () => {
   test("an outage is reported and resolved without further delay", () => {
-    const told = new Told().at(0, opened("1", "outage", "critical")).at(20, closed("1", "outage"));
+    const told = new Reported().at(0, opened("1", "outage", "critical")).at(20, closed("1", "outage"));
     expect(told.pass(HOUR).notices.map(({ atSecond }) => atSecond)).toEqual([0, 20]);
   });
 
   test("a crash loop escalates the incident of its server", () => {
-    const told = new Told().at(0, server("e-1", "up", "down")).at(30, opened("7", "crash-loop", "critical", "e-1"));
+    const told = new Reported().at(0, server("e-1", "up", "down")).at(30, opened("7", "crash-loop", "critical", "e-1"));
     told
       .at(40, server("e-1", "starting", "up"))
       .at(100, closed("7", "crash-loop"))
@@ -113,7 +113,7 @@ describe("critical incidents", () => {
 
 test("a subject is under 80 characters, and no message quotes a check as if it held", () => {
   const long = "🙂".repeat(90);
-  const told = new Told().at(0, quarantine("a", long), opened(long, "other", "critical"), server(long, "up", "down"));
+  const told = new Reported().at(0, quarantine("a", long), opened(long, "other", "critical"), server(long, "up", "down"));
   told.at(3 * HOUR + 70, decide("confirmed"), closed(long), server(long, "starting", "up")).pass(4 * HOUR);
   expect(told.notices).toHaveLength(6);
   for (const { subject, text } of told.notices) {
