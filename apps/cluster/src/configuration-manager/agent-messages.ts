@@ -4,7 +4,7 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 import type { HealthHistory } from "./health/health-history.ts";
 import type { Registry } from "./membership/registry.ts";
 import type { RegulatorLink } from "./links/regulator-link.ts";
-import type { CertificateDesk } from "./membership/certificates.ts";
+import type { CertificateIssuer } from "./membership/certificates.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { ProcessControl } from "./servers/process-control.ts";
 import type { Detectors } from "./detectors/detectors.ts";
@@ -21,7 +21,7 @@ export interface AgentMessageParts {
   readonly detectors: Detectors;
   readonly membership: Membership;
   readonly regulator: RegulatorLink;
-  readonly certificates: CertificateDesk;
+  readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
 }
 

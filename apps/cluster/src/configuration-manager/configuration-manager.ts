@@ -33,19 +33,19 @@ import { serveMetrics } from "./monitoring/metrics-server.ts";
 import { LogInAudit } from "./people/log-in-audit.ts";
 import { People } from "./people/people.ts";
 import { ConsoleSessions } from "./people/sessions.ts";
-import { SingleSignOnDesk } from "./people/single-sign-on.ts";
+import { SingleSignOnProvider } from "./people/single-sign-on.ts";
 import { serveRemote } from "./remote/serve-remote.ts";
 import { addRetentionMetrics } from "./retention/retention-metrics.ts";
 import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
-import { ManagerSeat } from "./storage/leader-lock.ts";
+import { LeaderLock } from "./storage/leader-lock.ts";
 import { ApiTokens } from "./tokens/api-tokens.ts";
 
 const HOST = "127.0.0.1";
 /** A primary that is unresponsive for this long is replaced. Longer than the pause during a backup. */
 const SILENT_MS = 6_000;
-const REHEARSE_MS = 3_000;
+const WARM_UP_RETRY_MS = 3_000;
 
 export async function runConfigurationManager(environment: ServerEnvironment): Promise<void> {
   const server = new ServerProcess(environment);
@@ -65,15 +65,15 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
       },
       onPeerConnected: (name, component) => manager?.links.onPeerConnected?.(name, component),
     });
-  const seat = openSeat(server, cluster);
-  const hasSeat = await seat.tryTake();
+  const lock = openLeaderLock(server, cluster);
+  const hasLock = await lock.tryTake();
   const { manager: externalUrl } = externalDatabases(environment.data);
   const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), externalUrl);
   if (cluster.host && externalUrl !== undefined) {
     const authority = await openCertificateAuthority(server.layout.authority);
     await keepIdentity(server, authority);
     await openLinks();
-    const storage = await awaitLease({ server, cluster, seat, database }, { hasSeat, url: externalUrl, reach });
+    const storage = await awaitLease({ server, cluster, lock, database }, { hasLock, url: externalUrl, reach });
     manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
     if (!manager.nodes.get(environment.node) && manager.nodes.removed.some(({ name }) => name === environment.node)) {
       // A host that was replaced can come back and win the lease before its agent learns of the removal.
@@ -82,7 +82,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
       process.exit(1);
     }
     await manager.open(true, async () => undefined);
-    return servePeople(manager, authority);
+    return serveAdministration(manager, authority);
   }
   const startDatabase = (): boolean => {
     const isFirst = !existsSync(server.layout.postgres("manager"));
@@ -90,19 +90,19 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
     return isFirst;
   };
   // Start the database first: it takes longest, and mostly runs in another process.
-  let isFirst = hasSeat && startDatabase();
+  let isFirst = hasLock && startDatabase();
   const authority = await openCertificateAuthority(server.layout.authority);
   await keepIdentity(server, authority);
-  if (!hasSeat) {
+  if (!hasLock) {
     await openLinks();
-    await standBy({ server, cluster, seat, database }, () => seat.take());
+    await standBy({ server, cluster, lock, database }, () => lock.take());
     isFirst = startDatabase();
   }
   publishEndpoint(server, cluster);
   manager = new Manager(server, cluster, authority, { database });
-  await manager.open(isFirst, hasSeat ? openLinks : async () => undefined);
+  await manager.open(isFirst, hasLock ? openLinks : async () => undefined);
   server.log.info("accepting links from servers");
-  await servePeople(manager, authority);
+  await serveAdministration(manager, authority);
 }
 
 function publishEndpoint({ layout, environment }: ServerProcess, cluster: ClusterFile): void {
@@ -112,26 +112,26 @@ function publishEndpoint({ layout, environment }: ServerProcess, cluster: Cluste
 
 /** Across hosts the leader lock only picks this host's candidate, which also serves its administration port. */
 async function awaitLease(
-  standing: Standing,
-  { hasSeat, url, reach }: { readonly hasSeat: boolean } & Pick<TermParts, "url" | "reach">,
+  standby: Standby,
+  { hasLock, url, reach }: { readonly hasLock: boolean } & Pick<TermParts, "url" | "reach">,
 ): Promise<ManagerStorage> {
-  const { server, cluster, seat } = standing;
-  const term = await standBy(standing, async () => {
-    if (!hasSeat) await seat.take();
+  const { server, cluster, lock } = standby;
+  const term = await standBy(standby, async () => {
+    if (!hasLock) await lock.take();
     publishEndpoint(server, cluster);
     return new Candidate({ server, cluster, url, reach }).awaitTerm();
   });
   // The connections that were used for the warm-up do not carry the epoch.
-  standing.database.stop().catch(() => undefined);
+  standby.database.stop().catch(() => undefined);
   const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), term.url);
   database.start();
   return { database, shared: term.memory };
 }
 
-function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
+function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock {
   const { layout, log, environment } = server;
   const port = portsOf(cluster.portBase).managerSeat;
-  return new ManagerSeat({
+  return new LeaderLock({
     port,
     mayTake: () => !existsSync(layout.ending),
     silentMs: SILENT_MS,
@@ -148,21 +148,21 @@ function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
   });
 }
 
-interface Standing {
+interface Standby {
   readonly server: ServerProcess;
   readonly cluster: ClusterFile;
-  readonly seat: ManagerSeat;
+  readonly lock: LeaderLock;
   readonly database: ManagerDatabase;
 }
 
 /** Resolves when this manager becomes the primary. */
-async function standBy<Result>({ server, cluster, database }: Standing, wait: () => Promise<Result>): Promise<Result> {
+async function standBy<Result>({ server, cluster, database }: Standby, wait: () => Promise<Result>): Promise<Result> {
   const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
   server.log.info("waiting as a backup");
-  const turn = new AbortController();
-  void rehearse(database, server.environment.data, cluster, turn.signal);
+  const takeover = new AbortController();
+  void warmUp(database, server.environment.data, cluster, takeover.signal);
   const result = await wait();
-  turn.abort();
+  takeover.abort();
   endReports();
   server.log.info("taking over as primary manager");
   return result;
@@ -172,7 +172,7 @@ async function standBy<Result>({ server, cluster, database }: Standing, wait: ()
  * Warms up a takeover by running its first steps, so that their code is loaded and compiled. Retries until it succeeds,
  * because the database may be starting or have another version.
  */
-async function rehearse(
+async function warmUp(
   database: ManagerDatabase,
   data: string,
   cluster: ClusterFile,
@@ -183,11 +183,11 @@ async function rehearse(
   while (!signal.aborted) {
     const url = records && databaseUrl(data, records);
     try {
-      if (url !== undefined) return await database.rehearse(url);
+      if (url !== undefined) return await database.warmUp(url);
     } catch {
       // The primary reports database problems.
     }
-    await setTimeout(REHEARSE_MS, undefined, { signal }).catch(() => undefined);
+    await setTimeout(WARM_UP_RETRY_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
@@ -207,7 +207,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
 }
 
 /** Serves the administration API at the same address as the previous manager. */
-async function servePeople(manager: Manager, authority: CertificateAuthority): Promise<void> {
+async function serveAdministration(manager: Manager, authority: CertificateAuthority): Promise<void> {
   const { server, cluster, feed, consoleAddress } = manager;
   const { layout, log, environment } = server;
   const ports = portsOf(cluster.portBase);
@@ -223,7 +223,7 @@ async function servePeople(manager: Manager, authority: CertificateAuthority): P
   const privateKey = readMembershipKey(layout.authority);
   const audit = new AuditLog(manager, new AuditHead({ file: layout.auditHead, cluster: cluster.name, privateKey }));
   const tokens = new ApiTokens(manager.database);
-  const singleSignOn = new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress });
+  const singleSignOn = new SingleSignOnProvider({ secretsFolder: layout.secrets, console: consoleAddress });
   const parts = { audit, tokens, people, singleSignOn };
   const router = administrationRouter(manager, parts);
   const logInAudit = new LogInAudit({

@@ -8,13 +8,13 @@ import { ClusterView } from "./overview/cluster-view.ts";
 import type { Manager } from "./manager.ts";
 import type { DrillLeft } from "./storage/drill-record.ts";
 import type { MemoryFile } from "./storage/memory.ts";
-import { parseWords, readWords, wordsPath } from "./drill-control/drill-ledger.ts";
+import { parseMessages, readMessages, messagesPath } from "./drill-control/drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-control/drill-runs.ts";
 
 const PROCESS = "drill";
 /** Copying a database takes longest. */
 const ACTION_LIMIT_MS = 120_000;
-const WORDS_BYTES_MAX = 1024 * 1024;
+const MESSAGES_BYTES_MAX = 1024 * 1024;
 
 /** Call this after the rest of the manager is constructed. */
 export function drillRunsOf(manager: Manager, memory: MemoryFile): DrillRuns {
@@ -52,16 +52,18 @@ async function follow(manager: Manager, { node, drillId }: DrillLeft): ReturnTyp
       const record = readProcessRecord(server.layout.run, PROCESS);
       return {
         isAlive: record !== undefined && isProcessAlive(record),
-        words: readWords(server.environment.data, drillId),
+        messages: readMessages(server.environment.data, drillId),
       };
     }
     const output = await agents.ask(node, drillAction, { action: "pidOf", input: JSON.stringify([PROCESS]) });
     isAlive = typeof (JSON.parse(output) as { value: unknown }).value === "number";
-    const words = parseWords(await text(agents.read(node, wordsPath(drillId), { bytesMax: WORDS_BYTES_MAX })));
-    return { isAlive, words };
+    const messages = parseMessages(
+      await text(agents.read(node, messagesPath(drillId), { bytesMax: MESSAGES_BYTES_MAX })),
+    );
+    return { isAlive, messages };
   } catch {
     // Its host is down, or the drill has reported nothing yet.
-    return { isAlive, words: [] };
+    return { isAlive, messages: [] };
   }
 }
 

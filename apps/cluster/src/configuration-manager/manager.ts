@@ -24,16 +24,16 @@ import type { Convictions } from "./convictions/convictions.ts";
 import { convictionsOf } from "./convictions-wiring.ts";
 import { DegreeAdvice } from "./degrees/degree-advice.ts";
 import { Degrees } from "./degrees/degrees.ts";
-import { Seating } from "./degrees/member-admission.ts";
+import { MemberAdmission } from "./degrees/member-admission.ts";
 import { Detectors } from "./detectors/detectors.ts";
 import { isDatabase, WorkerAttempts } from "./detectors/worker-attempts.ts";
 import type { DrillRuns } from "./drill-control/drill-runs.ts";
 import { drillRunsOf } from "./drills-wiring.ts";
 import { type Effects, effectsOf } from "./effects/effects.ts";
 import { factIntakeOf, twoPersonReasons } from "./fact-intake-wiring.ts";
-import { EndedCertificates } from "./health/expired-certificates.ts";
+import { ExpiredCertificates } from "./health/expired-certificates.ts";
 import { Failures } from "./health/failures.ts";
-import { tellNodeState, tellServerState, tellViolations } from "./health/health-events.ts";
+import { reportNodeState, reportServerState, reportViolations } from "./health/health-events.ts";
 import { HealthHistory } from "./health/health-history.ts";
 import { StorageEvents } from "./health/storage-events.ts";
 import { restoreMarks, StorageMarks } from "./health/storage-marks.ts";
@@ -47,7 +47,7 @@ import { podsOf } from "./kubernetes/pods-wiring.ts";
 import { LeaseHolders } from "./links/lease-holders.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
-import { CertificateDesk, readMembershipKey } from "./membership/certificates.ts";
+import { CertificateIssuer, readMembershipKey } from "./membership/certificates.ts";
 import { HealthGate } from "./membership/health-gate.ts";
 import { parseServerHealth } from "./membership/health-schema.ts";
 import { Membership } from "./membership/membership.ts";
@@ -88,7 +88,7 @@ export class Manager {
   readonly database: ManagerDatabase;
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
-  readonly #endedCertificates: EndedCertificates;
+  readonly #expiredCertificates: ExpiredCertificates;
   readonly nodes: NodeRecords;
   readonly pods: Pods | undefined;
   readonly agents: Agents;
@@ -99,7 +99,7 @@ export class Manager {
   readonly regulator: RegulatorLink;
   readonly state: StateLink;
   readonly holders: LeaseHolders;
-  readonly seating: Seating;
+  readonly admission: MemberAdmission;
   readonly rejuvenation: Rejuvenation;
   readonly marks = new StorageMarks();
   readonly traffic: TrafficView;
@@ -124,7 +124,7 @@ export class Manager {
   readonly monitoring: Monitoring;
   readonly storedData: StoredData;
   readonly #memory: MemoryFile;
-  readonly certificates: CertificateDesk;
+  readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
   readonly contract: ReturnType<typeof loadApplication>["contract"];
   readonly #gate = new HealthGate();
@@ -148,10 +148,10 @@ export class Manager {
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
     this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);
     const memory = this.#memory;
-    this.certificates = new CertificateDesk(authority, memory);
+    this.certificates = new CertificateIssuer(authority, memory);
     this.feed = new ManagerFeed(this.database, log);
     this.incidents = new Incidents(this.database, this.feed, log);
-    this.#endedCertificates = new EndedCertificates(this.incidents);
+    this.#expiredCertificates = new ExpiredCertificates(this.incidents);
     this.nodes = new NodeRecords(cluster, memory, environment.node);
     this.agents = new Agents({
       send: (node, message) => server.send(node, message),
@@ -177,15 +177,15 @@ export class Manager {
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state);
     this.traffic = new TrafficView(feed, database);
-    this.seating = new Seating({ server, membership, registry, regulator, state: this.state });
+    this.admission = new MemberAdmission({ server, membership, registry, regulator, state: this.state });
     this.moves = new Moves(this, memory);
-    this.degrees = new Degrees({ ...common, seating: this.seating, isMoving: () => this.moves.isRunning });
-    const { degrees, seating } = this;
+    this.degrees = new Degrees({ ...common, admission: this.admission, isMoving: () => this.moves.isRunning });
+    const { degrees, admission } = this;
     this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
     this.failures = new Failures({
       database,
       isExpected: () => this.drills.isRunning || existsSync(layout.ending),
-      onCounted: () => this.advice.lookSoon(),
+      onCounted: () => this.advice.evaluateSoon(),
       onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
     });
     const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
@@ -194,7 +194,7 @@ export class Manager {
       ...common,
       self: environment.server,
       degrees,
-      seating,
+      admission,
       agents,
       periodMs,
       restartProblem: (target) => restartProblemOf(this, target, memory.value.applications?.known),
@@ -301,7 +301,7 @@ export class Manager {
         void this.isolation.ended(view.server, ended.incarnation);
       },
       onServerState: (view, from) => {
-        tellServerState({ feed, incidents }, view, from);
+        reportServerState({ feed, incidents }, view, from);
         this.rejuvenation.noteTolerance();
         if (view.component === "execution-server") this.regulator.configure();
         this.control.judged(view);
@@ -309,13 +309,13 @@ export class Manager {
       },
       onNodeState: (node, from, cause) => {
         if (this.pods?.isAwaited(node.name)) return;
-        tellNodeState({ feed, incidents }, node, from, cause, silentMachineOf(this, node.name));
+        reportNodeState({ feed, incidents }, node, from, cause, silentMachineOf(this, node.name));
         if (!this.rejuvenation.isRenewing(node.name)) this.failures.nodeJudged(node);
       },
       onNewProcess: (name) => {
         this.membership.sendDirectory(name);
         if (name !== this.regulator.name) return;
-        this.regulator.tellAgain();
+        this.regulator.resendConfiguration();
         void this.regulator.readLog("L3", 0).then(
           ({ counts }) => this.traffic.takeLogs(counts),
           () => undefined,
@@ -324,7 +324,7 @@ export class Manager {
       onAttempts: (view, attempts) => workerAttempts.take(view, attempts),
       onLimitWarnings: (server, warnings) => limits.take(server, warnings),
       onViolations: (reporter, violations) =>
-        tellViolations(incidents, reporter, this.#endedCertificates.take(reporter, violations)),
+        reportViolations(incidents, reporter, this.#expiredCertificates.take(reporter, violations)),
       onCondition: (server, condition) => this.monitoring.conditionChanged(server, condition),
     });
   }
@@ -336,8 +336,8 @@ export class Manager {
     const own = { kind: "serverHealth", server, incarnation, pid: process.pid, ready: true, role: "primary" } as const;
     this.registry.takeHealth({ ...own, counters: {}, processes, violations: this.server.takeViolations() });
     this.history.beat(Date.now(), lateMs);
-    this.#endedCertificates.look();
-    this.seating.keepMasters();
+    this.#expiredCertificates.poll();
+    this.admission.keepMasters();
     this.control.repeatDiscards();
   }
 
@@ -350,7 +350,7 @@ export class Manager {
         this.history.takeHealth(health);
         this.traffic.takeHealth(health);
         if (from.component === "execution-server") this.regulator.configureSoon();
-        else if (from.component === "traffic-regulator") this.regulator.look();
+        else if (from.component === "traffic-regulator") this.regulator.checkPrimary();
         if (from.server === this.regulator.name) this.effects.takeHealth(health);
       } else this.server.log.warn({ from: from.server }, "ignoring an invalid health report");
     } else this.effects.take(message);

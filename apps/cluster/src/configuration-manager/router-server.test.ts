@@ -256,10 +256,10 @@ describe("live feed", () => {
     };
     const statusOf = async (sid: string) =>
       (await fetch(`${server.url}/live?EIO=4&transport=polling&sid=${sid}`, { method: "POST", body: "3" })).status;
-    const strangers: string[] = [];
-    while (strangers.length < 513) strangers.push(await handshake());
-    expect(await statusOf(strangers[0] ?? "")).toBe(400);
-    expect(await statusOf(strangers.at(-1) ?? "")).toBe(200);
+    const unauthenticated: string[] = [];
+    while (unauthenticated.length < 513) unauthenticated.push(await handshake());
+    expect(await statusOf(unauthenticated[0] ?? "")).toBe(400);
+    expect(await statusOf(unauthenticated.at(-1) ?? "")).toBe(200);
     const after = reader(adminToken);
     await connected(after.socket);
     expect(before.socket.connected).toBe(true);

@@ -34,7 +34,7 @@ import { ClusterView } from "./overview/cluster-view.ts";
 import { clusterProcedures } from "./overview/procedures.ts";
 import type { People } from "./people/people.ts";
 import { peopleProcedures } from "./people/procedures.ts";
-import type { SingleSignOnDesk } from "./people/single-sign-on.ts";
+import type { SingleSignOnProvider } from "./people/single-sign-on.ts";
 import { moveProcedures } from "./placement/procedures.ts";
 import { quarantineProcedures } from "./quarantine/procedures.ts";
 import { Quarantine } from "./quarantine/quarantine.ts";
@@ -60,7 +60,7 @@ export interface ApiParts {
   readonly audit: AuditLog;
   readonly tokens: ApiTokens;
   readonly people: People;
-  readonly singleSignOn: SingleSignOnDesk;
+  readonly singleSignOn: SingleSignOnProvider;
 }
 
 export function administrationRouter(manager: Manager, { audit, tokens, people, singleSignOn }: ApiParts) {

@@ -9,7 +9,7 @@ export function takeServerMessage(manager: Manager, from: { readonly server: Ser
       // A deposed primary may not know it yet, and its events could get processes killed.
       if (from.server !== manager.regulator.name) return;
       manager.facts.take(received.facts);
-      if (received.facts.some(({ fact }) => fact.kind === "epochOpened")) void manager.holders.look();
+      if (received.facts.some(({ fact }) => fact.kind === "epochOpened")) void manager.holders.refresh();
       return;
     case "logPage":
       manager.traffic.takeLogs(received.counts);

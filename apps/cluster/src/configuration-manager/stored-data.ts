@@ -88,11 +88,11 @@ export class StoredData {
   }
 
   async #isSettled(component: StoringComponent): Promise<boolean> {
-    const { registry, seating } = this.#manager;
+    const { registry, admission } = this.#manager;
     const servers = registry.of(component);
     const isComplete = (server: string): boolean =>
       component === "traffic-regulator" || this.#reports.isComplete(server);
     const areAllWell = servers.length > 0 && servers.every(({ server, state }) => state === "up" && isComplete(server));
-    return areAllWell && (await seating.waitsFor(component)) === undefined;
+    return areAllWell && (await admission.waitsFor(component)) === undefined;
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { FeedEvent } from "@redoubt/shared";
 import { z } from "zod";
-import { writeWord } from "../configuration-manager/drill-control/drill-ledger.ts";
+import { appendMessage } from "../configuration-manager/drill-control/drill-ledger.ts";
 import type {
   DrillAssignment,
   DrillOrder,
@@ -123,7 +123,7 @@ export class ManagerChannel {
   /** Resolves when the message is sent, or saved for the next manager. */
   tell(word: Exclude<FromDrill, { kind: "order" }>): Promise<void> {
     const { data, drillId } = this.assignment;
-    writeWord(data, drillId, word);
+    appendMessage(data, drillId, word);
     if (!this.hasManager) return Promise.resolve();
     return new Promise((said) => {
       process.send?.(word, undefined, undefined, () => said());

@@ -51,7 +51,7 @@ const KEEP_MS = CLAIM_MS / 4;
 const END_MS = 2_000;
 /** Failed attempts before the subscription is flagged and others are alerted: two and a half minutes. */
 const DEAD_ATTEMPTS = 6;
-const LOOK_AGAIN_MS = 30_000;
+const POLL_MS = 30_000;
 /** How often a postponed escalation checks whether its problem has returned. */
 const RECURRENCE_CHECK_MS = 2_000;
 const RETRY_FIRST_MS = 5_000;
@@ -95,12 +95,12 @@ export class AlertDeliverer {
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
-    let patience: NodeJS.Timeout | undefined;
+    let timeout: NodeJS.Timeout | undefined;
     const limit = new Promise<void>((resolve) => {
-      patience = setTimeout(resolve, END_MS);
+      timeout = setTimeout(resolve, END_MS);
     });
     await Promise.race([Promise.all(this.#sending.values()), limit]);
-    clearTimeout(patience);
+    clearTimeout(timeout);
     clearInterval(this.#keeping);
     for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
   }
@@ -130,7 +130,7 @@ export class AlertDeliverer {
     if (this.#closed) return;
     clearTimeout(this.#timer);
     this.#isWorking = true;
-    let nextAt = Date.now() + LOOK_AGAIN_MS;
+    let nextAt = Date.now() + POLL_MS;
     try {
       for (let count = 1; count > 0 && !this.#closed; ) {
         this.#again = false;
@@ -149,11 +149,11 @@ export class AlertDeliverer {
 
   /** Starts the due sends concurrently, so that one slow server does not delay other messages. */
   async #sendDue(): Promise<number> {
-    const room = SENDING_MAX - this.#sending.size;
-    if (room <= 0) return 0;
+    const capacity = SENDING_MAX - this.#sending.size;
+    if (capacity <= 0) return 0;
     const now = new Date();
     const claimed = await this.#parts.database.persistently((store) =>
-      store.outbox.claim(this.#name, room, now, claimEnd()),
+      store.outbox.claim(this.#name, capacity, now, claimEnd()),
     );
     for (const delivery of claimed) {
       if (this.#sending.has(delivery.id)) continue;

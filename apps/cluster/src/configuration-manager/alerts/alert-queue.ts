@@ -77,7 +77,7 @@ export class AlertQueue {
   }
 
   /** Sends the alerts that a silence suppressed, if they are still open. */
-  tellSilenced(): void {
+  notifySilenced(): void {
     this.#grouping?.endSilences(Date.now());
     void this.#work();
   }
@@ -174,7 +174,7 @@ export class AlertQueue {
     const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
     const message = { purpose: "event", subject, text: body, event, incident } satisfies AlertContent;
     return subscriptions
-      .filter((subscription) => isToldOf(subscription, group))
+      .filter((subscription) => isNotifiedOf(subscription, group))
       .map((subscription) => ({
         id: randomUUID(),
         subscriptionId: subscription.id,
@@ -218,16 +218,19 @@ function toSaved(group: IncidentGroup) {
 
 const rank = (severity: string): number => feedSeverities.indexOf(severity as FeedSeverity);
 
-type Wish = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
+type SubscriptionFilter = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
 
 /** Subscribers notified of an opening are also notified of the resolution, whatever happens in between. */
-function isToldOf({ events, minimumSeverity, verifiedAt }: Wish, { severity, openedAtMs }: IncidentGroup): boolean {
+function isNotifiedOf(
+  { events, minimumSeverity, verifiedAt }: SubscriptionFilter,
+  { severity, openedAtMs }: IncidentGroup,
+): boolean {
   if (events.length > 0 || verifiedAt === null || openedAtMs < verifiedAt.getTime()) return false;
   return rank(severity) >= rank(minimumSeverity);
 }
 
 /** Whether a subscription to specific event kinds matches this event. */
-export function matches({ events, minimumSeverity, verifiedAt }: Wish, event: FeedEvent): boolean {
+export function matches({ events, minimumSeverity, verifiedAt }: SubscriptionFilter, event: FeedEvent): boolean {
   // Events from before the address was verified are not sent.
   if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
   // Alerts about deliveries would cause a feedback loop.

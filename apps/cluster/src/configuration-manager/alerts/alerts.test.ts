@@ -279,7 +279,7 @@ test("a silenced incident is alerted when the silence ends, if it is still open"
   await waitUntil(() => receivedFor(subscriptionId).length === 2, "the other node");
   expect(receivedFor(subscriptionId)[1]?.subject).toContain("node-8 is down");
   await alerts.silences.end(silence.silenceId, ada);
-  alerts.tellSilenced();
+  alerts.notifySilenced();
   await waitUntil(() => receivedFor(subscriptionId).length === 3, "the silenced node");
   expect(receivedFor(subscriptionId)[2]?.subject).toContain("node-7 is down");
   await alerts.remove(subscriptionId);

@@ -103,13 +103,13 @@ export class Alerts {
   /** Suppressed alerts that are still open are sent now. */
   async endSilence(silenceId: string, actor: Actor): Promise<void> {
     await this.silences.end(silenceId, actor);
-    this.tellSilenced();
+    this.notifySilenced();
   }
 
   /** Anything that is still down raises an alert now. */
   async endMaintenance(windowId: string, actor: Actor): Promise<void> {
     await this.maintenance.end(windowId, actor);
-    this.tellSilenced();
+    this.notifySilenced();
   }
 
   get awaited(): AlertQueue["awaited"] {
@@ -117,8 +117,8 @@ export class Alerts {
   }
 
   /** To be called when a silence ends early. */
-  tellSilenced(): void {
-    this.#queue.tellSilenced();
+  notifySilenced(): void {
+    this.#queue.notifySilenced();
   }
 
   /** The subscription that this unsubscribe link belongs to. */

@@ -97,8 +97,8 @@ const ofOne = (input: { subscriptionId: string }) => ({ subject: input.subscript
 
 export const subscriptionProcedures = (alerts: Alerts) => ({
   list: read("subscription.own").query(({ ctx }) => alerts.list(ownerSeenBy(ctx.actor))),
-  add: change("subscription.own", addInput, ({ channel, address: told }) => ({
-    subject: shownAddress(channel, told),
+  add: change("subscription.own", addInput, ({ channel, address: target }) => ({
+    subject: shownAddress(channel, target),
   })).mutation(({ ctx, input }) => alerts.add(input, ctx.actor)),
   update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) => update(alerts, ctx.actor, input)),
   verify: change("subscription.own", verifyInput, ofOne).mutation(async ({ ctx, input }) => {

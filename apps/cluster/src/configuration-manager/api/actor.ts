@@ -37,7 +37,7 @@ export const auditOutcomes = ["succeeded", "refused", "failed", "unknown"] as co
 export type AuditOutcome = (typeof auditOutcomes)[number];
 
 /** The outcome of an audited action. */
-export interface AuditEnding {
+export interface AuditCompletion {
   outcome: AuditOutcome;
   /** Replaces the summary that was recorded before the action. */
   summary?: string | undefined;
@@ -46,7 +46,7 @@ export interface AuditEnding {
 }
 
 /** The outcome of an action that threw this. Only an {@link AdministrationError}'s message is shown to users. */
-export function endingOf(thrown: unknown): AuditEnding {
+export function completionOf(thrown: unknown): AuditCompletion {
   if (!(thrown instanceof AdministrationError))
     return { outcome: "failed", error: "Internal error; see the manager's log." };
   // A URL may be a secret.
@@ -78,7 +78,7 @@ export const API_TOKEN_PREFIX = "rat_";
 /** An entry whose action is under way. */
 export interface OpenEntry {
   /** Never rejects: an outcome that cannot be written stays unknown, and the caller still gets the action's answer. */
-  finish(ending: AuditEnding): Promise<void>;
+  finish(completion: AuditCompletion): Promise<void>;
 }
 
 export interface AuditTrail {

@@ -31,7 +31,7 @@ export interface LiveOptions {
 const path = "/live";
 const socketsMax = 512;
 /** The most unauthenticated connections. The oldest is closed to admit a new one. */
-const strangersMax = 512;
+const unauthenticatedMax = 512;
 const admissionLimitMs = 10_000;
 const batchSize = 500;
 /** A reader with this many unsent packets is disconnected, and resumes from its cursor. */
@@ -52,7 +52,7 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
     pingTimeout: 5_000,
     connectTimeout: admissionLimitMs,
   });
-  const admitted = boundStrangers(io);
+  const admitted = boundUnauthenticated(io);
   io.use((socket, next) => {
     admit(socket, io.of("/").sockets.size, options).then(
       (refusal) => next(refusal === null ? undefined : new Error(refusal)),
@@ -79,15 +79,15 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
  * Bounds the connections that are still in their handshake, closing the oldest. Returns a function that marks a socket
  * as admitted.
  */
-function boundStrangers(io: LiveServer): (socket: LiveSocket) => void {
-  const strangers = new Set<LiveSocket["conn"]>();
+function boundUnauthenticated(io: LiveServer): (socket: LiveSocket) => void {
+  const unauthenticated = new Set<LiveSocket["conn"]>();
   io.engine.on("connection", (connection: LiveSocket["conn"]) => {
-    strangers.add(connection);
-    connection.once("close", () => strangers.delete(connection));
-    const [oldest] = strangers;
-    if (strangers.size > strangersMax) oldest?.close(true);
+    unauthenticated.add(connection);
+    connection.once("close", () => unauthenticated.delete(connection));
+    const [oldest] = unauthenticated;
+    if (unauthenticated.size > unauthenticatedMax) oldest?.close(true);
   });
-  return ({ conn }) => strangers.delete(conn);
+  return ({ conn }) => unauthenticated.delete(conn);
 }
 
 /** Null when the socket may connect, else the reason. Refusals are made here because a refused upgrade leaves clients hanging. */

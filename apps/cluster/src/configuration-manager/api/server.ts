@@ -58,7 +58,7 @@ const bodySizeMax = 256 * 1024;
 /** Procedures that need no stored records: diagnosing a failing cluster must not wait for a database. */
 const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
 /** How long other calls wait for the records to load. */
-const openingPatienceMs = 5_000;
+const openingTimeoutMs = 5_000;
 
 /** Resolves when the server listens; rejects when the address is taken. */
 export async function startAdministrationServer(options: AdministrationServerOptions): Promise<AdministrationServer> {
@@ -133,7 +133,7 @@ function watchOpening(opened: Promise<void>) {
       if (isOver) return true;
       let timer: NodeJS.Timeout | undefined;
       const limit = new Promise<void>((resolve) => {
-        timer = setTimeout(resolve, openingPatienceMs);
+        timer = setTimeout(resolve, openingTimeoutMs);
       });
       await Promise.race([over.catch(() => undefined), limit]);
       clearTimeout(timer);

@@ -10,9 +10,9 @@ import {
   type Actor,
   AdministrationError,
   type AdministrationErrorCode,
-  type AuditEnding,
+  type AuditCompletion,
   type AuditTrail,
-  endingOf,
+  completionOf,
 } from "./actor.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 import superjson from "superjson";
@@ -121,13 +121,13 @@ interface Described {
   summary?: string | undefined;
 }
 
-const endingOfError = ({ code, cause, message }: TRPCError): AuditEnding =>
+const completionOfError = ({ code, cause, message }: TRPCError): AuditCompletion =>
   cause instanceof AdministrationError || code === "INTERNAL_SERVER_ERROR"
-    ? endingOf(cause)
+    ? completionOf(cause)
     : { outcome: "refused", error: message };
 
 /** A test message reports its failure in an ordinary answer, and one that is queued or delayed has no outcome yet. */
-function endingOfAnswer(answer: unknown): AuditEnding {
+function completionOfAnswer(answer: unknown): AuditCompletion {
   const { deliveryId, state } = (answer ?? {}) as { deliveryId?: unknown; state?: unknown };
   if (deliveryId === undefined || state === "sent") return { outcome: "succeeded" };
   return { outcome: state === "failed" ? "failed" : "unknown", error: `The message is ${String(state)}.` };
@@ -152,7 +152,7 @@ export function change<Schema extends ZodType>(
       };
       const result = await next({ ctx: { summarise } });
       await entry.finish({
-        ...(result.ok ? endingOfAnswer(result.data) : endingOfError(result.error)),
+        ...(result.ok ? completionOfAnswer(result.data) : completionOfError(result.error)),
         summary: finalSummary,
       });
       return result;

@@ -12,7 +12,7 @@ const bundles = new Bundles();
 let first: LoadedApplication;
 let second: LoadedApplication;
 let versions: ApplicationVersions;
-const told: FeedFact[] = [];
+const reported: FeedFact[] = [];
 const memory = { value: {} as ManagerMemory, write: () => true };
 
 beforeAll(async () => {
@@ -43,7 +43,7 @@ beforeAll(async () => {
     },
     feed: {
       record: async (...facts) => {
-        told.push(...facts);
+        reported.push(...facts);
         return [];
       },
     },
@@ -75,7 +75,10 @@ test("a version is deployed once, and can be rolled back in one step", async () 
   expect(shown.map(({ state }) => state)).toEqual(["current", "previous"]);
   expect(rollback).toMatchObject({ to: first.hash, possible: true });
   expect(await versions.rollBack(undefined, actor)).toMatchObject({ hash: first.hash, state: "current" });
-  expect(told.map((fact) => fact.kind === "application.changed" && fact.action)).toEqual(["deployed", "rolled-back"]);
+  expect(reported.map((fact) => fact.kind === "application.changed" && fact.action)).toEqual([
+    "deployed",
+    "rolled-back",
+  ]);
 });
 
 test("a bundle that is missing on this node or was never deployed is refused", async () => {

@@ -141,7 +141,7 @@ export class ApplicationVersions {
     if (trial && trial.requests >= trial.of && order > this.#passedOrder && order === this.#state.choice.order) {
       this.#passedOrder = order;
       if (before?.order === order && before.trial && before.trial.requests < trial.of)
-        this.#tell("trial-passed", "traffic");
+        this.#recordChange("trial-passed", "traffic");
     }
     // A version without requests in progress needs no workers, unless it is the rollback target.
     const inProgress = Object.keys(status.inProgress).sort().join();
@@ -302,7 +302,7 @@ export class ApplicationVersions {
       this.#loading = undefined;
       this.#publish();
       await this.#isAdmitting(hash, order);
-      this.#tell(action, actor.name, previous);
+      this.#recordChange(action, actor.name, previous);
       return this.#describe(recorded);
     } finally {
       this.#isBusy = false;
@@ -327,14 +327,14 @@ export class ApplicationVersions {
       ...inProgress.filter((hash) => known.has(hash)),
     ]);
     const candidate = this.#loadingCandidate ?? this.#state.candidate;
-    const told = {
+    const versions = {
       known: [...known],
       ready: [...ready],
       ...(candidate === undefined ? {} : { candidate }),
       ...(choice.order > 0 ? { choice } : {}),
     };
-    if (JSON.stringify(told) === JSON.stringify(memory.value.applications)) return;
-    memory.value.applications = told;
+    if (JSON.stringify(versions) === JSON.stringify(memory.value.applications)) return;
+    memory.value.applications = versions;
     memory.write();
     membership.applicationsChanged();
     regulator.configure();
@@ -352,7 +352,7 @@ export class ApplicationVersions {
     }
   }
 
-  #tell(action: "deployed" | "rolled-back" | "trial-passed", by: string, previous?: string): void {
+  #recordChange(action: "deployed" | "rolled-back" | "trial-passed", by: string, previous?: string): void {
     const { current, replaces } = this.#state.choice;
     const { version } = this.#load(current).contract;
     const cause =

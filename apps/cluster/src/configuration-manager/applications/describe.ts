@@ -71,7 +71,7 @@ export async function otherBundles(folder: string, known: ReadonlySet<string>): 
   const hashes = (await readdir(folder)).filter((name) => /^[0-9a-f]{64}$/.test(name) && !known.has(name));
   const bundles = hashes.flatMap((hash) => {
     const directory = join(folder, hash);
-    const application = wholeBundle(directory);
+    const application = intactBundle(directory);
     if (!application) return [];
     const { name, title, version } = application.contract;
     const bundledAt = statSync(join(directory, "manifest.json")).mtime.toISOString();
@@ -80,7 +80,7 @@ export async function otherBundles(folder: string, known: ReadonlySet<string>): 
   return bundles.sort((left, right) => (left.bundledAt < right.bundledAt ? 1 : -1));
 }
 
-function wholeBundle(directory: string): LoadedApplication | undefined {
+function intactBundle(directory: string): LoadedApplication | undefined {
   if (!existsSync(join(directory, "manifest.json"))) return undefined;
   try {
     return loadApplication(directory);

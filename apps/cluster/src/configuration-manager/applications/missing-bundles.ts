@@ -33,8 +33,8 @@ interface HostParts {
 
 export function bundleSourcesOf({ server, nodes, registry, agents }: HostParts): BundleSources {
   const others = nodes.all.map(({ name }) => name).filter((name) => !nodes.isHere(name));
-  const heardAt = (name: string): number => registry.node(name)?.lastReportAt ?? 0;
-  const recentFirst = others.sort((one, other) => heardAt(other) - heardAt(one));
+  const reportedAt = (name: string): number => registry.node(name)?.lastReportAt ?? 0;
+  const recentFirst = others.sort((one, other) => reportedAt(other) - reportedAt(one));
   return { folder: server.layout.applications, nodes: recentFirst, agents, log: server.log };
 }
 

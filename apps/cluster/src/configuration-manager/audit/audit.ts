@@ -2,11 +2,11 @@
 import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
 import {
   AdministrationError,
-  type AuditEnding,
+  type AuditCompletion,
   auditOutcomes,
   type AuditRecord,
   type AuditTrail,
-  endingOf,
+  completionOf,
   type OpenEntry,
 } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -33,7 +33,7 @@ export async function audited<Answer>(
     await entry.finish({ outcome: "succeeded" });
     return answer;
   } catch (error) {
-    await entry.finish(endingOf(error));
+    await entry.finish(completionOf(error));
     throw error;
   }
 }
@@ -70,8 +70,8 @@ export class AuditLog {
         detail,
       }),
     );
-    const finish = (ending: AuditEnding): Promise<void> =>
-      this.#setResult(row, { ...ending, summary: ending.summary ?? record.summary }).catch(() => undefined);
+    const finish = (completion: AuditCompletion): Promise<void> =>
+      this.#setResult(row, { ...completion, summary: completion.summary ?? record.summary }).catch(() => undefined);
     if (record.outcome !== undefined || record.summary !== undefined)
       await finish({ outcome: record.outcome ?? "unknown" });
     void this.#signEnd();
@@ -86,7 +86,7 @@ export class AuditLog {
     return { finish };
   }
 
-  async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditEnding): Promise<void> {
+  async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditCompletion): Promise<void> {
     const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
     await this.#parts.database.answering((store) => store.audit.setResult(result, (stored) => this.#seal(row, stored)));
   }

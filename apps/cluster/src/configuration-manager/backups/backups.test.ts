@@ -7,7 +7,7 @@ import { Metrics } from "../../adapters/metrics/index.ts";
 import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { type BackupSchedule, readBackupState, type RunRecord, writeRunRecord } from "../../archive/backup-records.ts";
-import type { Actor, AuditEnding, AuditRecord } from "../api/actor.ts";
+import type { Actor, AuditCompletion, AuditRecord } from "../api/actor.ts";
 import { addBackupMetrics } from "./backup-metrics.ts";
 import type { ScheduledRequest } from "./backup-process.ts";
 import { Backups } from "./backups.ts";
@@ -22,12 +22,12 @@ let data: string;
 let schedule: BackupSchedule;
 let backups: Backups;
 let started: (ScheduledRequest & { exit: (reason: string) => void })[];
-let entries: (AuditRecord & Partial<AuditEnding>)[];
+let entries: (AuditRecord & Partial<AuditCompletion>)[];
 let open: Set<string>;
 
 const audit = {
   append: async (record: AuditRecord) => ({
-    finish: async (ending: AuditEnding) => void entries.push({ ...record, ...ending }),
+    finish: async (ending: AuditCompletion) => void entries.push({ ...record, ...ending }),
   }),
 };
 

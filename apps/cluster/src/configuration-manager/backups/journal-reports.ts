@@ -51,8 +51,8 @@ export class JournalReports {
   /** Called every second. */
   async refresh(nowMs: number): Promise<void> {
     const { memory, registry, state, regulator } = this.#parts;
-    const isQuietTurn = nowMs - this.#refreshedAt >= QUIET_PERIOD_MS;
-    if (!this.#isUnsettled(nowMs) && !isQuietTurn) return;
+    const isRefreshDue = nowMs - this.#refreshedAt >= QUIET_PERIOD_MS;
+    if (!this.#isUnsettled(nowMs) && !isRefreshDue) return;
     const groups = (await state.placement())?.filter(({ epoch }) => epoch > 0) ?? [];
     const before = this.#reports;
     const after: Record<ServerName, JournalReport> = {};
@@ -70,9 +70,9 @@ export class JournalReports {
       (name) =>
         before[name]?.state !== after[name]?.state || (after[name]?.records ?? 0) < (before[name]?.records ?? 0),
     );
-    if (isQuietTurn) this.#refreshedAt = nowMs;
+    if (isRefreshDue) this.#refreshedAt = nowMs;
     const text = JSON.stringify(after);
-    if (text === this.#written || !(isUrgent || isQuietTurn)) return;
+    if (text === this.#written || !(isUrgent || isRefreshDue)) return;
     memory.write();
     this.#written = text;
   }

@@ -284,12 +284,14 @@ const distinct = (senders: readonly SenderName[]): SenderName[] =>
 /** Picks the sender that the name refers to. If a client is named like an address, the kind must be specified. */
 export function chooseSender(among: readonly SenderName[], { host, kind }: Named, state: string): SenderName {
   const range = normaliseRange(parseIpAddress(host) ?? host);
-  const isMeant = (sender: SenderName): boolean =>
+  const isMatch = (sender: SenderName): boolean =>
     (kind === undefined || kind === sender.kind) &&
     (sender.name === host ||
       (sender.kind === "address" ? normaliseRange(sender.name) === range : sender.name === anonymousName(host)));
-  const meant = distinct(among.filter(isMeant).map(nameOnly));
-  const [found, other] = meant.some(({ name }) => name === host) ? meant.filter(({ name }) => name === host) : meant;
+  const matching = distinct(among.filter(isMatch).map(nameOnly));
+  const [found, other] = matching.some(({ name }) => name === host)
+    ? matching.filter(({ name }) => name === host)
+    : matching;
   if (!found) throw new AdministrationError("not-found", `host: nothing with this name is ${state}.`, "host");
   if (other)
     throw new AdministrationError(

@@ -50,7 +50,7 @@ export class Clients {
   open({ clients, settings }: Pick<ManagerOpening, "clients" | "settings">): void {
     const former = formerKeysSchema.safeParse(settings.get(SETTING));
     this.#formerKeys = former.success ? former.data : [];
-    this.#tell(clients);
+    this.#configureRegulator(clients);
   }
 
   async list(): Promise<ClientAccount[]> {
@@ -126,13 +126,13 @@ export class Clients {
   /** Resolves when the regulator has applied the change, so that it is in effect before the caller is answered. */
   async #change(): Promise<void> {
     const clients = await this.#database.answering((store) => store.clients.list());
-    this.#tell(clients.filter(({ revokedAt }) => revokedAt === null));
+    this.#configureRegulator(clients.filter(({ revokedAt }) => revokedAt === null));
     // Messages on a link are ordered, so the reply to this query shows that the configuration has arrived.
     await this.#regulator.readLog("L3", 0).catch(() => undefined);
   }
 
   /** @param clients the authorized clients */
-  #tell(clients: ManagerOpening["clients"]): void {
+  #configureRegulator(clients: ManagerOpening["clients"]): void {
     const now = Date.now();
     const former = this.#formerKeys.filter(({ until }) => until > now);
     this.#regulator.setClients(

@@ -49,19 +49,19 @@ export function safetyObstacle(
     others.some((view) => view.server === name && isLive(view)) && membership.find(name)?.ended === undefined;
   const sound = others.map((view) => view.server).filter(isSound);
   const missing = others.map((view) => view.server).filter((name) => !isSound(name));
-  const shortage = (left: number, quorum: number): string | undefined => {
+  const quorumProblem = (left: number, quorum: number): string | undefined => {
     if (left >= quorum) return undefined;
     const cause = missing.length === 0 ? "" : ` (unavailable: ${missing.join(", ")})`;
     return `only ${left} other ${component}${left === 1 ? " is" : "s are"} ready, and the quorum is ${quorum}${cause}`;
   };
   if (component === "acceptance-test-server")
-    return shortage(sound.length, parts.acceptanceFaultsTolerated + 1) ?? parts.otherWork();
+    return quorumProblem(sound.length, parts.acceptanceFaultsTolerated + 1) ?? parts.otherWork();
   const opened = groups?.filter(({ epoch }) => epoch > 0) ?? [];
   if (opened.length === 0) return "the masters do not answer";
   const faulty = records.filter((other) => other.isProved && isOpen(other)).map((other) => other.server);
   for (const { members, lostMembers = [], faultsTolerated } of opened) {
     const left = members.filter((member) => isSound(member) && !lostMembers.includes(member));
-    const tooFew = shortage(left.length, faultsTolerated + 1);
+    const tooFew = quorumProblem(left.length, faultsTolerated + 1);
     if (tooFew !== undefined) return tooFew;
     // Beyond t faults, the data that a rebuild deletes may be the only correct copy.
     if (record.requestedBy === undefined && left.filter((name) => !faulty.includes(name)).length <= faultsTolerated)

@@ -57,7 +57,7 @@ function degrees(): DegreeAdviceParts["degrees"] {
   };
   return {
     isChanging: false,
-    standIns: { has: () => false },
+    surge: { has: () => false },
     details: async () => [
       { ...degreeStatus(component, wanted, wanted, true), component, adjustable: true, decidedBy } as DegreeDetail,
     ],
@@ -98,7 +98,7 @@ async function twoFail(): Promise<void> {
 
 test("two simultaneous failures recommend tolerating two, but nothing changes without automatic scaling", async () => {
   await twoFail();
-  await advice.look();
+  await advice.evaluate();
   const [degree] = await advice.details();
   expect(degree).toMatchObject({ recommended: { faults: 2, servers: 5 }, automatic: null });
   expect(degree?.recommended?.sentence).toMatch(/^state-replica-1 and state-replica-2 failed within an hour on /);
@@ -112,11 +112,11 @@ test("two simultaneous failures recommend tolerating two, but nothing changes wi
 test("automatic scaling raises the degree once, audits it first, and never exceeds the limit", async () => {
   await twoFail();
   await advice.automate({ component, faultsMax: 1 }, admin);
-  await advice.look();
+  await advice.evaluate();
   expect(done).toEqual([]);
   await advice.automate({ component, faultsMax: 3 }, admin);
-  await advice.look();
-  await advice.look();
+  await advice.evaluate();
+  await advice.evaluate();
   expect(done).toEqual([
     "plan 2 by failure statistics",
     expect.stringMatching(/^audit degrees.applyPlan: .*: tolerate 2\.$/),
@@ -128,7 +128,7 @@ test("a later manual decision stands", async () => {
   await twoFail();
   await advice.automate({ component, faultsMax: 3 }, admin);
   decidedBy = { kind: "person", name: "ada", at: new Date(Date.now() + 1).toISOString() };
-  await advice.look();
+  await advice.evaluate();
   expect(done).toEqual([]);
 });
 
@@ -136,8 +136,8 @@ test("missing slots are reported once as a need for additional nodes", async () 
   slots = 1;
   await twoFail();
   await advice.automate({ component, faultsMax: 3 }, admin);
-  await advice.look();
-  await advice.look();
+  await advice.evaluate();
+  await advice.evaluate();
   expect(done).toEqual(["nodes-needed:state-replica: Additional nodes needed: 2 slots are missing for state-replica"]);
 });
 

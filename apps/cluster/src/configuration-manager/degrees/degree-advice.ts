@@ -23,14 +23,14 @@ import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { maximumOf, planSummary } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
-import { tellMissingSlots } from "./missing-slots.ts";
+import { reportMissingSlots } from "./missing-slots.ts";
 import { policies } from "./policies.ts";
 import type { AdvisedDegree, DegreeDetail, FailureStatistics } from "./types.ts";
 
 const SETTING = "degrees.automatic";
 const KEPT_DAYS = 90;
 const KEPT_MS = KEPT_DAYS * 24 * 60 * 60_000;
-const LOOK_MS = 30_000;
+const POLL_MS = 30_000;
 /** A short delay, so that simultaneous failures are evaluated together. */
 const SOON_MS = 1_000;
 
@@ -41,7 +41,7 @@ export interface DegreeAdviceParts {
   readonly cluster: Pick<ClusterFile, "profile">;
   readonly database: Pick<ManagerDatabase, "persistently" | "answering">;
   readonly degrees: Pick<Degrees, "details" | "plan" | "apply" | "planningFor" | "isChanging"> & {
-    readonly standIns: Pick<Degrees["standIns"], "has">;
+    readonly surge: Pick<Degrees["surge"], "has">;
   };
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly log: Logger;
@@ -67,7 +67,7 @@ export class DegreeAdvice {
 
   start(audit: AuditTrail): void {
     this.#audit = audit;
-    this.#lookIn(SOON_MS);
+    this.#evaluateIn(SOON_MS);
   }
 
   close(): void {
@@ -76,8 +76,8 @@ export class DegreeAdvice {
   }
 
   /** To be called after a failure. */
-  lookSoon(): void {
-    if (this.#audit) this.#lookIn(SOON_MS);
+  evaluateSoon(): void {
+    if (this.#audit) this.#evaluateIn(SOON_MS);
   }
 
   async details(): Promise<AdvisedDegree[]> {
@@ -112,7 +112,7 @@ export class DegreeAdvice {
     const { [component]: _before, ...others } = await this.#automatic();
     const automatic = faultsMax === null ? others : { ...others, [component]: faultsMax };
     await this.#parts.database.answering((store) => store.settings.set(SETTING, automatic, actor.name, new Date()));
-    this.lookSoon();
+    this.evaluateSoon();
   }
 
   get #isCollocated(): boolean {
@@ -128,21 +128,21 @@ export class DegreeAdvice {
     return automaticSchema.safeParse(setting ?? {}).data ?? {};
   }
 
-  #lookIn(ms: number): void {
+  #evaluateIn(ms: number): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => {
-      this.look()
+      this.evaluate()
         .catch((error: unknown) => {
           const text = error instanceof Error ? error.message : String(error);
           this.#parts.log.warn({ error: text }, "automatic scaling failed; degrees are unchanged");
         })
-        .finally(() => this.#lookIn(LOOK_MS));
+        .finally(() => this.#evaluateIn(POLL_MS));
     }, ms);
   }
 
   /** Reads the failures, and applies the recommendation where automatic scaling is on. */
-  async look(): Promise<void> {
+  async evaluate(): Promise<void> {
     const { database, degrees } = this.#parts;
     const from = new Date(Date.now() - KEPT_MS);
     const rows = await database.persistently(async (store) => {
@@ -163,22 +163,22 @@ export class DegreeAdvice {
     for (const degree of await degrees.details()) {
       const advice = this.#advice.get(degree.component);
       if (!advice || !degree.adjustable) continue;
-      const isMore = isCalledFor(degree, advice) && !degrees.standIns.has(degree.component);
-      this.#tellSlots(degree.component, isMore ? advice : undefined);
+      const isMore = isCalledFor(degree, advice) && !degrees.surge.has(degree.component);
+      this.#reportSlots(degree.component, isMore ? advice : undefined);
       const faults = Math.min(advice.faults, automatic[degree.component] ?? 0);
       if (isMore && faults > degree.faultsToleratedByDesign && !degrees.isChanging)
         await this.#raise(degree, faults, advice.sentence);
     }
   }
 
-  #tellSlots(component: FeedComponent, advice: FailureAdvice | undefined): void {
+  #reportSlots(component: FeedComponent, advice: FailureAdvice | undefined): void {
     const { incidents, degrees } = this.#parts;
     const count = advice && this.#countFor(component, advice.faults);
     const missing = count === undefined ? 0 : degrees.planningFor(component, count).missingSlots;
     if (this.#isShort.get(component) === missing > 0) return;
     this.#isShort.set(component, missing > 0);
     const needed = missing > 0 ? { component, missing } : undefined;
-    tellMissingSlots(incidents, `nodes-needed:${component}`, needed, advice?.sentence);
+    reportMissingSlots(incidents, `nodes-needed:${component}`, needed, advice?.sentence);
   }
 
   async #raise({ component, wanted }: DegreeDetail, faults: number, because: string): Promise<void> {

@@ -8,7 +8,7 @@ import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
-import type { Seating } from "./member-admission.ts";
+import type { MemberAdmission } from "./member-admission.ts";
 import type { DegreeChange } from "./types.ts";
 
 const WATCH_MS = 200;
@@ -21,7 +21,7 @@ const STATE_LIMIT_MS = 60 * 60_000;
 export interface DegreeRunParts {
   readonly database: ManagerDatabase;
   readonly feed: ManagerFeed;
-  readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
+  readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
   readonly live: () => number;
   readonly leaving: () => readonly ServerName[];
   readonly place: (size: number) => Promise<void>;
@@ -81,7 +81,7 @@ export class DegreeRun {
       endedAt: new Date().toISOString(),
       live: this.#parts?.live() ?? 0,
     };
-    this.#tell();
+    this.#reportProgress();
     const { changeId, live } = this.#change;
     const finished = { state, progress: { detail, live }, finishedAt: new Date() };
     // If the manager exits before this is recorded, the next one finds the plan running and monitors it to completion.
@@ -96,9 +96,9 @@ export class DegreeRun {
     try {
       if (leaving.length > 0) {
         this.#progress(`draining ${leaving.join(", ")}`);
-        parts.seating.release(leaving);
+        parts.admission.release(leaving);
         await pause(DRAIN_MS);
-        await this.#until(() => parts.seating.waitsFor(component));
+        await this.#until(() => parts.admission.waitsFor(component));
       }
       const { previous, wanted, stepsTotal } = this.#change;
       for (const size of stagesOf(component, previous, wanted))
@@ -109,7 +109,7 @@ export class DegreeRun {
     } catch (error) {
       await this.end("failed", error instanceof Error ? error.message : String(error));
     } finally {
-      if (leaving.length > 0) parts.seating.endRelease(leaving);
+      if (leaving.length > 0) parts.admission.endRelease(leaving);
     }
   }
 
@@ -124,7 +124,7 @@ export class DegreeRun {
     this.#progress(size === wanted ? "placing servers" : `growing to ${size} servers first`);
     await parts.place(size);
     await this.#until(async () =>
-      parts.live() === size ? parts.seating.waitsFor(component as ServerComponent) : `${parts.live()} of ${size} up`,
+      parts.live() === size ? parts.admission.waitsFor(component as ServerComponent) : `${parts.live()} of ${size} up`,
     );
   }
 
@@ -147,10 +147,10 @@ export class DegreeRun {
     const { wanted, stepsTotal } = this.#change;
     const stepsDone = Math.max(0, Math.min(stepsTotal, stepsTotal - Math.abs(wanted - live)));
     this.#change = { ...this.#change, live, detail, stepsDone };
-    this.#tell();
+    this.#reportProgress();
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     const { component, changeId, state, live, wanted, detail } = this.#change;
     const severity = state === "failed" ? "warning" : "info";
     void this.#parts?.feed.record({

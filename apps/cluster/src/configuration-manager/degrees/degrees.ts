@@ -30,10 +30,10 @@ import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { DegreeRun, sizeReached } from "./degree-run.ts";
-import type { Seating } from "./member-admission.ts";
-import { tellMissingSlots } from "./missing-slots.ts";
+import type { MemberAdmission } from "./member-admission.ts";
+import { reportMissingSlots } from "./missing-slots.ts";
 import { decisionOf } from "./policies.ts";
-import { StandIns } from "./surge-servers.ts";
+import { SurgeServers } from "./surge-servers.ts";
 import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./types.ts";
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
@@ -44,7 +44,7 @@ export interface DegreesParts {
   readonly membership: Membership;
   readonly registry: Registry;
   readonly pods?: Pick<Pods, "expect" | "plan"> | undefined;
-  readonly seating: Seating;
+  readonly admission: MemberAdmission;
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
   readonly isMoving?: () => boolean;
@@ -59,7 +59,7 @@ export class Degrees {
   readonly #running = new Map<FeedComponent, DegreeRun>();
   /** The size that a group keeps for now: until the servers that leave are out, or until a stage of its growth is complete. */
   readonly #held = new Map<string, number>();
-  readonly standIns = new StandIns(this);
+  readonly surge = new SurgeServers(this);
 
   constructor(parts: DegreesParts) {
     this.#parts = parts;
@@ -91,7 +91,7 @@ export class Degrees {
   }
 
   #wantRows(rows: ManagerOpening["degrees"]): void {
-    this.standIns.take(rows);
+    this.surge.take(rows);
     const counts = rows.map(({ component, wanted }) => [component, this.#held.get(component) ?? wanted]);
     this.#want(Object.fromEntries(counts));
   }
@@ -121,7 +121,7 @@ export class Degrees {
     const placed = isWaiting ? undefined : membership.want(wanted);
     if (isBeginning && !placed?.ok && !membership.isPlaced) membership.want({ "configuration-manager": 1 });
     if (placed === undefined) return;
-    tellMissingSlots(incidents, "nodes-needed", placed.ok ? undefined : placed.error);
+    reportMissingSlots(incidents, "nodes-needed", placed.ok ? undefined : placed.error);
   }
 
   get #isCollocated(): boolean {
@@ -346,11 +346,11 @@ export class Degrees {
     const component = row.component as ServerComponent;
     this.#running.get(component)?.close();
     this.#hold(row);
-    const { database, feed, seating, membership } = this.#parts;
+    const { database, feed, admission, membership } = this.#parts;
     const run = new DegreeRun(row, {
       database,
       feed,
-      seating,
+      admission,
       live: () => this.liveOf(component),
       leaving: () => {
         const leaving = byNumber(membership.of(component)).slice(row.toCount);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
-import { Seating } from "./member-admission.ts";
+import { MemberAdmission } from "./member-admission.ts";
 
 const namesOf = (component: string, count: number) =>
   Array.from({ length: count }, (_, index) => `${component}-${index + 1}`);
@@ -30,7 +30,7 @@ class Known {
     endDrain: (servers: readonly string[]) => servers.forEach((server) => void this.drained.delete(server)),
   };
 
-  readonly seating = new Seating({
+  readonly admission = new MemberAdmission({
     server: { send: (to, message) => void this.sent.push([to, message]) },
     membership: {
       of: (component) => namesOf(component, this.placed).map((server) => ({ server })) as ReturnType<Membership["of"]>,
@@ -60,88 +60,88 @@ class Known {
 describe("membership of state masters", () => {
   it("is requested until the voters match the target", async () => {
     const known = new Known();
-    known.seating.keepMasters();
+    known.admission.keepMasters();
     expect(known.sent).toEqual([]);
     known.placed = 5;
-    known.seating.keepMasters();
+    known.admission.keepMasters();
     const masters = namesOf("state-master", 5);
     expect(known.sent).toEqual(masters.map((to) => [to, { kind: "changeMasters", masters }]));
-    expect(await known.seating.waitsFor("state-master")).toBe(
+    expect(await known.admission.waitsFor("state-master")).toBe(
       "state-master-4, state-master-5 is copying the masters' state",
     );
     known.voters = masters;
-    expect(await known.seating.waitsFor("state-master")).toBe("the masters are changing their membership");
+    expect(await known.admission.waitsFor("state-master")).toBe("the masters are changing their membership");
     known.seats = 5;
-    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+    expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
 
   it("is not complete while a voter's database lacks rows", async () => {
     const known = new Known();
     known.rebuilding.add("state-master-3");
-    expect(await known.seating.waitsFor("state-master")).toBe("state-master-3 is copying the masters' database rows");
+    expect(await known.admission.waitsFor("state-master")).toBe("state-master-3 is copying the masters' database rows");
     known.rebuilding.clear();
-    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+    expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
 
   it("is withdrawn from leaving masters before they are stopped", async () => {
     const known = new Known();
     Object.assign(known, { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
-    known.seating.release(["state-master-4", "state-master-5"]);
+    known.admission.release(["state-master-4", "state-master-5"]);
     expect(known.sent[0]).toEqual(["state-master-1", { kind: "changeMasters", masters: namesOf("state-master", 3) }]);
-    expect(await known.seating.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still a voter");
+    expect(await known.admission.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still a voter");
     Object.assign(known, { voters: namesOf("state-master", 3), seats: 3 });
-    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+    expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
 });
 
 describe("membership of state replicas", () => {
   it("is awaited until it is settled in every group", async () => {
     const known = new Known();
-    expect(await known.seating.waitsFor("state-replica")).toBeUndefined();
+    expect(await known.admission.waitsFor("state-replica")).toBeUndefined();
     known.placed = 5;
-    expect(await known.seating.waitsFor("state-replica")).toBe(
+    expect(await known.admission.waitsFor("state-replica")).toBe(
       "state-replica-4, state-replica-5 is copying data from the other replicas",
     );
     known.groups = [
       { epoch: 9, settledEpoch: 8, members: namesOf("state-replica", 5) },
       { epoch: 0, settledEpoch: 0, members: [] },
     ];
-    expect(await known.seating.waitsFor("state-replica")).toBe("the group is settling changes in flight");
+    expect(await known.admission.waitsFor("state-replica")).toBe("the group is settling changes in flight");
     known.groups = undefined;
-    expect(await known.seating.waitsFor("state-replica")).toBe("the masters do not answer");
+    expect(await known.admission.waitsFor("state-replica")).toBe("the masters do not answer");
   });
 
   it("is given up before a replica is stopped", async () => {
     const known = new Known();
     Object.assign(known, { placed: 5, groups: [{ epoch: 9, settledEpoch: 9, members: namesOf("state-replica", 5) }] });
-    known.seating.release(["state-replica-4", "state-replica-5"]);
+    known.admission.release(["state-replica-4", "state-replica-5"]);
     expect([...known.drained]).toEqual(["state-replica-4", "state-replica-5"]);
-    expect(await known.seating.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 is still a member");
-    known.seating.endRelease(["state-replica-4", "state-replica-5"]);
+    expect(await known.admission.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 is still a member");
+    known.admission.endRelease(["state-replica-4", "state-replica-5"]);
     expect(known.drained.size).toBe(0);
   });
 });
 
 it("servers without state wait for nothing", async () => {
-  expect(await new Known().seating.waitsFor("execution-server")).toBeUndefined();
+  expect(await new Known().admission.waitsFor("execution-server")).toBeUndefined();
 });
 
 it("a backup of the regulator counts when it has the logs", async () => {
   const known = new Known();
   known.placed = 2;
-  expect(await known.seating.waitsFor("traffic-regulator")).toBe(
+  expect(await known.admission.waitsFor("traffic-regulator")).toBe(
     "traffic-regulator-2 is copying the logs of traffic-regulator-1",
   );
   known.lags.set("traffic-regulator-2", 0);
-  expect(await known.seating.waitsFor("traffic-regulator")).toBeUndefined();
+  expect(await known.admission.waitsFor("traffic-regulator")).toBeUndefined();
 });
 
 it("a primary regulator that is removed stops last, and only once a backup that stays has its logs", async () => {
   const known = new Known();
   const leaving = ["traffic-regulator-2", "traffic-regulator-3"];
-  const poll = () => known.seating.waitsFor("traffic-regulator");
+  const poll = () => known.admission.waitsFor("traffic-regulator");
   known.regulator.name = "traffic-regulator-2";
-  known.seating.release(leaving);
+  known.admission.release(leaving);
   await poll();
   expect(await poll()).toBe("traffic-regulator-2 hands over to a backup");
   expect([...known.stopped]).toEqual(["traffic-regulator-3"]);
@@ -150,6 +150,6 @@ it("a primary regulator that is removed stops last, and only once a backup that 
   expect([...known.stopped]).toEqual(["traffic-regulator-3", "traffic-regulator-2"]);
   known.regulator.name = "traffic-regulator-1";
   expect(await poll()).toBeUndefined();
-  known.seating.endRelease(leaving);
+  known.admission.endRelease(leaving);
   expect(known.stopped.size).toBe(0);
 });

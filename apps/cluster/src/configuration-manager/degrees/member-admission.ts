@@ -11,7 +11,7 @@ import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 
-export interface SeatingParts {
+export interface MemberAdmissionParts {
   readonly server: Pick<ServerProcess, "send">;
   readonly membership: Pick<Membership, "of" | "end">;
   readonly registry: Pick<Registry, "of">;
@@ -19,13 +19,13 @@ export interface SeatingParts {
   readonly state: Pick<StateLink, "placement">;
 }
 
-export class Seating {
-  readonly #parts: SeatingParts;
+export class MemberAdmission {
+  readonly #parts: MemberAdmissionParts;
   readonly #leaving = new Set<ServerName>();
   /** Regulators that were stopped ahead of their removal. */
   readonly #stopped = new Set<ServerName>();
 
-  constructor(parts: SeatingParts) {
+  constructor(parts: MemberAdmissionParts) {
     this.#parts = parts;
   }
 

@@ -3,7 +3,7 @@ import { noSuitableNode, type PlacementFailure } from "@redoubt/protocol";
 import type { Incidents } from "../incidents/incidents.ts";
 
 /** @param needed undefined if every server has a slot */
-export function tellMissingSlots(
+export function reportMissingSlots(
   incidents: Pick<Incidents, "report" | "close">,
   key: string,
   needed: PlacementFailure | undefined,

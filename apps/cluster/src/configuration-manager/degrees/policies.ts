@@ -4,8 +4,8 @@ import type { Actor } from "../api/actor.ts";
 const policy = (name: string): Actor => ({ name, role: "admin", via: "local" });
 
 export const policies = {
-  standIn: policy("rejuvenation"),
-  standDown: policy("end of rejuvenation"),
+  surgeStart: policy("rejuvenation"),
+  surgeEnd: policy("end of rejuvenation"),
   failures: policy("failure statistics"),
   recovery: policy("automatic placement"),
 } as const;

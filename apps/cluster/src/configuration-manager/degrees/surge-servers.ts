@@ -11,7 +11,7 @@ import { policies } from "./policies.ts";
 /** Groups that keep state grow by two, or they would tolerate no more than before. */
 const countFor = (component: ServerComponent): number => (keepsState(component) ? 2 : 1);
 
-export class StandIns {
+export class SurgeServers {
   readonly #degrees: Pick<Degrees, "wantedOf" | "plan" | "apply">;
   #components: ReadonlySet<string> = new Set();
 
@@ -22,7 +22,7 @@ export class StandIns {
   /** Derives from the stored degrees which components have surge servers. */
   take(rows: ManagerOpening["degrees"]): void {
     const those = rows.filter(
-      ({ decidedBy, deciderKind }) => deciderKind === "policy" && decidedBy === policies.standIn.name,
+      ({ decidedBy, deciderKind }) => deciderKind === "policy" && decidedBy === policies.surgeStart.name,
     );
     this.#components = new Set(those.map(({ component }) => component));
   }
@@ -33,11 +33,11 @@ export class StandIns {
 
   /** Resolves once the change has started; rejects with the reason if surge servers cannot be added. */
   async begin(component: ServerComponent): Promise<void> {
-    await this.#changeBy(component, countFor(component), policies.standIn);
+    await this.#changeBy(component, countFor(component), policies.surgeStart);
   }
 
   async end(component: ServerComponent): Promise<void> {
-    await this.#changeBy(component, -countFor(component), policies.standDown);
+    await this.#changeBy(component, -countFor(component), policies.surgeEnd);
   }
 
   async #changeBy(component: ServerComponent, difference: number, actor: Actor): Promise<void> {

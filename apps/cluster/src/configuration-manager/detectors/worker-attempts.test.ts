@@ -34,7 +34,7 @@ function intake() {
   return {
     facts,
     incidents,
-    take: (...told: AttemptReport[]) => attempts.take(server, told),
+    take: (...reported: AttemptReport[]) => attempts.take(server, reported),
     wait: (ms: number) => (now += ms),
   };
 }

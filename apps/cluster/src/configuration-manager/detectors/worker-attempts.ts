@@ -23,8 +23,8 @@ export interface AttemptParts {
 }
 
 interface Known {
-  untold: number;
-  toldAtMs: number;
+  unreported: number;
+  reportedAtMs: number;
 }
 
 export class WorkerAttempts {
@@ -32,7 +32,7 @@ export class WorkerAttempts {
   readonly #now: () => number;
   /** Newest last. */
   readonly #known = new Map<string, Known>();
-  readonly #told = new Map<ServerName, { sinceMs: number; events: number }>();
+  readonly #reported = new Map<ServerName, { sinceMs: number; events: number }>();
 
   constructor(parts: AttemptParts) {
     this.#parts = parts;
@@ -42,21 +42,21 @@ export class WorkerAttempts {
   take({ server, node }: { server: ServerName; node: string }, attempts: readonly AttemptReport[]): void {
     for (const attempt of attempts) {
       const isDatabase = attempt.act === "network" && this.#parts.isDatabase(attempt.target);
-      this.#tell(server, node, isDatabase ? { ...attempt, act: "database" } : attempt);
+      this.#report(server, node, isDatabase ? { ...attempt, act: "database" } : attempt);
     }
   }
 
-  #tell(server: ServerName, node: string, attempt: AttemptReport): void {
+  #report(server: ServerName, node: string, attempt: AttemptReport): void {
     const { act, target, witness, operation, requestId } = attempt;
     const now = this.#now();
     const key = [server, act, target, operation, requestId].join("\n");
-    const known = this.#known.get(key) ?? { untold: 0, toldAtMs: Number.NEGATIVE_INFINITY };
-    known.untold += attempt.count;
+    const known = this.#known.get(key) ?? { unreported: 0, reportedAtMs: Number.NEGATIVE_INFINITY };
+    known.unreported += attempt.count;
     this.#remember(key, known);
-    if (now - known.toldAtMs < REPEAT_MS || !this.#hasRoom(server, now)) return;
-    known.toldAtMs = now;
-    const count = known.untold;
-    known.untold = 0;
+    if (now - known.reportedAtMs < REPEAT_MS || !this.#hasCapacity(server, now)) return;
+    known.reportedAtMs = now;
+    const count = known.unreported;
+    known.unreported = 0;
     const severity = witness === "kernel" || act === "database" ? "critical" : "warning";
     void this.#parts.feed.record({
       kind: "worker.attempt",
@@ -87,14 +87,14 @@ export class WorkerAttempts {
     trimOldest(this.#known, KNOWN_MAX);
   }
 
-  #hasRoom(server: ServerName, now: number): boolean {
-    const told = this.#told.get(server);
-    if (!told || now - told.sinceMs >= REPEAT_MS) {
-      this.#told.set(server, { sinceMs: now, events: 1 });
+  #hasCapacity(server: ServerName, now: number): boolean {
+    const reported = this.#reported.get(server);
+    if (!reported || now - reported.sinceMs >= REPEAT_MS) {
+      this.#reported.set(server, { sinceMs: now, events: 1 });
       return true;
     }
-    told.events++;
-    return told.events <= EVENTS_MAX;
+    reported.events++;
+    return reported.events <= EVENTS_MAX;
   }
 }
 

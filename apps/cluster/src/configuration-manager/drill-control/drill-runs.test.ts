@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { DrillLeft } from "../storage/drill-record.ts";
-import { readWords, writeWord } from "./drill-ledger.ts";
+import { readMessages, appendMessage } from "./drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-runs.ts";
 
 const LEFT: DrillLeft = {
@@ -58,7 +58,7 @@ function nextManager(): DrillRuns {
     assignment: { data, clientUrl: "", portBase: 0, hasSeveralHosts: false },
     log: pino({ level: "silent" }),
     memory,
-    follow: async ({ drillId }) => ({ isAlive: false, words: readWords(data, drillId) }),
+    follow: async ({ drillId }) => ({ isAlive: false, messages: readMessages(data, drillId) }),
     tools: tools as DrillTools,
   };
   return new DrillRuns(parts as DrillRunsParts);
@@ -66,8 +66,8 @@ function nextManager(): DrillRuns {
 
 test("the next manager reads the results of a drill that killed its predecessor, and cleans up", async () => {
   memory.value.drill = LEFT;
-  writeWord(data, LEFT.drillId, { kind: "result", result: RESULT });
-  writeWord(data, LEFT.drillId, { kind: "done" });
+  appendMessage(data, LEFT.drillId, { kind: "result", result: RESULT });
+  appendMessage(data, LEFT.drillId, { kind: "done" });
   const runs = nextManager();
   expect(runs.result(LEFT.drillId)).toMatchObject({ state: "running", drill: "F5" });
   await runs.resume();

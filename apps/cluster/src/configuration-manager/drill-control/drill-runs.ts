@@ -15,7 +15,7 @@ import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { DrillLeft } from "../storage/drill-record.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
-import { removeWords } from "./drill-ledger.ts";
+import { removeMessages } from "./drill-ledger.ts";
 import {
   type DrillAssignment,
   type DrillOrder,
@@ -66,7 +66,7 @@ export interface DrillRunsParts {
   readonly memory: { readonly value: Pick<MemoryFile["value"], "drill">; write(): void };
   readonly recordProcess: (pid: number) => void;
   /** The progress of a run that another manager started. Never rejects. */
-  readonly follow: (left: DrillLeft) => Promise<{ readonly isAlive: boolean; readonly words: readonly FromDrill[] }>;
+  readonly follow: (left: DrillLeft) => Promise<{ readonly isAlive: boolean; readonly messages: readonly FromDrill[] }>;
   readonly tools: DrillTools;
 }
 
@@ -111,7 +111,7 @@ export class DrillRuns {
       const run = this.#runs.get(drillId);
       // The messages are reread from the beginning.
       if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [] });
-      for (const word of progress.words) this.#hear(drillId, word);
+      for (const message of progress.messages) this.#handle(drillId, message);
       if (isAlive) await new Promise((next) => setTimeout(next, FOLLOW_MS));
     }
     this.#finish(drillId, { state: "failed", error: "the configuration manager was replaced while it ran" });
@@ -170,16 +170,16 @@ export class DrillRuns {
     };
     this.#running = running;
     this.#write(running.left);
-    const tell = (message: ToDrill): void => {
+    const send = (message: ToDrill): void => {
       if (child.connected) child.send(message);
     };
-    const unsubscribe = feed.subscribe((event) => tell({ kind: "event", event }));
+    const unsubscribe = feed.subscribe((event) => send({ kind: "event", event }));
     const limitMs = running.isScene ? SCENE_LIMIT_MS : /ALL|,/.test(drill) ? LONG_LIMIT_MS : LIMIT_MS;
     const limit = setTimeout(() => {
       this.#finish(drillId, { state: "failed", error: `no verdict within ${limitMs / 1000} s` });
       child.kill("SIGKILL");
     }, limitMs);
-    child.on("message", (message) => void this.#take(drillId, running, message, tell));
+    child.on("message", (message) => void this.#take(drillId, running, message, send));
     child.once("exit", (code, signal) => {
       clearTimeout(limit);
       unsubscribe();
@@ -192,25 +192,30 @@ export class DrillRuns {
     child.once("error", (error) => this.#finish(drillId, { state: "failed", error: error.message }));
   }
 
-  async #take(drillId: string, running: Running, message: unknown, tell: (message: ToDrill) => void): Promise<void> {
+  async #take(drillId: string, running: Running, message: unknown, send: (message: ToDrill) => void): Promise<void> {
     const parsed = fromDrillSchema.safeParse(message);
     if (!parsed.success) {
       this.#parts.log.warn({ problem: parsed.error.message }, "a drill sent an unknown message");
       return;
     }
-    const said = parsed.data;
-    if (said.kind !== "order") return this.#hear(drillId, said);
+    const received = parsed.data;
+    if (received.kind !== "order") return this.#handle(drillId, received);
     try {
-      tell({ kind: "answer", id: said.id, ok: true, value: await this.#carryOut(running, said.order) });
+      send({ kind: "answer", id: received.id, ok: true, value: await this.#carryOut(running, received.order) });
     } catch (error) {
-      tell({ kind: "answer", id: said.id, ok: false, error: error instanceof Error ? error.message : String(error) });
+      send({
+        kind: "answer",
+        id: received.id,
+        ok: false,
+        error: error instanceof Error ? error.message : String(error),
+      });
     }
   }
 
-  #hear(drillId: string, said: FromDrill): void {
-    if (said.kind === "result") this.#note(drillId, said.result);
-    else if (said.kind === "done") this.#finish(drillId, { state: "done" });
-    else if (said.kind === "failed") this.#finish(drillId, { state: "failed", error: said.error });
+  #handle(drillId: string, received: FromDrill): void {
+    if (received.kind === "result") this.#note(drillId, received.result);
+    else if (received.kind === "done") this.#finish(drillId, { state: "done" });
+    else if (received.kind === "failed") this.#finish(drillId, { state: "failed", error: received.error });
   }
 
   async #carryOut({ left }: Running, order: DrillOrder): Promise<unknown> {
@@ -318,7 +323,7 @@ export class DrillRuns {
     this.#running = undefined;
     memory.value.drill = undefined;
     memory.write();
-    removeWords(assignment.data, left.drillId);
+    removeMessages(assignment.data, left.drillId);
   }
 
   #note(drillId: string, result: DrillResult): void {

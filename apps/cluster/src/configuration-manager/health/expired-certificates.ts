@@ -13,11 +13,11 @@ const REFUSED = /\(CERT_(HAS_EXPIRED|NOT_YET_VALID)\)/;
 
 type Violations = ServerHealthMessage["violations"];
 
-export class EndedCertificates {
+export class ExpiredCertificates {
   readonly #incidents: Pick<Incidents, "report" | "close">;
   /** Starts as true, so that an incident opened by an earlier manager is closed. */
   #isOpen = true;
-  #toldAtMs = performance.now();
+  #reportedAtMs = performance.now();
 
   constructor(incidents: Pick<Incidents, "report" | "close">) {
     this.#incidents = incidents;
@@ -28,7 +28,7 @@ export class EndedCertificates {
     const ended = violations.find(({ reason }) => REFUSED.test(reason));
     if (ended === undefined) return violations;
     this.#isOpen = true;
-    this.#toldAtMs = performance.now();
+    this.#reportedAtMs = performance.now();
     const isEarly = ended.reason.includes("NOT_YET_VALID");
     void this.#incidents.report({
       key: KEY,
@@ -43,8 +43,8 @@ export class EndedCertificates {
   }
 
   /** Called about once a second. Closes the incident when no certificate has been refused for a while. */
-  look(): void {
-    if (!this.#isOpen || performance.now() - this.#toldAtMs < QUIET_MS) return;
+  poll(): void {
+    if (!this.#isOpen || performance.now() - this.#reportedAtMs < QUIET_MS) return;
     this.#isOpen = false;
     void this.#incidents.close(KEY, "certificates are accepted again");
   }

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Incidents } from "../incidents/incidents.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
-import { tellServerState, tellViolations } from "./health-events.ts";
+import { reportServerState, reportViolations } from "./health-events.ts";
 import type { ServerView } from "../membership/registry.ts";
 
 interface Row {
@@ -20,7 +20,7 @@ interface Row {
 /** Mimics the real table (see manager-store.test.ts): one open incident per key. */
 function parts() {
   const rows: Row[] = [];
-  const told: string[] = [];
+  const reported: string[] = [];
   const openOf = (key: string) => rows.find((row) => row.key === key && row.closedAt === null);
   const incidents = {
     report: (report: Row & { at: Date }) => {
@@ -39,12 +39,12 @@ function parts() {
   const database = { persistently: (work: (store: unknown) => unknown) => work({ incidents }) };
   const feed = {
     record: (event: FeedEvent) => {
-      told.push(event.kind === "incident.opened" ? `opened: ${event.title}` : event.kind);
+      reported.push(event.kind === "incident.opened" ? `opened: ${event.title}` : event.kind);
       return Promise.resolve();
     },
   } as unknown as ManagerFeed;
-  const log = { error: (...words: unknown[]) => told.push(JSON.stringify(words)) } as unknown as Logger;
-  return { feed, told, incidents: new Incidents(database as unknown as ManagerDatabase, feed, log) };
+  const log = { error: (...words: unknown[]) => reported.push(JSON.stringify(words)) } as unknown as Logger;
+  return { feed, reported, incidents: new Incidents(database as unknown as ManagerDatabase, feed, log) };
 }
 
 const violation = { at: 1, peer: "execution-server-1", reason: "malformed frame: truncated" };
@@ -61,24 +61,24 @@ const view = (state: ServerView["state"]): ServerView =>
 
 describe("a peer that violated the link protocol", () => {
   it("is reported once per process", async () => {
-    const { feed, incidents, told } = parts();
-    const opened = () => told.filter((line) => line === OPENED).length;
-    tellViolations(incidents, "state-replica-1", [violation]);
-    tellViolations(incidents, "state-replica-1", [violation]);
-    await incidents.close("nothing", "waits for what was told before");
+    const { feed, incidents, reported } = parts();
+    const opened = () => reported.filter((line) => line === OPENED).length;
+    reportViolations(incidents, "state-replica-1", [violation]);
+    reportViolations(incidents, "state-replica-1", [violation]);
+    await incidents.close("nothing", "waits for what was reported before");
     expect(opened()).toBe(1);
-    tellServerState({ feed, incidents }, view("down"), "discarded");
-    tellViolations(incidents, "state-replica-1", [violation]);
-    await incidents.close("nothing", "waits for what was told before");
+    reportServerState({ feed, incidents }, view("down"), "discarded");
+    reportViolations(incidents, "state-replica-1", [violation]);
+    await incidents.close("nothing", "waits for what was reported before");
     expect(opened()).toBe(2);
   });
 
   it("keeps its incident open when another server exits", async () => {
-    const { feed, incidents, told } = parts();
-    tellViolations(incidents, "state-replica-1", [violation]);
-    tellServerState({ feed, incidents }, { ...view("down"), server: "execution-server-2" }, "discarded");
-    await incidents.close("nothing", "waits for what was told before");
-    expect(told).not.toContain("incident.closed");
+    const { feed, incidents, reported } = parts();
+    reportViolations(incidents, "state-replica-1", [violation]);
+    reportServerState({ feed, incidents }, { ...view("down"), server: "execution-server-2" }, "discarded");
+    await incidents.close("nothing", "waits for what was reported before");
+    expect(reported).not.toContain("incident.closed");
   });
 });
 
@@ -86,9 +86,9 @@ it.each([
   [false, ["server.state", "opened: execution-server-1 is down"]],
   [true, ["server.state"]],
 ])("a process that exits (on order: %s) gives %j", async (isOrdered, expected) => {
-  const { feed, incidents, told } = parts();
+  const { feed, incidents, reported } = parts();
   const report = { state: "exited", lastExit: { isOrdered } } as ServerView["report"];
-  tellServerState({ feed, incidents }, { ...view("down"), report }, "up");
+  reportServerState({ feed, incidents }, { ...view("down"), report }, "up");
   await incidents.close("nothing", "waits for earlier reports");
-  expect(told).toEqual(expected);
+  expect(reported).toEqual(expected);
 });

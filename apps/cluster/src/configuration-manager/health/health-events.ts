@@ -9,7 +9,7 @@ const LINK_VIOLATION = "link-violation";
 
 const sentence = (text: string): string => text.slice(0, 2_000);
 
-export function tellServerState(
+export function reportServerState(
   { feed, incidents }: { feed: ManagerFeed; incidents: Incidents },
   view: ServerView,
   from: ServerState,
@@ -45,7 +45,7 @@ export function closeIncidentsOfRemoved(incidents: Incidents, server: ServerName
 }
 
 /** @param machine the node's machine, if its other nodes are silent too */
-export function tellNodeState(
+export function reportNodeState(
   { feed, incidents }: { feed: ManagerFeed; incidents: Incidents },
   node: NodeView,
   from: NodeState,
@@ -71,7 +71,7 @@ export function tellNodeState(
 }
 
 /** A server that runs but cannot serve: its disk is full (docs/operate/failover.md). */
-export function tellCondition(
+export function reportCondition(
   incidents: Incidents,
   server: ServerName,
   condition: ServerCondition | undefined,
@@ -95,7 +95,7 @@ export function tellCondition(
 }
 
 /** Protocol violations on links, as reported by the receiving server. */
-export function tellViolations(
+export function reportViolations(
   incidents: Incidents,
   reporter: ServerName,
   violations: readonly { readonly at: number; readonly peer: string; readonly reason: string }[],

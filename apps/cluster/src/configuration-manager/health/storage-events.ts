@@ -30,11 +30,11 @@ export class StorageEvents {
       if (this.#known.has(key)) continue;
       this.#known.add(key);
       trimOldest(this.#known, KNOWN_MAX);
-      this.#tell(server, event);
+      this.#report(server, event);
     }
   }
 
-  #tell(server: ServerName, { state, record, object, version, at }: DamageEvent): void {
+  #report(server: ServerName, { state, record, object, version, at }: DamageEvent): void {
     void this.#feed.record({
       kind: "storage.damage",
       severity: state === "found" ? "warning" : "notice",

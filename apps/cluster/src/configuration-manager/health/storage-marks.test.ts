@@ -28,7 +28,7 @@ describe("corruption marks", () => {
   });
 
   test("are restored from the feed after a restart, and newer marks take precedence", () => {
-    const told = (state: "found" | "repaired", record: number) => ({
+    const reported = (state: "found" | "repaired", record: number) => ({
       ...({ kind: "storage.damage", severity: "warning", number: 1, at: "", seenAt: "", node: "node-1" } as const),
       server,
       state,
@@ -38,7 +38,7 @@ describe("corruption marks", () => {
     });
     const marks = new StorageMarks();
     marks.take(server, [event("repaired", 8)]);
-    marks.restore([told("found", 9), told("found", 8), told("repaired", 7), told("found", 7)]);
+    marks.restore([reported("found", 9), reported("found", 8), reported("repaired", 7), reported("found", 7)]);
     expect([7, 8, 9].map((record) => marks.of(server, record))).toEqual(["repaired", "repaired", "corrupt"]);
     expect(marks.corruptVersions(server, "account/1")).toEqual([]);
   });

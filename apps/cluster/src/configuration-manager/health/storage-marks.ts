@@ -42,10 +42,10 @@ export class StorageMarks {
   }
 
   /** Restores marks from feed events, given newest first. Marks since this process started take precedence. */
-  restore(told: readonly FeedEventOf<"storage.damage">[]): void {
+  restore(events: readonly FeedEventOf<"storage.damage">[]): void {
     const since = [...this.#marks.values()];
     this.#marks.clear();
-    for (const { server, state, record, object, version } of told.toReversed())
+    for (const { server, state, record, object, version } of events.toReversed())
       this.take(server, [{ state, record, object: object ?? "", version }]);
     for (const { server, state, record, object, version } of since)
       this.take(server, [{ state: state === "corrupt" ? "found" : "repaired", record, object, version }]);

@@ -13,7 +13,7 @@ import type { ManagerFeed } from "../storage/feed.ts";
 const VERDICT_LIMIT_MS = 10 * 60_000;
 const QUIET_MS = 24 * 60 * 60_000;
 /** Warnings that are closed when they have not recurred for that long, with the reason. */
-const QUIET_ENDINGS: Readonly<Record<string, string>> = {
+const QUIET_RESOLUTIONS: Readonly<Record<string, string>> = {
   "near-limit": "no request has come close to the limit for a day",
   [OPERATION_FAULT]: "no request has failed in this way for a day",
   [SHARED_ADDRESS]: "no attack has come from this address for a day",
@@ -90,13 +90,13 @@ export class Incidents {
   }
 
   /** Closes the incident of a server that was discarded over this request, and passes the server's name to `told`. */
-  exonerate(requestId: string, text: string, told: (server: string) => void): Promise<void> {
+  exonerate(requestId: string, text: string, onExonerated: (server: string) => void): Promise<void> {
     return this.#inOrder(async () => {
       const open = await this.openOfKind("server-discarded");
       for (const incident of open) {
         if ((incident.evidence as { requestId?: unknown } | null)?.requestId !== requestId) continue;
         await this.#close(incident.key, text);
-        told(incident.subject);
+        onExonerated(incident.subject);
       }
     });
   }
@@ -108,7 +108,7 @@ export class Incidents {
         if (Date.now() - incident.openedAt.getTime() < VERDICT_LIMIT_MS) continue;
         await this.#close(incident.key, "replaced; no fault was found in the server or the request");
       }
-      for (const [kind, text] of Object.entries(QUIET_ENDINGS))
+      for (const [kind, text] of Object.entries(QUIET_RESOLUTIONS))
         for (const { key, updatedAt } of await this.openOfKind(kind))
           if (Date.now() - updatedAt.getTime() >= QUIET_MS) await this.#close(key, text);
     });

@@ -40,7 +40,7 @@ export interface IsolationParts {
   readonly discard: (server: ServerName, incarnation: string, archive?: ProcessOrderMessage["archive"]) => void;
 }
 
-interface UnderWay {
+interface PendingIsolation {
   readonly archiveId: string;
   readonly incarnation: string;
   readonly since: number;
@@ -48,7 +48,7 @@ interface UnderWay {
 
 export class Isolation {
   readonly #parts: IsolationParts;
-  readonly #underWay = new Map<ServerName, UnderWay>();
+  readonly #pending = new Map<ServerName, PendingIsolation>();
   #policy: IsolationPolicy = "shut-down";
 
   constructor(parts: IsolationParts) {
@@ -67,7 +67,7 @@ export class Isolation {
       policy: this.#policy,
       archives: archives.known,
       unreachable: archives.unreachable,
-      underWay: [...this.#underWay.keys()].filter((server) => this.#isUnderWay(server)),
+      underWay: [...this.#pending.keys()].filter((server) => this.#isUnderWay(server)),
       limits: { archives: ARCHIVES_MAX, bytes: ARCHIVES_BYTES_MAX },
     };
   }
@@ -79,7 +79,7 @@ export class Isolation {
 
   /** Handles a server that was found faulty. May be called repeatedly for the same process. */
   discard(server: ServerName, incarnation: string, because: string): void {
-    const known = this.#underWay.get(server);
+    const known = this.#pending.get(server);
     if (known?.incarnation === incarnation && this.#isUnderWay(server)) return;
     if (this.#mayIsolate(server)) this.#begin(server, incarnation, { reason: nameText(because), by: BY_POLICY });
     else this.#parts.discard(server, incarnation);
@@ -109,11 +109,11 @@ export class Isolation {
 
   /** Called when a server's process has exited, at which point its archive is final or will never exist. */
   async ended(server: ServerName, incarnation: string): Promise<void> {
-    const known = this.#underWay.get(server);
+    const known = this.#pending.get(server);
     if (known?.incarnation !== incarnation) return;
     const { archives, registry } = this.#parts;
     await archives.refresh(registry.server(server)?.node);
-    if (this.#underWay.get(server)?.incarnation === incarnation) this.#underWay.delete(server);
+    if (this.#pending.get(server)?.incarnation === incarnation) this.#pending.delete(server);
     const kept = archives.known.find(({ archiveId }) => archiveId === known.archiveId);
     const missing = kept
       ? [kept.failure ?? [], kept.leftOut].flat()
@@ -140,14 +140,14 @@ export class Isolation {
   }
 
   #isUnderWay(server: ServerName): boolean {
-    const known = this.#underWay.get(server);
+    const known = this.#pending.get(server);
     return known !== undefined && performance.now() - known.since < UNDER_WAY_MAX_MS;
   }
 
   /** Only one server is isolated at a time, and only while others can do its work. */
   #mayIsolate(server: ServerName): boolean {
     const { registry, archives } = this.#parts;
-    if (this.#policy !== "isolate" || [...this.#underWay.keys()].some((each) => this.#isUnderWay(each))) return false;
+    if (this.#policy !== "isolate" || [...this.#pending.keys()].some((each) => this.#isUnderWay(each))) return false;
     const component = registry.server(server)?.component;
     const others = component ? registry.of(component).filter((other) => other.server !== server) : [];
     const last = archives.known.find(({ by }) => by === BY_POLICY);
@@ -163,7 +163,7 @@ export class Isolation {
 
   /** Isolates a process without any check. May be called repeatedly for the same process. */
   capture(server: ServerName, incarnation: string, archive: NonNullable<ProcessOrderMessage["archive"]>): void {
-    this.#underWay.set(server, { archiveId: archive.archiveId, incarnation, since: performance.now() });
+    this.#pending.set(server, { archiveId: archive.archiveId, incarnation, since: performance.now() });
     this.#parts.discard(server, incarnation, archive);
   }
 }

@@ -8,7 +8,7 @@ test("an epoch that opens during a query to the masters triggers another query",
     .mockResolvedValueOnce([{ holder: "before" }])
     .mockResolvedValue([{ holder: "after" }]);
   const holders = new LeaseHolders({ placement } as unknown as StateLink);
-  await Promise.all([holders.look(), holders.look(), holders.look()]);
+  await Promise.all([holders.refresh(), holders.refresh(), holders.refresh()]);
   holders.close();
   expect([holders.has("before"), holders.has("after"), placement.mock.calls.length]).toEqual([false, true, 2]);
 });

@@ -6,7 +6,7 @@ import type { ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
 import type { StateLink } from "./state-link.ts";
 
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 
 export class LeaseHolders {
   readonly #state: StateLink;
@@ -18,7 +18,7 @@ export class LeaseHolders {
 
   constructor(state: StateLink) {
     this.#state = state;
-    this.#rest = inStep(() => void this.look(), LOOK_MS);
+    this.#rest = inStep(() => void this.refresh(), POLL_MS);
   }
 
   close(): void {
@@ -29,13 +29,13 @@ export class LeaseHolders {
     return this.#holders.has(server);
   }
 
-  async look(): Promise<void> {
+  async refresh(): Promise<void> {
     this.#isOutdated = this.#isAsking;
     if (this.#isAsking) return;
     this.#isAsking = true;
     const placement = await this.#state.placement();
     this.#isAsking = false;
     if (placement) this.#holders = new Set(placement.map(({ holder }) => holder));
-    if (this.#isOutdated) await this.look();
+    if (this.#isOutdated) await this.refresh();
   }
 }

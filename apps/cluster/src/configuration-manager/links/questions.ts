@@ -9,11 +9,11 @@ export class Questions<Answer> {
   readonly #open = new Map<string, (answer: Answer | undefined) => void>();
 
   ask(
-    patienceMs: number,
+    timeoutMs: number,
     query: string = randomUUID(),
   ): { readonly query: string; readonly answer: Promise<Answer | undefined> } {
     const answer = new Promise<Answer | undefined>((resolve) => {
-      const timer = setTimeout(() => this.answer(query, undefined), patienceMs);
+      const timer = setTimeout(() => this.answer(query, undefined), timeoutMs);
       this.#open.set(query, (value) => {
         clearTimeout(timer);
         resolve(value);

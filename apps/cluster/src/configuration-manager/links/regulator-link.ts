@@ -35,10 +35,10 @@ import { ExecutionList } from "./execution-list.ts";
 import { Questions } from "./questions.ts";
 
 const REPEAT_MS = 2_000;
-const LOG_PATIENCE_MS = 3_000;
+const LOG_TIMEOUT_MS = 3_000;
 /** The canary period of an operation in a new version ends after this many completed requests. */
 const TRIAL_ANSWERS = 20;
-const ORDER_PATIENCE_MS = 5_000;
+const COMMAND_TIMEOUT_MS = 5_000;
 /** Each request of a bulk decision is several database writes. */
 const ORDER_MS_PER_REQUEST = 100;
 /** Longer than the regulator's own timeout for a replay, plus a failover. */
@@ -74,11 +74,11 @@ export class RegulatorLink {
   #clients: Clients | undefined;
   #rules: readonly ActiveRule[] = [];
   #soon: NodeJS.Immediate | undefined;
-  #toldTo: ServerName | undefined;
+  #sentTo: ServerName | undefined;
   /** Returns the current allow list. Called on every tick, because entries expire. */
   #allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]> = () => ({ principals: [], addresses: [] });
   #switches: DefenceSwitches = { isLearningPaused: false, isBlockingPaused: false };
-  #told: { readonly text: string; readonly message: RegulatorConfigurationMessage } | undefined;
+  #sent: { readonly text: string; readonly message: RegulatorConfigurationMessage } | undefined;
 
   constructor(parts: {
     readonly cluster: ClusterFile;
@@ -118,11 +118,11 @@ export class RegulatorLink {
   }
 
   /** Called when a regulator reports. A new primary may lack the configuration that its predecessor received. */
-  look(): void {
+  checkPrimary(): void {
     const { name } = this;
-    if (name === this.#toldTo) return;
-    this.#toldTo = name;
-    this.tellAgain();
+    if (name === this.#sentTo) return;
+    this.#sentTo = name;
+    this.resendConfiguration();
   }
 
   /** Clients are loaded from the database. Until then no configuration is sent, and the regulator keeps its own. */
@@ -162,12 +162,12 @@ export class RegulatorLink {
     if (!executionServers) return;
     const content = this.#content(this.#clients, executionServers);
     const text = JSON.stringify(content);
-    if (this.#told?.text === text) return;
+    if (this.#sent?.text === text) return;
     const version = nextVersion(this.#memory.value.configurationVersion);
     this.#memory.value.configurationVersion = version;
     this.#memory.changed();
     const message = { kind: "regulatorConfiguration", version, ...content } as const;
-    this.#told = { text, message };
+    this.#sent = { text, message };
     this.#server.send(this.name, message);
   }
 
@@ -180,9 +180,9 @@ export class RegulatorLink {
   }
 
   /** Resends the configuration to a regulator that has just started. */
-  tellAgain(): void {
+  resendConfiguration(): void {
     this.configure();
-    if (this.#told) this.#server.send(this.name, this.#told.message);
+    if (this.#sent) this.#server.send(this.name, this.#sent.message);
   }
 
   serverGone(server: ServerName, { incarnation, cause, isOrdered = false }: EndedProcess): void {
@@ -223,7 +223,7 @@ export class RegulatorLink {
    */
   async decide(decision: ReviewDecision, by: string, previewId?: string): Promise<ReviewEffects> {
     const order = `${randomUUID()}/${by}`;
-    const { answer } = this.#pages.ask(ORDER_PATIENCE_MS, order);
+    const { answer } = this.#pages.ask(COMMAND_TIMEOUT_MS, order);
     const action = { kind: "decide", decision, ...(previewId === undefined ? {} : { previewId }) } as const;
     // The regulator's answer and its events may arrive in either order.
     let recorded = 0;
@@ -243,7 +243,7 @@ export class RegulatorLink {
           "previewId",
         );
       const expected = decision.kind === "unblock" ? 1 : effects.requestIds.length;
-      const timeoutMs = ORDER_PATIENCE_MS + (expected + effects.senders.length) * ORDER_MS_PER_REQUEST;
+      const timeoutMs = COMMAND_TIMEOUT_MS + (expected + effects.senders.length) * ORDER_MS_PER_REQUEST;
       if (recorded >= expected || (await this.#awaitFact(() => recorded >= expected, timeoutMs))) return effects;
       throw new UnconfirmedOrder();
     } finally {
@@ -268,7 +268,7 @@ export class RegulatorLink {
   }
 
   async #read(question: Omit<ReadLogMessage, "kind" | "query">): Promise<LogPage> {
-    const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
+    const { query, answer } = this.#pages.ask(LOG_TIMEOUT_MS);
     this.#server.send(this.name, { kind: "readLog", query, ...question });
     const page = await answer;
     if (!page)
@@ -296,7 +296,7 @@ export class RegulatorLink {
     for (const listener of this.#waiting) listener(fact);
   }
 
-  #awaitFact(isDone: (fact: RegulatorFact) => boolean, timeoutMs = ORDER_PATIENCE_MS): Promise<boolean> {
+  #awaitFact(isDone: (fact: RegulatorFact) => boolean, timeoutMs = COMMAND_TIMEOUT_MS): Promise<boolean> {
     return new Promise((resolve) => {
       const listener = (fact: RegulatorFact): void => {
         if (isDone(fact)) end(true);
@@ -317,10 +317,10 @@ export class RegulatorLink {
     // A former manager whose clock was ahead may have sent a version that it did not save.
     if (acknowledged !== undefined && acknowledged > this.#memory.value.configurationVersion) {
       this.#memory.value.configurationVersion = acknowledged;
-      this.#told = undefined;
+      this.#sent = undefined;
       this.configure();
-    } else if (this.#told && acknowledged !== this.#told.message.version)
-      this.#server.send(this.name, this.#told.message);
+    } else if (this.#sent && acknowledged !== this.#sent.message.version)
+      this.#server.send(this.name, this.#sent.message);
   }
 
   #content(clients: Clients, executionServers: Content["executionServers"]): Content {

@@ -18,15 +18,15 @@ import type { Registry } from "../membership/registry.ts";
 import type { Membership } from "../membership/membership.ts";
 import { Questions } from "./questions.ts";
 
-export const METADATA_PATIENCE_MS = 2_000;
-export const DIGEST_PATIENCE_MS = 20_000;
-const REPLICA_PATIENCE_MS = 1_500;
+export const METADATA_TIMEOUT_MS = 2_000;
+export const DIGEST_TIMEOUT_MS = 20_000;
+const REPLICA_TIMEOUT_MS = 1_500;
 
 type ChangesDescription = Extract<ToConfigurationManager, { kind: "changesDescription" }>;
 export type ChangeSearch = Omit<DescribeChangesMessage, "kind" | "query" | "verified">;
 
 /** Changes as one replica knows them. */
-export interface ToldChanges {
+export interface ReportedChanges {
   readonly server: ServerName;
   readonly changes: readonly ChangeDescription[];
 }
@@ -150,8 +150,8 @@ export class StateLink {
   }
 
   /** One master's answer; undefined if it times out, cannot reach its database or returns an error. */
-  async ask(master: ServerName, about: MetadataQueryMessage["about"], patienceMs: number): Promise<unknown> {
-    const { query, answer } = this.#metadata.ask(patienceMs);
+  async ask(master: ServerName, about: MetadataQueryMessage["about"], timeoutMs: number): Promise<unknown> {
+    const { query, answer } = this.#metadata.ask(timeoutMs);
     this.#server.send(master, { kind: "metadataQuery", query, about });
     const found = await answer;
     return found === undefined || isFailure(found.answer) ? undefined : found.answer;
@@ -160,7 +160,7 @@ export class StateLink {
   /** The first usable answer, trying the primary first. */
   async askAny(about: MetadataQueryMessage["about"]): Promise<unknown> {
     for (const master of this.masters) {
-      const answer = await this.ask(master, about, METADATA_PATIENCE_MS);
+      const answer = await this.ask(master, about, METADATA_TIMEOUT_MS);
       if (answer !== undefined) return answer;
     }
     return undefined;
@@ -190,7 +190,7 @@ export class StateLink {
 
   /** `from`: leave out what is older than this slot. */
   async digest(master: ServerName, from: number): Promise<MasterDigestAnswer | undefined> {
-    return (await this.ask(master, { kind: "digest", from }, DIGEST_PATIENCE_MS)) as MasterDigestAnswer | undefined;
+    return (await this.ask(master, { kind: "digest", from }, DIGEST_TIMEOUT_MS)) as MasterDigestAnswer | undefined;
   }
 
   get #replicas(): ServerName[] {
@@ -198,7 +198,7 @@ export class StateLink {
   }
 
   /** Each replica's unverified changes. Omits replicas that time out. */
-  async unverified(search: ChangeSearch): Promise<ToldChanges[]> {
+  async unverified(search: ChangeSearch): Promise<ReportedChanges[]> {
     const answers = await Promise.all(
       this.#replicas.map(async (server) => {
         const answer = await this.#askChanges(server, { ...search, verified: [] });
@@ -219,7 +219,7 @@ export class StateLink {
   }
 
   #askChanges(server: ServerName, about: Omit<DescribeChangesMessage, "kind" | "query">) {
-    const { query, answer } = this.#changes.ask(REPLICA_PATIENCE_MS);
+    const { query, answer } = this.#changes.ask(REPLICA_TIMEOUT_MS);
     this.#server.send(server, { kind: "describeChanges", query, ...about });
     return answer;
   }
@@ -232,7 +232,7 @@ export class StateLink {
   ): Promise<{ server: ServerName; versions: ObjectDescription["versions"] }[]> {
     const answers = await Promise.all(
       this.#replicas.map(async (server) => {
-        const { query, answer } = this.#descriptions.ask(REPLICA_PATIENCE_MS);
+        const { query, answer } = this.#descriptions.ask(REPLICA_TIMEOUT_MS);
         this.#server.send(server, {
           kind: "describeObject",
           query,

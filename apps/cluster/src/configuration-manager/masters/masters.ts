@@ -3,7 +3,7 @@
  * queries.
  */
 import { majority } from "@redoubt/protocol";
-import { type MasterDigestAnswer, METADATA_PATIENCE_MS, type StateLink } from "../links/state-link.ts";
+import { type MasterDigestAnswer, METADATA_TIMEOUT_MS, type StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry, ServerView } from "../membership/registry.ts";
 import type { MastersComparison, MastersStatus, MasterStatus, ScrubStatus } from "./types.ts";
@@ -52,7 +52,7 @@ export class Masters {
         new Set(reachable.map(({ appliedSlot, comparedAfter }) => `${appliedSlot} ${comparedAfter}`)).size === 1;
       from = Math.max(from, ...reachable.map(({ comparedAfter }) => comparedAfter));
       if (isLevel || Date.now() > deadline) return toComparison(found, isLevel);
-      await new Promise((resume) => setTimeout(resume, Math.min(COMPARE_PAUSE_MS, METADATA_PATIENCE_MS)));
+      await new Promise((resume) => setTimeout(resume, Math.min(COMPARE_PAUSE_MS, METADATA_TIMEOUT_MS)));
     }
   }
 }

@@ -23,7 +23,7 @@ interface Issued {
   readonly serial: string;
 }
 
-export class CertificateDesk {
+export class CertificateIssuer {
   readonly #authority: CertificateAuthority;
   readonly #memory: MemoryFile;
   /** By process and key, oldest first. */

@@ -9,7 +9,7 @@ import { decodeMessage, encodeMessage, type WireMessage } from "../../runtime/wi
 import { Registry } from "./registry.ts";
 import { invalidField } from "../nodes/agent-reports.ts";
 import { MemoryFile } from "../storage/memory.ts";
-import { CertificateDesk } from "./certificates.ts";
+import { CertificateIssuer } from "./certificates.ts";
 import { Membership } from "./membership.ts";
 
 const degrees = {
@@ -57,7 +57,7 @@ async function managerOf(count: number) {
   const membership = new Membership({
     cluster,
     memory,
-    certificates: new CertificateDesk(undefined as never, memory),
+    certificates: new CertificateIssuer(undefined as never, memory),
     signingKey,
     server: { environment: { server: "configuration-manager-1" }, send, takeDirectory: () => undefined },
     onPlaced: (placement) => registry.expect(placement),

@@ -7,7 +7,7 @@ import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/test
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { isSignedMembership } from "../../runtime/membership-file.ts";
 import { MemoryFile } from "../storage/memory.ts";
-import { CertificateDesk } from "./certificates.ts";
+import { CertificateIssuer } from "./certificates.ts";
 import { Membership } from "./membership.ts";
 
 const degrees = {
@@ -47,11 +47,15 @@ beforeEach(async () => {
 });
 afterEach(() => scratch.remove());
 
-async function newMembership(): Promise<{ membership: Membership; certificates: CertificateDesk; memory: MemoryFile }> {
+async function newMembership(): Promise<{
+  membership: Membership;
+  certificates: CertificateIssuer;
+  memory: MemoryFile;
+}> {
   const folder = join(scratch.path, `ca-${sent.length}-${Math.random().toString(36).slice(2)}`);
   const authority = await createCertificateAuthority(folder, "test");
   const memory = new MemoryFile(scratch.path);
-  const certificates = new CertificateDesk(authority, memory);
+  const certificates = new CertificateIssuer(authority, memory);
   const membership = new Membership({
     cluster,
     memory,

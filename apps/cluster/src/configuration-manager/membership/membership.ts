@@ -25,7 +25,7 @@ import { signMembership } from "../../runtime/membership-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { nodesOf, recordsOf } from "./node-list.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
-import type { CertificateDesk } from "./certificates.ts";
+import type { CertificateIssuer } from "./certificates.ts";
 import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf } from "./orders.ts";
 
 /** The process's interface to the links. */
@@ -39,7 +39,7 @@ export class Membership {
   readonly #cluster: ClusterFile;
   readonly #memory: MemoryFile;
   readonly #server: MembershipLinks;
-  readonly #certificates: CertificateDesk;
+  readonly #certificates: CertificateIssuer;
   readonly #signingKey: string;
   readonly #onPlaced: (placement: readonly PlacedServer[]) => void;
   #directory: DirectoryMessage | undefined;
@@ -50,7 +50,7 @@ export class Membership {
     readonly cluster: ClusterFile;
     readonly memory: MemoryFile;
     readonly server: MembershipLinks;
-    readonly certificates: CertificateDesk;
+    readonly certificates: CertificateIssuer;
     readonly signingKey: string;
     readonly onPlaced: (placement: readonly PlacedServer[]) => void;
   }) {

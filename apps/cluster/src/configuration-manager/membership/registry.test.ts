@@ -16,12 +16,12 @@ const placed = [{ server: "execution-server-1", component: "execution-server" as
 let scratch: TemporaryDirectory;
 let memory: MemoryFile;
 let registry: Registry;
-let told: string[];
+let reported: string[];
 
 beforeEach(() => {
   scratch = temporaryDirectory();
   memory = new MemoryFile(scratch.path);
-  told = [];
+  reported = [];
   registry = newRegistry();
 });
 afterEach(() => {
@@ -33,13 +33,13 @@ afterEach(() => {
 function newRegistry(): Registry {
   const created = new Registry(cluster, memory);
   created.listen({
-    onEnded: ({ server }, { incarnation, cause }) => told.push(`${server} ${incarnation} ended: ${cause}`),
-    onServerState: ({ server, state }, from) => told.push(`${server} ${from} → ${state}`),
-    onNodeState: ({ name, state }, from) => told.push(`${name} ${from} → ${state}`),
-    onNewProcess: (name) => told.push(`new process of ${name}`),
-    onAttempts: ({ server }, attempts) => told.push(`${attempts.length} attempts in ${server}`),
-    onViolations: (reporter) => told.push(`violations seen by ${reporter}`),
-    onCondition: (name, condition) => told.push(`condition of ${name}: ${condition ?? "well"}`),
+    onEnded: ({ server }, { incarnation, cause }) => reported.push(`${server} ${incarnation} ended: ${cause}`),
+    onServerState: ({ server, state }, from) => reported.push(`${server} ${from} → ${state}`),
+    onNodeState: ({ name, state }, from) => reported.push(`${name} ${from} → ${state}`),
+    onNewProcess: (name) => reported.push(`new process of ${name}`),
+    onAttempts: ({ server }, attempts) => reported.push(`${attempts.length} attempts in ${server}`),
+    onViolations: (reporter) => reported.push(`violations seen by ${reporter}`),
+    onCondition: (name, condition) => reported.push(`condition of ${name}: ${condition ?? "well"}`),
   });
   created.expect(placed);
   return created;
@@ -85,7 +85,7 @@ describe("the registry", () => {
     registry.takeHealth(health());
     for (const condition of ["disk-full", "disk-full", undefined, undefined] as const)
       registry.takeHealth(health({ condition }));
-    const conditions = told.filter((line) => line.startsWith("condition"));
+    const conditions = reported.filter((line) => line.startsWith("condition"));
     expect(conditions).toEqual(["condition of execution-server-1: disk-full", "condition of execution-server-1: well"]);
   });
 
@@ -98,7 +98,7 @@ describe("the registry", () => {
     registry.takeReport("node-1", report(server({ state: "exited", pid: null, serial: "", lastExit })));
     registry.takeReport("node-1", report(server({ incarnation: "1.b", serial: "BB", lastExit })));
     registry.takeHealth(health({ incarnation: "1.b" }));
-    expect(told).toEqual([
+    expect(reported).toEqual([
       "new process of node-1",
       "node-1 unknown → up",
       "execution-server-1 unknown → starting",
@@ -117,18 +117,18 @@ describe("the registry", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     registry.close();
-    told = [];
+    reported = [];
     registry = newRegistry();
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
-    expect(told).toEqual(["new process of node-1", "new process of execution-server-1"]);
+    expect(reported).toEqual(["new process of node-1", "new process of execution-server-1"]);
   });
 
   test("does not consider a server up because its earlier process was up before this manager started", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     registry.close();
-    told = [];
+    reported = [];
     registry = newRegistry();
     registry.takeReport("node-1", report(server({ incarnation: "1.b" })));
     expect(registry.server("execution-server-1")?.state).toBe("starting");
@@ -158,9 +158,9 @@ describe("the registry", () => {
   test("marks a silent node as suspect, then as down, but waits longer for one that is joining", async () => {
     registry.expectNodes([{ name: "joining", address: "127.0.1.2" }, ...cluster.nodes]);
     registry.takeReport("node-1", report());
-    told = [];
-    await waitUntil(() => told.includes("node-1 suspect → down"), "the node to be down");
-    expect(told).toEqual(["node-1 up → suspect", "node-1 suspect → down"]);
+    reported = [];
+    await waitUntil(() => reported.includes("node-1 suspect → down"), "the node to be down");
+    expect(reported).toEqual(["node-1 up → suspect", "node-1 suspect → down"]);
     expect(registry.node("joining")?.state).toBe("unknown");
   });
 });

@@ -282,7 +282,7 @@ export class Registry {
       const verdict = judgeSilentNode({
         agentSilentMs: now - node.heardAtMs,
         serversSilentMs: now - Math.max(...heard.map(({ healthAtMs }) => healthAtMs)),
-        hasHeardAnAgent: this.#hasHeardAnAgent,
+        hasAgentReported: this.#hasHeardAnAgent,
       });
       if (verdict) this.#enterNode(node, verdict.state, verdict.cause);
     }

@@ -2,7 +2,7 @@
  * A manager that fails may have saved a change of state without its event. Its successor sees no change, so an incident
  * would never be resolved, or a node would be down without an alert. The successor therefore compares the two once.
  */
-import { tellNodeState, tellServerState } from "../health/health-events.ts";
+import { reportNodeState, reportServerState } from "../health/health-events.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { Incidents } from "../incidents/incidents.ts";
@@ -20,9 +20,9 @@ export interface LostEventParts {
 export function repeatLostEvents(parts: LostEventParts, awaited: readonly string[]): void {
   for (const node of parts.registry.nodes) {
     const isAwaited = awaited.includes(`node:${node.name}`);
-    if (node.state === "up" && isAwaited) tellNodeState(parts, node, "down", "its agent is reporting");
-    if (node.state === "down" && !isAwaited) tellNodeState(parts, node, "suspect", "its agent is silent");
+    if (node.state === "up" && isAwaited) reportNodeState(parts, node, "down", "its agent is reporting");
+    if (node.state === "down" && !isAwaited) reportNodeState(parts, node, "suspect", "its agent is silent");
   }
   for (const view of parts.registry.servers)
-    if (view.state === "up" && awaited.includes(`server:${view.server}`)) tellServerState(parts, view, "down");
+    if (view.state === "up" && awaited.includes(`server:${view.server}`)) reportServerState(parts, view, "down");
 }

@@ -5,7 +5,7 @@ import { inStep } from "../../runtime/in-step.ts";
 import type { Alerts } from "../alerts/alerts.ts";
 import type { Convictions } from "../convictions/convictions.ts";
 import { withFindings } from "../health/finding.ts";
-import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
+import { closeIncidentsOfRemoved, reportCondition } from "../health/health-events.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
 import type { Incidents } from "../incidents/incidents.ts";
@@ -119,7 +119,7 @@ export class Monitoring {
     this.#conditions = this.#conditions.then(async () => {
       await this.#resources.disks.check().catch(() => undefined);
       if (condition === undefined || registry.server(server)?.diskFault === undefined)
-        tellCondition(incidents, server, condition, membership.nodeOf(server));
+        reportCondition(incidents, server, condition, membership.nodeOf(server));
     });
   }
 

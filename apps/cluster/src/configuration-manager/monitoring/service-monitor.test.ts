@@ -50,7 +50,7 @@ class Cluster {
       membership: { find: (name) => this.views.get(name) } as ServiceMonitorParts["membership"],
       degrees: {
         statusOf: (component: ServerComponent) => degreeStatus(component, of(component).length, 0, true),
-        standIns: { has: () => false },
+        surge: { has: () => false },
       },
       regulator: {
         get name() {

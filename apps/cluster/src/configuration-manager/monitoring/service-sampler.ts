@@ -8,7 +8,7 @@ import type { RegulatorLink } from "../links/regulator-link.ts";
 
 export interface SamplerParts {
   readonly registry: Pick<Registry, "of" | "server">;
-  readonly degrees: Pick<Degrees, "statusOf"> & { readonly standIns: Pick<Degrees["standIns"], "has"> };
+  readonly degrees: Pick<Degrees, "statusOf"> & { readonly surge: Pick<Degrees["surge"], "has"> };
   readonly regulator: Pick<RegulatorLink, "name">;
   readonly traffic: Pick<TrafficView, "latest">;
 }
@@ -81,7 +81,7 @@ export class ServiceSampler {
     const { quorum, faultsToleratedByDesign } = degrees.statusOf(component);
     const missing = servers.filter((view) => !isWorking(view)).map(({ server }) => server);
     // Temporary servers add a tolerated fault so that one server can be restarted.
-    const added = degrees.standIns.has(component) ? 1 : 0;
+    const added = degrees.surge.has(component) ? 1 : 0;
     const working = servers.length - missing.length;
     return [{ component, working, missing, quorum, faultsToleratedByDesign: faultsToleratedByDesign - added }];
   }

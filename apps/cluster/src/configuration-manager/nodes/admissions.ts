@@ -3,7 +3,7 @@ import { type NodeRecord, nodeNameProblem, shortRoles } from "@redoubt/shared";
 import { LINK_PROTOCOL } from "../../adapters/link/index.ts";
 import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { INVITATION, JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
-import { AdministrationError, type AuditEnding, type AuditRecord } from "../api/actor.ts";
+import { AdministrationError, type AuditCompletion, type AuditRecord } from "../api/actor.ts";
 import type { Invitations } from "./invitations.ts";
 import type { NodeRecords } from "./node-records.ts";
 
@@ -28,7 +28,7 @@ export type Admitter = (claim: {
 }) => Promise<Admission>;
 
 export interface JoinAudit {
-  append(record: AuditRecord): Promise<{ finish(ending: AuditEnding): Promise<void> }>;
+  append(record: AuditRecord): Promise<{ finish(ending: AuditCompletion): Promise<void> }>;
 }
 
 export interface AdmissionParts {
@@ -63,20 +63,20 @@ export class Admissions {
       const admitter = this.#admitters.get(credential.method);
       if (!admitter) throw new JoinRefusal("this cluster admits nodes only by invitation");
       const admission = await admitter({ secret: credential.secret, name, address });
-      return this.#inTurn(() => this.#admit(() => admission, request, from));
+      return this.#serially(() => this.#admit(() => admission, request, from));
     }
     const known = this.#byKey(request.nodeKey);
     if (known && (address === undefined || address === known.address)) return known;
     if (!known && credential === undefined)
       throw new JoinRefusal("the manager does not know this node; it must join with a token from: redoubt node invite");
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const now = this.#byKey(request.nodeKey);
       if (now) return this.#admit(() => ({ ...now, address, by: "its node key" }), request, from);
       return this.#admitInvited(credential?.secret ?? "", request, from);
     });
   }
 
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+  #serially<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#queue.then(work);
     this.#queue = result.catch(() => undefined);
     return result;

@@ -50,7 +50,7 @@ export class JoinListener {
   readonly #open = new Map<Socket, { readonly address: string; readonly isNode: boolean }>();
   #certificatePem = "";
   /** Connections accepted in the current second. */
-  #recent = { second: 0, strangers: 0, byAddress: new Map<string, number>() };
+  #recent = { second: 0, unauthenticated: 0, byAddress: new Map<string, number>() };
 
   constructor(parts: JoinListenerParts) {
     this.#parts = parts;
@@ -71,17 +71,17 @@ export class JoinListener {
     await closed;
   }
 
-  #hasRoom(address: string, isNode: boolean): boolean {
+  #hasCapacity(address: string, isNode: boolean): boolean {
     const second = Math.floor(performance.now() / 1_000);
-    if (second !== this.#recent.second) this.#recent = { second, strangers: 0, byAddress: new Map() };
+    if (second !== this.#recent.second) this.#recent = { second, unauthenticated: 0, byAddress: new Map() };
     const recent = this.#recent;
     const count = recent.byAddress.get(address) ?? 0;
-    if (count >= JOINS_PER_ADDRESS_PER_SECOND_MAX || (!isNode && recent.strangers >= JOINS_PER_SECOND_MAX))
+    if (count >= JOINS_PER_ADDRESS_PER_SECOND_MAX || (!isNode && recent.unauthenticated >= JOINS_PER_SECOND_MAX))
       return false;
     const open = [...this.#open.values()];
     if (open.filter((each) => each.address === address).length >= JOIN_CONNECTIONS_PER_ADDRESS_MAX) return false;
     if (!isNode && open.filter((each) => !each.isNode).length >= JOIN_CONNECTIONS_MAX) return false;
-    if (!isNode) recent.strangers++;
+    if (!isNode) recent.unauthenticated++;
     recent.byAddress.set(address, count + 1);
     trimOldest(recent.byAddress, ADDRESSES_MAX);
     return true;
@@ -91,7 +91,7 @@ export class JoinListener {
     socket.on("error", () => undefined);
     const address = addressOf(socket);
     const isNode = this.#parts.isNodeAddress(address);
-    if (!this.#hasRoom(address, isNode) || !this.#loadIdentity()) {
+    if (!this.#hasCapacity(address, isNode) || !this.#loadIdentity()) {
       socket.destroy();
       return;
     }

@@ -16,7 +16,7 @@ import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Registry } from "../membership/registry.ts";
 import { refuseInKubernetes } from "./kubernetes-refusal.ts";
-import { type CertificateDesk, readMembershipKey } from "../membership/certificates.ts";
+import { type CertificateIssuer, readMembershipKey } from "../membership/certificates.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Admissions, type Admitter, type JoinAudit } from "./admissions.ts";
@@ -32,7 +32,7 @@ export interface JoiningParts {
   readonly nodes: NodeRecords;
   readonly membership: Membership;
   readonly registry: Registry;
-  readonly certificates: CertificateDesk;
+  readonly certificates: CertificateIssuer;
   readonly incidents: Pick<Incidents, "close">;
 }
 

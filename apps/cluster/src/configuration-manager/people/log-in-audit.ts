@@ -39,7 +39,7 @@ export class LogInAudit {
   /** Starts polling. While either database is down, events wait in the login database. */
   start(): void {
     const next = async () => {
-      await this.#look().catch(() => this.#stir());
+      await this.#poll().catch(() => this.#schedulePoll());
       if (this.#timer !== undefined) this.#timer = setTimeout(next, untilStep(PERIOD_MS));
     };
     this.#timer = setTimeout(next, PERIOD_MS);
@@ -51,11 +51,11 @@ export class LogInAudit {
     void this.#endListening?.().catch(() => undefined);
   }
 
-  #stir(): void {
+  #schedulePoll(): void {
     this.#stirredAt = performance.now();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     if (!this.#endListening) await this.#listen();
     const now = performance.now();
     if (now > this.#stirredAt + WATCHFUL_MS && now < this.#askedAt + RESTING_MS) return;
@@ -65,11 +65,13 @@ export class LogInAudit {
 
   /** Subscribes to notifications. Without a subscription, the database is polled every period. */
   async #listen(): Promise<void> {
-    this.#stir();
+    this.#schedulePoll();
     const onEnd = (): void => {
       this.#endListening = undefined;
     };
-    this.#endListening = await this.#parts.listen({ onEvent: () => this.#stir(), onEnd }).catch(() => undefined);
+    this.#endListening = await this.#parts
+      .listen({ onEvent: () => this.#schedulePoll(), onEnd })
+      .catch(() => undefined);
   }
 
   async take(now: Date): Promise<void> {
@@ -81,7 +83,7 @@ export class LogInAudit {
       if (!isRecorded) await this.#parts.audit.append(recordOf(event));
       await events.remove(event.id);
       this.#isDoubtful = false;
-      this.#stir();
+      this.#schedulePoll();
     }
   }
 

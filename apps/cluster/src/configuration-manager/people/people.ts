@@ -78,12 +78,12 @@ export class People {
 
   async #asking<Value>(work: (people: AuthPeople) => Promise<Value>): Promise<Value> {
     const client = this.#parts.client();
-    const away = "The login database is unavailable; try again in a moment.";
-    if (client === undefined) throw new AdministrationError("unavailable", away);
+    const unavailable = "The login database is unavailable; try again in a moment.";
+    if (client === undefined) throw new AdministrationError("unavailable", unavailable);
     try {
       return await work(new AuthPeople(client));
     } catch (error) {
-      if (isTransient(error)) throw new AdministrationError("unavailable", away);
+      if (isTransient(error)) throw new AdministrationError("unavailable", unavailable);
       throw error;
     }
   }

@@ -5,7 +5,7 @@ import { roles } from "../api/actor.ts";
 import { identifierInput, nameInput, reasonInput } from "../api/inputs.ts";
 import { change, read } from "../api/trpc.ts";
 import type { People } from "./people.ts";
-import type { SingleSignOnDesk } from "./single-sign-on.ts";
+import type { SingleSignOnProvider } from "./single-sign-on.ts";
 
 const HOUR_MS = 3_600_000;
 const emailInput = z.email("expected an e-mail address").trim().max(254, "expected at most 254 characters");
@@ -26,7 +26,7 @@ const sessionsInput = z.object({ email: emailInput, sessionId: identifierInput.o
 
 const subjectOf = (provider: { issuer: string } | null) => ({ subject: provider?.issuer ?? "no single sign-on" });
 
-export const peopleProcedures = (singleSignOn: SingleSignOnDesk, people: People) => ({
+export const peopleProcedures = (singleSignOn: SingleSignOnProvider, people: People) => ({
   singleSignOn: read("people.read").query(() => singleSignOn.show()),
   setSingleSignOn: change("people.manage", newSingleSignOnSchema.nullable(), subjectOf).mutation(({ input }) =>
     singleSignOn.set(input),

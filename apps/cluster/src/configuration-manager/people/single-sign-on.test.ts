@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { startIdentityProvider } from "../../../../../tooling/test/identity-provider.mjs";
-import { SingleSignOnDesk } from "./single-sign-on.ts";
+import { SingleSignOnProvider } from "./single-sign-on.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "redoubt-sign-on-"));
 const file = join(folder, "single-sign-on.json");
-const desk = new SingleSignOnDesk({ secretsFolder: folder, console: { url: "https://console.example.org" } });
+const signOn = new SingleSignOnProvider({ secretsFolder: folder, console: { url: "https://console.example.org" } });
 let issuer: string;
 let described: object;
 
@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  desk.set(null);
+  signOn.set(null);
   described = {
     issuer,
     authorization_endpoint: `${issuer}/auth`,
@@ -46,46 +46,46 @@ afterAll(() => {
 
 test("settings are readable only by their owner; the secret is never shown, and is kept for the same issuer", () => {
   const callback = "https://console.example.org/api/auth/single-sign-on/callback";
-  expect(desk.show()).toEqual({ callback, provider: null, problem: null });
-  desk.set({ issuer, clientId: "redoubt", secret: "right", claim: "groups", roles: { staff: "viewer" } });
+  expect(signOn.show()).toEqual({ callback, provider: null, problem: null });
+  signOn.set({ issuer, clientId: "redoubt", secret: "right", claim: "groups", roles: { staff: "viewer" } });
   const shown = { issuer, clientId: "redoubt2", claim: null, roles: {}, trustsAddresses: false };
-  expect(desk.set({ issuer, clientId: "redoubt2" })).toEqual({ callback, provider: shown, problem: null });
+  expect(signOn.set({ issuer, clientId: "redoubt2" })).toEqual({ callback, provider: shown, problem: null });
   expect(JSON.parse(readFileSync(file, "utf8"))).toEqual({ issuer, clientId: "redoubt2", secret: "right" });
   expect(statSync(file).mode & 0o777).toBe(0o600);
-  expect(desk.set({ issuer, clientId: "redoubt2", trustsAddresses: true }).provider).toMatchObject({
+  expect(signOn.set({ issuer, clientId: "redoubt2", trustsAddresses: true }).provider).toMatchObject({
     trustsAddresses: true,
   });
-  const elsewhere = () => desk.set({ issuer: "https://other.example.org", clientId: "redoubt" });
+  const elsewhere = () => signOn.set({ issuer: "https://other.example.org", clientId: "redoubt" });
   expect(elsewhere).toThrow(expect.objectContaining({ field: "secret" }));
   writeFileSync(file, '{ "issuer": "ftp://x", "clientId": "redoubt", "secret": "right" }');
-  expect(desk.show().problem).toContain("issuer: expected a URL that starts with https://");
+  expect(signOn.show().problem).toContain("issuer: expected a URL that starts with https://");
 });
 
 test("a test names the field that the provider rejects", async () => {
   const given = { issuer, clientId: "redoubt", secret: "right" };
-  expect(await desk.test(given)).toEqual({ sentence: `${issuer} accepts this client ID and secret.` });
-  await expect(desk.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
-  await expect(desk.test({ ...given, issuer: `${issuer}/nowhere` })).rejects.toMatchObject({
+  expect(await signOn.test(given)).toEqual({ sentence: `${issuer} accepts this client ID and secret.` });
+  await expect(signOn.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
+  await expect(signOn.test({ ...given, issuer: `${issuer}/nowhere` })).rejects.toMatchObject({
     field: "issuer",
     message: "no OpenID provider was found there (status 404)",
   });
   described = { ...described, issuer: "https://other.example.org" };
-  await expect(desk.test(given)).rejects.toMatchObject({
+  await expect(signOn.test(given)).rejects.toMatchObject({
     field: "issuer",
     message: "the provider there calls itself https://other.example.org",
   });
   described = { ...described, issuer, token_endpoint: issuer.replace("http:", "https:") };
-  await expect(desk.test(given)).rejects.toThrow("expected http://");
+  await expect(signOn.test(given)).rejects.toThrow("expected http://");
   described = { hello: "world" };
-  await expect(desk.test(given)).rejects.toMatchObject({ field: "issuer" });
+  await expect(signOn.test(given)).rejects.toMatchObject({ field: "issuer" });
 });
 
 test.each(["client_secret_basic", "client_secret_post"] as const)(
   "a test passes at a provider that supports only %s, and only with the right secret",
   async (method) => {
-    const { issuer: real, client, stop } = await startIdentityProvider(desk.show().callback, {}, method);
-    await expect(desk.test({ issuer: real, ...client })).resolves.toBeDefined();
-    await expect(desk.test({ issuer: real, ...client, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
+    const { issuer: real, client, stop } = await startIdentityProvider(signOn.show().callback, {}, method);
+    await expect(signOn.test({ issuer: real, ...client })).resolves.toBeDefined();
+    await expect(signOn.test({ issuer: real, ...client, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
     stop();
   },
 );

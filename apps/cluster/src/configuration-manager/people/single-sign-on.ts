@@ -35,7 +35,7 @@ export interface SingleSignOnParts {
   readonly console: { readonly url: string };
 }
 
-export class SingleSignOnDesk {
+export class SingleSignOnProvider {
   readonly #parts: SingleSignOnParts;
   readonly #file: SecretSettings<SingleSignOnSettings>;
 
@@ -59,13 +59,13 @@ export class SingleSignOnDesk {
 
   /** `null` disables single sign-on. An omitted secret keeps the stored one, if the provider is the same. */
   set(given: NewSingleSignOn | null): SingleSignOn {
-    this.#file.write(given === null ? undefined : this.#whole(given));
+    this.#file.write(given === null ? undefined : this.#withSecret(given));
     return this.show();
   }
 
   /** Checks that the issuer is an OpenID provider and accepts the credentials. Errors name the invalid field. */
   async test(given: NewSingleSignOn): Promise<{ sentence: string }> {
-    const client = this.#whole(given);
+    const client = this.#withSecret(given);
     const { token_endpoint, token_endpoint_auth_methods_supported: methods } = await this.#describe(client.issuer);
     const grant = new URLSearchParams({
       grant_type: "authorization_code",
@@ -102,7 +102,7 @@ export class SingleSignOnDesk {
     return metadata.data;
   }
 
-  #whole(given: NewSingleSignOn): SingleSignOnSettings {
+  #withSecret(given: NewSingleSignOn): SingleSignOnSettings {
     const before = this.#file.read();
     const kept = typeof before === "object" && before.issuer === given.issuer ? before.secret : undefined;
     const secret = given.secret ?? kept;

@@ -75,7 +75,7 @@ export class MoveRun {
     const { nodes, membership } = this.#parts;
     if (job.state !== "running") return;
     for (const move of this.#open) {
-      if (move.state === "stopping") this.#turnBack(move);
+      if (move.state === "stopping") this.#rollBack(move);
       // A lasting order would empty the journal again in a restored folder.
       else if (move.state === "starting") membership.orderRebuild(move.server, undefined);
     }
@@ -152,7 +152,7 @@ export class MoveRun {
     const obstacle = this.#obstacleTo(move, seen);
     if (obstacle === undefined || this.#safeAtMs === undefined) this.#safeAtMs = seen.nowMs;
     if (obstacle !== undefined) {
-      if (seen.nowMs - this.#safeAtMs > UNSAFE_MS) this.#turnBack(move);
+      if (seen.nowMs - this.#safeAtMs > UNSAFE_MS) this.#rollBack(move);
       return obstacle;
     }
     if (membership.find(move.server)?.ended === undefined) membership.end(move.server, "stopped");
@@ -161,7 +161,7 @@ export class MoveRun {
     return hasExited ? this.#relocate(move, seen) : `${move.server} is stopping on ${move.from}.`;
   }
 
-  #turnBack(move: StoredMove): void {
+  #rollBack(move: StoredMove): void {
     move.state = "pending";
     if (!move.wasStopped) this.#parts.membership.end(move.server, undefined);
     this.#parts.regulator.endDrain([move.server]);

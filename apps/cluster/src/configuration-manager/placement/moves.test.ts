@@ -8,7 +8,7 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { Actor } from "../api/actor.ts";
 import type { NodeView, ServerView } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
-import { CertificateDesk } from "../membership/certificates.ts";
+import { CertificateIssuer } from "../membership/certificates.ts";
 import { Membership } from "../membership/membership.ts";
 import { NodeRecords } from "../nodes/node-records.ts";
 import { MemoryFile } from "../storage/memory.ts";
@@ -68,7 +68,7 @@ class World {
     const nodes = new NodeRecords(cluster, memory, "node-1");
     const ignore = (): void => undefined;
     const links = { environment: { server: "configuration-manager-1" }, send: ignore, takeDirectory: ignore };
-    const certificates = new CertificateDesk(undefined as never, memory);
+    const certificates = new CertificateIssuer(undefined as never, memory);
     const membership = new Membership({ cluster, memory, certificates, signingKey, server: links, onPlaced: ignore });
     const primary = (): string => this.primary;
     const moves = new Moves(

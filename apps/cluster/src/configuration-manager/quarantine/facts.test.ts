@@ -183,16 +183,16 @@ describe("the regulator's events", () => {
     const screening = manager.database.store?.screening;
     const [requestId, signature] = [requestOf(1), `exact-${now}`];
     const learned = { kind: "signatureLearned", signature, requestId, operation: "transfer" } as const;
-    const standing = async () => (await screening?.signatures())?.map(({ id }) => id);
+    const standby = async () => (await screening?.signatures())?.map(({ id }) => id);
     intake.take([quarantined(1), numbered(2, learned)]);
     await throughIs(2);
-    expect(await standing()).toEqual([signature]);
+    expect(await standby()).toEqual([signature]);
     intake.take([numbered(3, { kind: "requestExonerated", requestId, clientId: "mallory" })]);
     await throughIs(3);
-    expect(await standing()).toEqual([]);
+    expect(await standby()).toEqual([]);
     intake.take([numbered(4, learned)]);
     await throughIs(4);
-    expect(await standing()).toEqual([signature]);
+    expect(await standby()).toEqual([signature]);
   });
 
   test("record a held request's deadline, restart its review if it fails after release, and expire it", async () => {

@@ -30,7 +30,7 @@ import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
 /** A sequence number that is still missing after this long was dropped by the regulator. */
-const GAP_PATIENCE_MS = 2_000;
+const GAP_TIMEOUT_MS = 2_000;
 const PAYLOAD_BYTES_MAX = 256 * 1024;
 const SETTING = "regulator.facts";
 const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
@@ -145,7 +145,7 @@ export class FactIntake {
 
   #isGapOld(): boolean {
     this.#gapSince ??= performance.now();
-    return performance.now() - this.#gapSince > GAP_PATIENCE_MS;
+    return performance.now() - this.#gapSince > GAP_TIMEOUT_MS;
   }
 
   async #acknowledge(): Promise<void> {

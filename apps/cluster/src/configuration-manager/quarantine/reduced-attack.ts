@@ -24,8 +24,8 @@ export function markGuiltyFields(
     if (last?.why === why) last.text += text;
     else segments.push({ text, why });
   };
-  const reasonsFor = (isMeant: (pointer: string) => boolean): string | null =>
-    guilty.flatMap(({ pointer, reason }) => (isMeant(pointer) ? [reason] : [])).join("; ") || null;
+  const reasonsFor = (isMatch: (pointer: string) => boolean): string | null =>
+    guilty.flatMap(({ pointer, reason }) => (isMatch(pointer) ? [reason] : [])).join("; ") || null;
 
   function write(name: string | undefined, value: unknown, at: string, indent: string, outer: string | null): void {
     const isMasked = name !== undefined && confidential.has(name);

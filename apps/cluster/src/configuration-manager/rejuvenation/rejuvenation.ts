@@ -16,8 +16,8 @@ import { inStep } from "../../runtime/in-step.ts";
 import { startedAtOf } from "../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
-import type { Seating } from "../degrees/member-admission.ts";
-import type { StandIns } from "../degrees/surge-servers.ts";
+import type { MemberAdmission } from "../degrees/member-admission.ts";
+import type { SurgeServers } from "../degrees/surge-servers.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
@@ -27,7 +27,7 @@ import { RestartGuard } from "./restart-guard.ts";
 import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
 import type { RenewalRound } from "./types.ts";
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** The polling interval while a process is being replaced, because the next ones wait for it. */
 const FOLLOW_MS = 200;
 const DRAIN_MS = 300;
@@ -43,9 +43,9 @@ export interface RejuvenationParts {
   readonly membership: Pick<Membership, "replace" | "find">;
   readonly registry: Pick<Registry, "server" | "servers">;
   readonly degrees: Pick<Degrees, "statusOf" | "isChanging"> & {
-    readonly standIns: Pick<StandIns, "has" | "begin" | "end">;
+    readonly surge: Pick<SurgeServers, "has" | "begin" | "end">;
   };
-  readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
+  readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
   readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isUnderWay">;
   /** Stores the fault tolerance timeline. */
   readonly memory: TimelineParts["memory"];
@@ -62,7 +62,7 @@ interface Renewal {
   /** The process to replace. */
   readonly incarnation: string;
   readonly since: number;
-  isTold: boolean;
+  isReported: boolean;
 }
 
 /** The rejuvenation schedule of one server. */
@@ -86,7 +86,7 @@ export class Rejuvenation {
   #renewal: Renewal | undefined;
   /** Why a due replacement is postponed. */
   #postponed: string | undefined;
-  #isLooking = false;
+  #isPolling = false;
 
   constructor(parts: RejuvenationParts) {
     this.#parts = parts;
@@ -96,8 +96,8 @@ export class Rejuvenation {
       toleratedBy: (component) => this.#toleratedBy(component),
     });
     this.#rest = inStep(
-      () => void this.#look(),
-      () => (this.#renewal ? FOLLOW_MS : LOOK_MS),
+      () => void this.#poll(),
+      () => (this.#renewal ? FOLLOW_MS : POLL_MS),
     );
   }
 
@@ -179,8 +179,8 @@ export class Rejuvenation {
   get #isUnderWay(): boolean {
     const { agents, degrees } = this.#parts;
     const isOfAgents = agents.names.some((name) => agents.isAsked(name) || agents.isUnderWay(name));
-    const hasStandIns = SERVER_COMPONENTS.some((component) => degrees.standIns.has(component));
-    return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasStandIns;
+    const hasSurgeServers = SERVER_COMPONENTS.some((component) => degrees.surge.has(component));
+    return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasSurgeServers;
   }
 
   /** A suspect server counts as present, because many report late on a busy machine. */
@@ -193,9 +193,9 @@ export class Rejuvenation {
     return { now: Math.min(byDesign, faultsToleratedNow + late), byDesign };
   }
 
-  async #look(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     try {
       if (this.#renewal) await this.#follow(this.#renewal);
       else await this.#startNext();
@@ -203,7 +203,7 @@ export class Rejuvenation {
       this.#postponed = error instanceof Error ? error.message : String(error);
       this.#parts.log.warn({ error: this.#postponed }, "rejuvenation postponed");
     } finally {
-      this.#isLooking = false;
+      this.#isPolling = false;
       this.noteTolerance();
     }
   }
@@ -258,7 +258,7 @@ export class Rejuvenation {
     const because = isAlone
       ? "temporary servers were turned off for this run"
       : refused && refused.until > Date.now() && refused.because;
-    const standIns = degrees.standIns.has(component) ? "there" : because ? { because } : "possible";
+    const standIns = degrees.surge.has(component) ? "there" : because ? { because } : "possible";
     return { now, byDesign, standIns };
   }
 
@@ -277,7 +277,7 @@ export class Rejuvenation {
     }
     this.#refused.delete(component);
     try {
-      await (kind === "standIn" ? degrees.standIns.begin(component) : degrees.standIns.end(component));
+      await (kind === "standIn" ? degrees.surge.begin(component) : degrees.surge.end(component));
     } catch (error) {
       if (!(error instanceof AdministrationError)) throw error;
       this.#refused.set(component, { because: error.message, until: Date.now() + REFUSED_MS });
@@ -286,7 +286,7 @@ export class Rejuvenation {
   }
 
   async #begin(server: ServerName): Promise<void> {
-    const { registry, membership, seating, log } = this.#parts;
+    const { registry, membership, admission, log } = this.#parts;
     const view = registry.server(server);
     if (!view) {
       this.#forget(server);
@@ -298,7 +298,7 @@ export class Rejuvenation {
       return;
     }
     // A server that is not yet a member makes the group weaker than it looks.
-    const waitsFor = await seating.waitsFor(component);
+    const waitsFor = await admission.waitsFor(component);
     if (waitsFor !== undefined) {
       this.#postponed = waitsFor;
       return;
@@ -306,15 +306,15 @@ export class Rejuvenation {
     if ((await this.#guard.checkNow({ name: server, component, node: view.node })) !== undefined) return;
     this.#forget(server);
     const { incarnation } = report;
-    this.#renewal = { server, component, incarnation, since: performance.now(), isTold: false };
+    this.#renewal = { server, component, incarnation, since: performance.now(), isReported: false };
     log.info({ server, startedAt: startedAtOf(incarnation) }, "replacing the server's process");
     const isDrained = component === "execution-server";
     if (isDrained) {
-      seating.release([server]);
+      admission.release([server]);
       await new Promise((resume) => setTimeout(resume, DRAIN_MS));
     }
     membership.replace(server);
-    if (isDrained) seating.endRelease([server]);
+    if (isDrained) admission.endRelease([server]);
   }
 
   #forget(server: ServerName): void {
@@ -323,16 +323,16 @@ export class Rejuvenation {
   }
 
   async #follow(renewal: Renewal): Promise<void> {
-    const { registry, seating, incidents } = this.#parts;
+    const { registry, admission, incidents } = this.#parts;
     const { server, component, incarnation, since } = renewal;
     const view = registry.server(server);
     const isNew = view?.state === "up" && view.report !== undefined && view.report.incarnation !== incarnation;
-    if (!view || (isNew && (await seating.waitsFor(component)) === undefined)) {
+    if (!view || (isNew && (await admission.waitsFor(component)) === undefined)) {
       this.#renewal = undefined;
       return;
     }
-    if (renewal.isTold || performance.now() - since < BACK_LIMIT_MS) return;
-    renewal.isTold = true;
+    if (renewal.isReported || performance.now() - since < BACK_LIMIT_MS) return;
+    renewal.isReported = true;
     await incidents.report({
       key: `rejuvenation ${server}`,
       kind: "rejuvenation",

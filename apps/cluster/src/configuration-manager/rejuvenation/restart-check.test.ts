@@ -111,9 +111,9 @@ test("scheduled rejuvenation leaves a blocked server running, goes on with the o
     },
     degrees: {
       statusOf: () => ({ faultsToleratedNow: 2, faultsToleratedByDesign: 2 }),
-      standIns: { has: () => false },
+      surge: { has: () => false },
     },
-    seating: { waitsFor: async () => undefined },
+    admission: { waitsFor: async () => undefined },
     agents: { names: [], due: [], step: () => false, isUnderWay: () => false, isAsked: () => false },
     memory: { value: {}, changed: () => undefined },
     log: { info: () => undefined, warn: () => undefined },

@@ -112,10 +112,10 @@ const failuresOf = (hops: readonly RequestHop[]) =>
 function evidenceOf({ hops, quarantined, attributions, incidents }: FaultSources): Evidence[] {
   const seen = hops.flatMap(evidenceOfHop);
   if (seen.length > 0) return seen;
-  const told = runsOf(attributions).map(({ kind, attempt, server, outcome, check, detail }) =>
+  const ofRuns = runsOf(attributions).map(({ kind, attempt, server, outcome, check, detail }) =>
     line(server, runWords({ kind, attempt, outcome, check, detail }), outcome === "passed" ? "good" : "bad"),
   );
-  if (told.length > 0) return told;
+  if (ofRuns.length > 0) return ofRuns;
   const noted = incidents.flatMap(({ subject, lines }) => lines.map((text) => line(subject, text, "warn")));
   if (!quarantined || quarantined.detail === "") return noted;
   return [line(quarantined.executionServer, quarantined.detail, quarantined.blamed ? "bad" : "warn"), ...noted];

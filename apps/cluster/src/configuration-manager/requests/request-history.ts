@@ -25,7 +25,7 @@ import type {
   RequestAttempt,
   RequestAttribution,
   RequestHistory,
-  RequestHopTold,
+  DescribedHop,
 } from "./types.ts";
 
 const PAGE_MAX = 500;
@@ -101,7 +101,14 @@ export class Requests {
       quarantine: recorded.quarantined ? recorded.quarantined.shown : null,
       verdict: verdictOf(log, entry, steps ?? []),
       trace: trace ?? null,
-      unknown: unknownOf({ found, steps, trace, silent: stored.silent, isDatabaseDown: recorded.isAway, keptFrom }),
+      unknown: unknownOf({
+        found,
+        steps,
+        trace,
+        silent: stored.silent,
+        isDatabaseDown: recorded.isUnavailable,
+        keptFrom,
+      }),
     };
   }
 
@@ -228,8 +235,8 @@ function hopsKnown(
   entry: Entry,
   receivedAt: string,
   { regulator, client }: { readonly regulator: string; readonly client: string },
-): RequestHopTold[] {
-  const hop = (at: string, event: string, detail: string): RequestHopTold => ({
+): DescribedHop[] {
+  const hop = (at: string, event: string, detail: string): DescribedHop => ({
     at,
     ms: null,
     server: regulator,
@@ -251,16 +258,16 @@ function hopsKnown(
 }
 
 /** Adds the masters' decisions and their slots to the hop at which each arrived, or as separate hops. */
-export function withSlots(hops: readonly RequestHopTold[], steps: readonly StoredRequestStep[]): RequestHopTold[] {
-  const told = hops.map((hop) => ({ ...hop }));
+export function withSlots(hops: readonly DescribedHop[], steps: readonly StoredRequestStep[]): DescribedHop[] {
+  const merged = hops.map((hop) => ({ ...hop }));
   for (const { slot, at, decisions } of steps)
     for (const decision of decisions) {
-      const arrival = told.find((hop) => hop.server === "state masters" && hop.event === decision.kind);
+      const arrival = merged.find((hop) => hop.server === "state masters" && hop.event === decision.kind);
       const testers = decision.kind === "verified" && decision.testers.length > 0 ? decision.testers : undefined;
       const detail = `in slot ${slot}${testers ? `; counted the tests of ${testers.join(", ")}` : ""}`;
       if (arrival) arrival.detail = `${arrival.detail}, ${detail}`;
       else
-        told.push({
+        merged.push({
           at: new Date(at).toISOString(),
           ms: null,
           server: "state masters",
@@ -271,7 +278,7 @@ export function withSlots(hops: readonly RequestHopTold[], steps: readonly Store
         });
     }
   // Hops timed by the same clock keep their order; the others are placed by timestamp.
-  return told.sort(
+  return merged.sort(
     (left, right) =>
       Date.parse(left.at) - Date.parse(right.at) || (left.ms === null || right.ms === null ? 0 : left.ms - right.ms),
   );

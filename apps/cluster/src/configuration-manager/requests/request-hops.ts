@@ -3,14 +3,14 @@
  * omitted here; request-history.ts reports what is unknown.
  */
 import { type AttributionRun, checkTitle, type RequestHop, type RequestTraceSeen, type Verdict } from "@redoubt/shared";
-import type { HopTone, RequestAnswer, RequestAttempt, RequestHopTold, RequestTest } from "./types.ts";
+import type { HopTone, RequestAnswer, RequestAttempt, DescribedHop, RequestTest } from "./types.ts";
 
 export interface HopNames {
   readonly regulator: string;
   readonly client: string;
 }
 
-interface Words {
+interface HopText {
   readonly server: string;
   readonly event: string;
   readonly detail: string;
@@ -35,16 +35,16 @@ const STATES: Readonly<Record<string, readonly [event: string, detail: string, t
   fetching: ["reply fetched", "already verified; the reply is fetched from the replicas", "plain"],
 };
 
-export function hopsOf(trace: RequestTraceSeen, names: HopNames): RequestHopTold[] {
+export function hopsOf(trace: RequestTraceSeen, names: HopNames): DescribedHop[] {
   return trace.hops.flatMap((hop) => {
-    const words = wordsOf(hop, names);
+    const words = hopTextOf(hop, names);
     if (words === undefined) return [];
     const { server, event, detail, attempt = null, tone = "plain" } = words;
     return [{ at: timeAt(trace, hop.ms), ms: hop.ms, server, event, detail, attempt, tone }];
   });
 }
 
-function wordsOf(hop: RequestHop, { regulator, client }: HopNames): Words | undefined {
+function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | undefined {
   switch (hop.kind) {
     case "restored":
       return {

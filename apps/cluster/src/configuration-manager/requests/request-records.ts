@@ -35,14 +35,14 @@ export interface Recorded {
   /** There are no records of this request. */
   readonly isEmpty: boolean;
   /** The database is unavailable. Data from the regulator and the masters is still shown. */
-  readonly isAway: boolean;
+  readonly isUnavailable: boolean;
 }
 
 const NOTHING = { quarantined: undefined, trace: undefined, attributions: [], incidents: [], isEmpty: true } as const;
 
 export async function recordsOf(database: ManagerDatabase, requestId: RequestId): Promise<Recorded> {
   const found = await database.answering((store) => read(store, requestId)).catch(() => undefined);
-  if (!found) return { ...NOTHING, isAway: true };
+  if (!found) return { ...NOTHING, isUnavailable: true };
   const { row, attributions, incidents } = found;
   const evidence = evidenceOf(row);
   return {
@@ -61,7 +61,7 @@ export async function recordsOf(database: ManagerDatabase, requestId: RequestId)
         lines: Array.isArray(timeline) ? timeline.flatMap((line) => text((line as Entry | null)?.text) ?? []) : [],
       })),
     isEmpty: !row && attributions.length === 0,
-    isAway: false,
+    isUnavailable: false,
   };
 }
 

@@ -55,10 +55,10 @@ export async function storedVersions(
   objects: readonly string[],
 ): Promise<{ readonly versions: RequestVersion[]; readonly silent: boolean }> {
   const asked = objects.slice(0, OBJECTS_ASKED_MAX);
-  const told = await Promise.all(asked.map((object) => askReplicas(state, object, verified)));
+  const answers = await Promise.all(asked.map((object) => askReplicas(state, object, verified)));
   const versions = new Map(verified.map((version) => [nameOf(version), { ...version }]));
   for (const [index, object] of asked.entries())
-    for (const { server, versions: held } of told[index] ?? [])
+    for (const { server, versions: held } of answers[index] ?? [])
       for (const { number, epoch, c1, status, requestId: of, executionServer } of held) {
         if (of !== requestId) continue;
         const name = nameOf({ object, number, epoch });
@@ -78,7 +78,7 @@ export async function storedVersions(
       }
   return {
     versions: [...versions.values()].sort(inOrder),
-    silent: asked.length > 0 && told.every((descriptions) => descriptions.length === 0),
+    silent: asked.length > 0 && answers.every((descriptions) => descriptions.length === 0),
   };
 }
 

@@ -11,7 +11,7 @@ import type { VersionStatus } from "../state-explorer/types.ts";
 export type HopTone = "plain" | "good" | "warn" | "bad";
 
 /** A readable description of one step of the request. */
-export interface RequestHopTold {
+export interface DescribedHop {
   /** ISO 8601 UTC, by the reporting server's clock. */
   at: string;
   /** Milliseconds since admission, by the regulator's clock; null if another server reported the hop. */
@@ -116,7 +116,7 @@ export interface RequestHistory {
   outcome: string;
   replyStatus: number | null;
   attempts: RequestAttempt[];
-  hops: RequestHopTold[];
+  hops: DescribedHop[];
   tests: RequestTest[];
   versions: RequestVersion[];
   /** Null when nothing failed. */

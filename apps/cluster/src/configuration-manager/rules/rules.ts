@@ -84,7 +84,7 @@ export class Rules {
 
   async list(): Promise<RuleList> {
     const counts = await this.#readCounts();
-    return this.#inTurn(async () => show(await this.#addCounts(await this.#load(), counts), counts));
+    return this.#serially(async () => show(await this.#addCounts(await this.#load(), counts), counts));
   }
 
   check(expression: string): ExpressionCheck {
@@ -199,7 +199,7 @@ export class Rules {
           if (error) reportError(expressionErrorText(error));
           return isMatch;
         },
-        onDone: (result) => this.#inTurn(() => this.#recordBacktest(predicateKey(predicate), result)),
+        onDone: (result) => this.#serially(() => this.#recordBacktest(predicateKey(predicate), result)),
       },
       actor.name,
     );
@@ -221,7 +221,7 @@ export class Rules {
   async #edit(author: Author, orderOf: (rows: readonly RuleRow[]) => RuleOrder) {
     // The regulator forgets the counts of a rule that is switched off.
     const countsBefore = await this.#readCounts();
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const before = await this.#addCounts(await this.#load(), countsBefore);
       const { edit, outcome } = planEdit(before, orderOf(before), this.#backtested, author);
       if (edit.history.length > 0) await this.#parts.database.answering((store) => store.rules.edit(edit));
@@ -272,7 +272,7 @@ export class Rules {
     return counted;
   }
 
-  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+  #serially<Value>(work: () => Promise<Value>): Promise<Value> {
     this.#queued++;
     const result = this.#queue.then(work).finally(() => this.#queued--);
     this.#queue = result.catch(() => undefined);

@@ -5,7 +5,7 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { Registry } from "../membership/registry.ts";
 import { type AgentMessageParts, takeAgentMessage } from "../agent-messages.ts";
 import { MemoryFile } from "../storage/memory.ts";
-import { CertificateDesk } from "../membership/certificates.ts";
+import { CertificateIssuer } from "../membership/certificates.ts";
 import { ProcessControl, type ProcessControlParts } from "./process-control.ts";
 
 const SERVER = "execution-server-1";
@@ -27,7 +27,7 @@ beforeEach(() => {
   const shared = {
     memory,
     registry,
-    certificates: new CertificateDesk(undefined as never, memory),
+    certificates: new CertificateIssuer(undefined as never, memory),
     server: { log: { info: ignore }, send: (_node: string, order: unknown) => orders.push(order) },
     membership: { nodeOf: () => "node-1", publishDirectory: ignore, bringUpToDate: ignore },
     regulator: { serverGone: ignore, configureSoon: ignore },

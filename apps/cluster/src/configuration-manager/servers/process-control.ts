@@ -8,7 +8,7 @@ import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Registry, ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { MemoryFile } from "../storage/memory.ts";
-import type { CertificateDesk } from "../membership/certificates.ts";
+import type { CertificateIssuer } from "../membership/certificates.ts";
 import type { Membership } from "../membership/membership.ts";
 
 const DISCARDED_MAX = 200;
@@ -20,7 +20,7 @@ export interface ProcessControlParts {
   readonly memory: MemoryFile;
   readonly membership: Membership;
   readonly registry: Registry;
-  readonly certificates: CertificateDesk;
+  readonly certificates: CertificateIssuer;
   readonly regulator: RegulatorLink;
 }
 

@@ -72,11 +72,11 @@ describe("pages of all versions", () => {
   });
 
   test("begin with pending versions, which never fill a page and exclude those decided meanwhile", () => {
-    const told = [
+    const reported = [
       { server: "state-replica-1", changes: [change(12, "pending"), change(94, "pending"), change(93, "pending")] },
       { server: "state-replica-2", changes: [change(94, "pending"), ...ended] },
     ];
-    const changes = mergeChanges(told);
+    const changes = mergeChanges(reported);
     const parts = { verified: verifiedFrom(undefined, 4), changes, before: undefined, byTime: true };
     const { rows } = pageOf({ ...parts, limit: 4, pendingMax: 2 });
     expect(rows.map(({ version }) => version.status)).toEqual(["pending", "pending", "verified", "verified"]);

@@ -3,7 +3,7 @@
  * reported by replicas. Within a slot, verified versions come before those that the slot aborted. Pure.
  */
 import type { ChangeDescription, ServerName, VersionCursor, VersionReference } from "@redoubt/shared";
-import type { FoundVersions, StoredVersionEntry, ToldChanges } from "../links/state-link.ts";
+import type { FoundVersions, StoredVersionEntry, ReportedChanges } from "../links/state-link.ts";
 import type { FoundVersion } from "./types.ts";
 
 /** A change and the replicas that report it. */
@@ -25,9 +25,9 @@ export function readPlace(place: string): PagePlace {
 }
 
 /** A change is no longer pending once any replica reports its outcome, even if others lag. */
-export function mergeChanges(told: readonly ToldChanges[]): KnownChange[] {
+export function mergeChanges(reported: readonly ReportedChanges[]): KnownChange[] {
   const known = new Map<string, KnownChange>();
-  for (const { server, changes } of told)
+  for (const { server, changes } of reported)
     for (const change of changes) {
       const before = known.get(change.digest);
       const toldBy = [...(before?.toldBy ?? []), server];

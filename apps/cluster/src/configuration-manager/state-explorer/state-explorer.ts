@@ -138,7 +138,7 @@ export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: str
     const of = (servers: readonly string[], state: PlacementGroup["members"][number]["state"]) =>
       servers.map((server) => ({ server, state, serverState: stateOf(server) }));
     const up = members.filter((server) => stateOf(server) === "up").length;
-    const isWhole = vacant === 0 && members.length >= replicationDegree(faultsTolerated);
+    const isFullyReplicated = vacant === 0 && members.length >= replicationDegree(faultsTolerated);
     return {
       clusters,
       count: clusters.reduce((sum, { from, to }) => sum + to - from + 1, 0),
@@ -156,7 +156,7 @@ export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: str
       ].sort((left, right) => left.server.localeCompare(right.server, "en", { numeric: true })),
       // t+1 copies must remain, so that at least one is honest.
       faultsToleratedNow: Math.max(0, Math.min(faultsTolerated, up - weakQuorum(faultsTolerated))),
-      fullyReplicatedAt: isWhole && openedAt !== null ? isoOf(openedAt) : null,
+      fullyReplicatedAt: isFullyReplicated && openedAt !== null ? isoOf(openedAt) : null,
     };
   });
 }

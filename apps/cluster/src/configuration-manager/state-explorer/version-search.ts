@@ -30,12 +30,12 @@ export class VersionSearch {
     const asOf = new Date().toISOString();
     const { status, limit } = filter;
     const before = filter.before === undefined ? undefined : readPlace(filter.before);
-    const [verified, told] = await Promise.all([
+    const [verified, reported] = await Promise.all([
       status === undefined || status === "verified" ? this.#findVerified(filter) : NO_VERSIONS,
       status === "verified" && !filter.reads ? [] : this.#parts.state.unverified(toChangeSearch(filter)),
     ]);
     if (verified === undefined) throw new AdministrationError("unavailable", NO_MASTER);
-    const changes = mergeChanges(told);
+    const changes = mergeChanges(reported);
     const page = pageOf({
       verified,
       before,
@@ -51,7 +51,7 @@ export class VersionSearch {
       ...(filter.reads ? { reads: await this.#findReads(filter, page, changes) } : {}),
       next: page.next && writePlace(page.next),
       keptFrom: toKeptFrom(verified.kept),
-      ...(told.length === 0 && status !== "verified" ? { unverifiedUnknown: true as const } : {}),
+      ...(reported.length === 0 && status !== "verified" ? { unverifiedUnknown: true as const } : {}),
     };
   }
 

@@ -18,7 +18,7 @@ import { AdministrationError } from "../api/actor.ts";
 import type { SharedMemory } from "./memory.ts";
 
 /** What the database needs from its host process. */
-export interface DatabaseSurroundings {
+export interface DatabaseDependencies {
   readonly layout: Pick<ServerProcess["layout"], "run" | "postgres">;
   readonly log: ServerProcess["log"];
 }
@@ -37,12 +37,12 @@ const RETRY_MAX_MS = 2_000;
 /** About nine seconds of retries. */
 const PERSISTENT_FAILURES = 10;
 /** How long an interactive call waits for a restarting database. */
-const ANSWER_PATIENCE_MS = 5_000;
+const ANSWER_TIMEOUT_MS = 5_000;
 /** How many event sources a new manager reads: more than can be in flight when a manager is killed. */
 const SOURCES_READ = 2_000;
 
 export class ManagerDatabase {
-  readonly #server: DatabaseSurroundings;
+  readonly #server: DatabaseDependencies;
   readonly #keeper: DatabaseKeeper;
   readonly #opened: Promise<ManagerStore>;
   #resolveOpened: (store: ManagerStore) => void = () => undefined;
@@ -54,7 +54,7 @@ export class ManagerDatabase {
   readonly #retrying = new Map<symbol, { readonly failures: number; readonly error: unknown }>();
   #closed = false;
 
-  constructor(server: DatabaseSurroundings, port: number, externalUrl: string | undefined) {
+  constructor(server: DatabaseDependencies, port: number, externalUrl: string | undefined) {
     this.#server = server;
     this.#opened = new Promise((resolve) => {
       this.#resolveOpened = resolve;
@@ -84,7 +84,7 @@ export class ManagerDatabase {
    * Warms up a backup manager by running the first queries of a takeover, so that the query engine has compiled them.
    * The primary still owns the database.
    */
-  async rehearse(url: string): Promise<void> {
+  async warmUp(url: string): Promise<void> {
     await readManagerOpening(url, SOURCES_READ);
     this.#rehearsed ??= { url, store: openManagerStore(url) };
     const { degrees, feed, settings, subscriptions } = this.#rehearsed.store;
@@ -150,7 +150,7 @@ export class ManagerDatabase {
 
   /** For interactive calls: retries briefly, then reports that the database is unavailable. */
   async answering<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
-    const deadline = performance.now() + ANSWER_PATIENCE_MS;
+    const deadline = performance.now() + ANSWER_TIMEOUT_MS;
     for (let pauseMs = RETRY_FIRST_MS; ; pauseMs *= 2) {
       const store = this.#store;
       if (store) {

@@ -20,13 +20,13 @@ const fact = (node: string): FeedFact => ({
 const nodeOf = (event: FeedEvent): string => (event.kind === "node.state" ? event.node : "");
 
 test("events are numbered without gaps and published in the order in which they were recorded", async () => {
-  const told: number[] = [];
-  const stop = manager.feed.subscribe(({ number }) => told.push(number));
+  const reported: number[] = [];
+  const stop = manager.feed.subscribe(({ number }) => reported.push(number));
   const recorded = await Promise.all(Array.from({ length: 20 }, (_, index) => manager.feed.record(fact(`n${index}`))));
   stop();
   const numbers = recorded.flat().map(({ number }) => number);
   expect(numbers).toEqual(numbers.map((_, index) => (numbers[0] as number) + index));
-  expect(told).toEqual(numbers);
+  expect(reported).toEqual(numbers);
   expect(recorded.flat().map(nodeOf)).toEqual(Array.from({ length: 20 }, (_, index) => `n${index}`));
 });
 
@@ -65,7 +65,7 @@ test("what a manager had recorded before it was killed is not recorded again by 
 
 test("a backup manager opens the records as its predecessor left them", async () => {
   const { next, url, feed } = manager;
-  await next.rehearse(url);
+  await next.warmUp(url);
   const [last] = await feed.record(fact("h"));
   next.start();
   expect((await next.opening).feed.latest).toBe(last?.number);

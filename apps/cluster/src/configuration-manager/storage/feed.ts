@@ -130,7 +130,7 @@ export class ManagerFeed implements EventFeed {
       } catch (error) {
         this.#log.error({ error: error instanceof Error ? error.message : error }, "events could not be recorded");
       }
-      this.#tell(events);
+      this.#publish(events);
       let from = 0;
       for (const waiting of batch) {
         waiting.recorded(events.slice(from, from + waiting.facts.length));
@@ -140,7 +140,7 @@ export class ManagerFeed implements EventFeed {
     this.#isWorking = false;
   }
 
-  #tell(events: readonly FeedEvent[]): void {
+  #publish(events: readonly FeedEvent[]): void {
     for (const event of events) {
       this.#latest = event.number;
       this.#remembered.push(event);

@@ -1,11 +1,11 @@
 import { createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { ManagerSeat, type SeatParts } from "./leader-lock.ts";
+import { LeaderLock, type LeaderLockParts } from "./leader-lock.ts";
 
-const seats: ManagerSeat[] = [];
+const locks: LeaderLock[] = [];
 
 afterEach(async () => {
-  await Promise.all(seats.splice(0).map((seat) => seat.leave()));
+  await Promise.all(locks.splice(0).map((lock) => lock.leave()));
 });
 
 async function freePort(): Promise<number> {
@@ -16,21 +16,21 @@ async function freePort(): Promise<number> {
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-function seatAt(port: number, parts: Partial<SeatParts> = {}): ManagerSeat {
-  const seat = new ManagerSeat({
+function lockAt(port: number, parts: Partial<LeaderLockParts> = {}): LeaderLock {
+  const lock = new LeaderLock({
     port,
     mayTake: () => true,
     silentMs: Number.POSITIVE_INFINITY,
     onSilent: () => undefined,
     ...parts,
   });
-  seats.push(seat);
-  return seat;
+  locks.push(lock);
+  return lock;
 }
 
 test("one manager at a time holds the lock, and the next gets it as soon as it is released", async () => {
   const port = await freePort();
-  const [first, second, third] = [seatAt(port), seatAt(port), seatAt(port)];
+  const [first, second, third] = [lockAt(port), lockAt(port), lockAt(port)];
   expect([await first.tryTake(), await second.tryTake()]).toEqual([true, false]);
   const taken: string[] = [];
   const turns = [second.take().then(() => taken.push("second")), third.take().then(() => taken.push("third"))];
@@ -44,27 +44,27 @@ test("one manager at a time holds the lock, and the next gets it as soon as it i
 
 test("nobody takes the lock during a cluster shutdown", async () => {
   let isEnding = true;
-  const seat = seatAt(await freePort(), { mayTake: () => !isEnding });
-  expect(await seat.tryTake()).toBe(false);
-  const turn = seat.take();
+  const lock = lockAt(await freePort(), { mayTake: () => !isEnding });
+  expect(await lock.tryTake()).toBe(false);
+  const turn = lock.take();
   isEnding = false;
   await turn;
-  expect(await seatAt(await freePort()).tryTake()).toBe(true);
+  expect(await lockAt(await freePort()).tryTake()).toBe(true);
 });
 
 test("a silent lock holder is reported, and one that sends heartbeats is not", async () => {
   const port = await freePort();
-  const living = seatAt(port);
+  const living = lockAt(port);
   await living.tryTake();
   const wronged: string[] = [];
-  const nextOfLiving = seatAt(port, { silentMs: 1_500, onSilent: () => wronged.push("who lives") }).take();
+  const nextOfLiving = lockAt(port, { silentMs: 1_500, onSilent: () => wronged.push("who lives") }).take();
   // The kernel accepts connections for a frozen process.
   const frozenPort = await freePort();
   const frozen = createServer((socket) => socket.on("error", () => undefined).resume());
   await new Promise<void>((resolve) => frozen.listen(frozenPort, "127.0.0.1", resolve));
   const connected = new Promise<Socket>((resolve) => frozen.once("connection", resolve));
   const turn = new Promise<void>((resolve) => {
-    const next = seatAt(frozenPort, {
+    const next = lockAt(frozenPort, {
       silentMs: 3_000,
       onSilent: () => {
         frozen.close();

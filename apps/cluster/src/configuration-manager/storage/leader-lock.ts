@@ -8,10 +8,10 @@ import { ObserverClock } from "@redoubt/protocol";
 
 const HOST = "127.0.0.1";
 const BEAT_MS = 500;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const TRY_AGAIN_MS = 50;
 
-export interface SeatParts {
+export interface LeaderLockParts {
   readonly port: number;
   /** False during a cluster shutdown, when no manager may take over. */
   readonly mayTake: () => boolean;
@@ -20,12 +20,12 @@ export interface SeatParts {
   readonly onSilent: () => void;
 }
 
-export class ManagerSeat {
-  readonly #parts: SeatParts;
+export class LeaderLock {
+  readonly #parts: LeaderLockParts;
   #server: Server | undefined;
   readonly #waiting = new Set<Socket>();
 
-  constructor(parts: SeatParts) {
+  constructor(parts: LeaderLockParts) {
     this.#parts = parts;
   }
 
@@ -70,7 +70,7 @@ export class ManagerSeat {
   /** Resolves when the connection to the lock holder closes or cannot be made. */
   #othersEnd(): Promise<void> {
     return new Promise((resolve) => {
-      const clock = new ObserverClock(LOOK_MS);
+      const clock = new ObserverClock(POLL_MS);
       let heardAtMs = clock.beat(performance.now());
       const socket = createConnection({ port: this.#parts.port, host: HOST });
       const timer = setInterval(() => {
@@ -78,7 +78,7 @@ export class ManagerSeat {
         if (now - heardAtMs < this.#parts.silentMs) return;
         heardAtMs = now;
         this.#parts.onSilent();
-      }, LOOK_MS);
+      }, POLL_MS);
       socket.on("data", () => {
         heardAtMs = clock.at(performance.now());
       });

@@ -44,9 +44,9 @@ export class TimedSetting<Entry extends { readonly until: string }> {
   }
 
   /** False if there is no such entry, or it has expired. */
-  async end(isMeant: (entry: Entry) => boolean, actor: Actor): Promise<boolean> {
+  async end(isMatch: (entry: Entry) => boolean, actor: Actor): Promise<boolean> {
     const entries = this.list();
-    const others = entries.filter((entry) => !isMeant(entry));
+    const others = entries.filter((entry) => !isMatch(entry));
     if (others.length === entries.length) return false;
     await this.#save(others, actor);
     return true;

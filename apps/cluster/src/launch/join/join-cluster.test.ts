@@ -11,7 +11,7 @@ import { createTestAuthority, type TestAuthority } from "../../adapters/testing/
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import type { AuditRecord } from "../../configuration-manager/api/actor.ts";
 import { Registry } from "../../configuration-manager/membership/registry.ts";
-import { CertificateDesk } from "../../configuration-manager/membership/certificates.ts";
+import { CertificateIssuer } from "../../configuration-manager/membership/certificates.ts";
 import { Membership } from "../../configuration-manager/membership/membership.ts";
 import { JOIN_CONNECTIONS_PER_ADDRESS_MAX } from "../../configuration-manager/nodes/join-listener.ts";
 import { Joining } from "../../configuration-manager/nodes/joining.ts";
@@ -70,7 +70,7 @@ async function startManager(data: string) {
   const environment = { data, node: "a", server: MANAGER, address: "127.0.0.1" } as ServerEnvironment;
   const quiet = { send: () => undefined, takeDirectory: () => undefined, isConnected: () => false };
   const server = { ...quiet, environment, layout, log, onStop: (stop: () => Promise<void>) => void stops.push(stop) };
-  const certificates = new CertificateDesk(authority.authority, memory);
+  const certificates = new CertificateIssuer(authority.authority, memory);
   const membership = new Membership({ cluster, memory, server, certificates, signingKey, onPlaced: () => undefined });
   const [nodes, registry] = [new NodeRecords(cluster, memory, "a"), new Registry(cluster, memory)];
   registry.close();
