@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Alerts } from "./alerts/alerts.ts";
 import { lostWithout } from "./degrees/node-loss.ts";
 import type { Manager } from "./manager.ts";
-import { secretOf } from "./storage/secret-file.ts";
+import { secretOf } from "./storage/secret-settings.ts";
 
 export function alertsOf(manager: Manager): Alerts {
   const { cluster, database, membership, registry, feed, incidents, degrees } = manager;

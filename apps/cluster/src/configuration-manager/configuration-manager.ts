@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { openCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import type { CertificateAuthority } from "../adapters/certificates/index.ts";
 import { openKubernetesApi } from "../adapters/kubernetes/index.ts";
@@ -187,7 +187,7 @@ async function warmUp(
     } catch {
       // The primary reports database problems.
     }
-    await setTimeout(WARM_UP_RETRY_MS, undefined, { signal }).catch(() => undefined);
+    await pause(WARM_UP_RETRY_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 

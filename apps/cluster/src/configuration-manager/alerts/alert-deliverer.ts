@@ -3,6 +3,7 @@ import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 import type { Logger } from "pino";
 import type { WebhookOutcome } from "../../adapters/webhook/index.ts";
+import { withTimeout } from "../../runtime/async/promises.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { AlertSenders } from "./alert-senders.ts";
@@ -95,12 +96,7 @@ export class AlertDeliverer {
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
-    let timeout: NodeJS.Timeout | undefined;
-    const limit = new Promise<void>((resolve) => {
-      timeout = setTimeout(resolve, END_MS);
-    });
-    await Promise.race([Promise.all(this.#sending.values()), limit]);
-    clearTimeout(timeout);
+    await withTimeout(Promise.all(this.#sending.values()), END_MS, []);
     clearInterval(this.#keeping);
     for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
   }

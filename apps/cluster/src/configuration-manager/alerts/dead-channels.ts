@@ -4,8 +4,9 @@
  */
 import type { AlertSubscription } from "@redoubt/database";
 import { shownAddress } from "../../adapters/webhook/index.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
+import { serialQueue } from "../../runtime/async/promises.ts";
 import type { Incidents } from "../incidents/incidents.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
 
 const KIND = "alerts-undelivered";
 const REPLY_MAX = 120;
@@ -14,7 +15,8 @@ const keyOf = (subscriptionId: string): string => `${KIND}:${subscriptionId}`;
 export class DeadChannels {
   readonly #database: ManagerDatabase;
   readonly #incidents: Pick<Incidents, "report" | "close">;
-  #tail: Promise<unknown> = Promise.resolve();
+  /** So that a removal closes the incident of a failure that is still being recorded. */
+  readonly #inOrder = serialQueue();
 
   constructor(database: ManagerDatabase, incidents: Pick<Incidents, "report" | "close">) {
     this.#database = database;
@@ -58,12 +60,5 @@ export class DeadChannels {
 
   removed(subscriptionId: string): Promise<void> {
     return this.#inOrder(() => this.#incidents.close(keyOf(subscriptionId), "the subscription was removed"));
-  }
-
-  /** So that a removal closes the incident of a failure that is still being recorded. */
-  #inOrder(work: () => Promise<void>): Promise<void> {
-    const done = this.#tail.then(work);
-    this.#tail = done.catch(() => undefined);
-    return done;
   }
 }

@@ -6,6 +6,7 @@ import { createServer, type IncomingMessage, type RequestListener, type ServerRe
 import type { AddressInfo } from "node:net";
 import { type AnyTRPCRouter, TRPCError } from "@trpc/server";
 import { createHTTPHandler } from "@trpc/server/adapters/standalone";
+import { withTimeout } from "../../runtime/async/promises.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "./actor.ts";
 import {
   type ApiTokenDirectory,
@@ -125,18 +126,12 @@ function watchOpening(opened: Promise<void>) {
     isOver = true;
   });
   // The code that loads the records reports the failure.
-  over.catch(() => undefined);
+  const settled = over.catch(() => undefined);
   return {
     isOver: () => isOver,
     /** False if loading does not finish within the timeout. */
     async soon(): Promise<boolean> {
-      if (isOver) return true;
-      let timer: NodeJS.Timeout | undefined;
-      const limit = new Promise<void>((resolve) => {
-        timer = setTimeout(resolve, openingTimeoutMs);
-      });
-      await Promise.race([over.catch(() => undefined), limit]);
-      clearTimeout(timer);
+      if (!isOver) await withTimeout(settled, openingTimeoutMs, undefined);
       return isOver;
     },
   };

@@ -7,6 +7,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { compareContracts } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import { z } from "zod";
@@ -27,7 +28,7 @@ import {
   describeRollback,
   otherBundles,
 } from "./describe.ts";
-import { loadedBy, pause, untilLoaded } from "./loading.ts";
+import { loadedBy, POLL_MS, untilLoaded } from "./loading.ts";
 import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, RollbackOffer } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
 
@@ -348,7 +349,7 @@ export class ApplicationVersions {
           "The change is recorded. The traffic regulator has not confirmed it yet, and will apply it when it is back.";
         throw new AdministrationError("unavailable", text);
       }
-      await pause();
+      await pause(POLL_MS);
     }
   }
 

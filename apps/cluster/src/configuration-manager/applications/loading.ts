@@ -1,10 +1,11 @@
 /** Finds out which servers have loaded an application version. */
+import { setTimeout as pause } from "node:timers/promises";
 import type { ServerName } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
 
-const POLL_MS = 50;
+export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
 
 const SERVING: ReadonlySet<string> = new Set([
@@ -18,8 +19,6 @@ interface LoadingParts {
   readonly membership: Pick<Membership, "version">;
   readonly registry: Pick<Registry, "node" | "nodes" | "servers">;
 }
-
-export const pause = (): Promise<void> => new Promise((resume) => setTimeout(resume, POLL_MS));
 
 /** Splits the running servers that need the version by whether they have it. Others load it from disk at start. */
 export function loadedBy(
@@ -53,6 +52,6 @@ export async function untilLoaded(parts: LoadingParts, hash: string): Promise<vo
       const names = [...loadedBy(parts, hash).missing, ...behind().map(({ name }) => name)].join(", ");
       throw new AdministrationError("unavailable", `Nothing was changed: the version could not be loaded on ${names}.`);
     }
-    await pause();
+    await pause(POLL_MS);
   }
 }

@@ -4,8 +4,9 @@
  * controls this one.
  */
 import { createHmac } from "node:crypto";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { openEvidenceSigner, openEvidenceVerifier } from "../../adapters/certificates/index.ts";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { type SignedAuditHead, signedHeadSchema } from "./types.ts";
 
 export interface AuditHeadParts {
@@ -30,8 +31,7 @@ export class AuditHead {
     const { file, cluster, privateKey } = this.#parts;
     const head = { cluster, entry, hash, at: at.toISOString() };
     const signature = openEvidenceSigner(privateKey)(textOf(head)).toString("hex");
-    writeFileSync(`${file}.tmp`, `${JSON.stringify({ ...head, signature })}\n`, { flush: true });
-    renameSync(`${file}.tmp`, file);
+    replaceFile(file, `${JSON.stringify({ ...head, signature })}\n`);
   }
 
   /** Undefined if there is no head yet; `forged` if the file was not written by {@link sign}. */

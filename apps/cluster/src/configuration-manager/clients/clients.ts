@@ -3,16 +3,17 @@
  * hash before the key is shown.
  */
 import { createHash, randomBytes } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
 import type { Digest } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { z } from "zod";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Blocks } from "../blocks/blocks.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
-import { replaceDefaultKey } from "./default-key-file.ts";
 import type { ClientAccount } from "./types.ts";
 
 /** The longest delay that a Node.js timer supports. */
@@ -150,4 +151,10 @@ export class Clients {
     const nextEnd = Math.min(TIMER_MAX_MS, ...former.map(({ until }) => until - now));
     this.#timer = setTimeout(() => void this.#change().catch(() => undefined), nextEnd).unref();
   }
+}
+
+/** `redoubt up` prints the default client's key from a file. Replaces it only if it is the one that was rotated. */
+function replaceDefaultKey(file: string, isRotated: (key: string) => boolean, key: string): void {
+  if (!existsSync(file) || !isRotated(readFileSync(file, "utf8").trim())) return;
+  replaceFile(file, `${key}\n`, { mode: 0o600 });
 }

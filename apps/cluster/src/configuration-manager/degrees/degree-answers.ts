@@ -5,7 +5,6 @@ import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { serversMax } from "../../runtime/ports.ts";
 import { AdministrationError } from "../api/actor.ts";
-import { componentTitle } from "./component-title.ts";
 import type { DegreePlan } from "./types.ts";
 
 const COUNT_MAX = 16;
@@ -65,3 +64,15 @@ export function checkTarget(component: ServerComponent, target: number): void {
       "target",
     );
 }
+
+/** Plural names of the components, for the audit log and for messages. */
+const TITLES: Readonly<Record<FeedComponent, string>> = {
+  "traffic-regulator": "Traffic regulators",
+  "execution-server": "Execution servers",
+  "acceptance-test-server": "Acceptance test servers",
+  "state-replica": "Replicas",
+  "state-master": "Masters",
+  "configuration-manager": "Configuration managers",
+};
+
+export const componentTitle = (component: FeedComponent): string => TITLES[component];

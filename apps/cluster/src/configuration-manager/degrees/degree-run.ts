@@ -3,6 +3,7 @@
  * number of servers are running and count towards the degree. Progress reflects the observed state, never the desired
  * state.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import type { DegreePlan as PlanRow } from "@redoubt/database";
 import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
@@ -165,8 +166,6 @@ export class DegreeRun {
     });
   }
 }
-
-const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms));
 
 const stateOf = (state: string): DegreeChangeState =>
   state === "running" || state === "done" || state === "stopped" ? state : "failed";

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { componentInput, identifierInput } from "../api/inputs.ts";
 import { change, read } from "../api/trpc.ts";
-import { componentTitle } from "./component-title.ts";
 import type { DegreeAdvice } from "./degree-advice.ts";
+import { componentTitle } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
 
 const planInput = z.object({

@@ -7,6 +7,7 @@ import { fork } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import type { ServerComponent } from "@redoubt/protocol";
 import { type ServerName, trimOldest } from "@redoubt/shared";
 import type { Logger } from "pino";
@@ -112,7 +113,7 @@ export class DrillRuns {
       // The messages are reread from the beginning.
       if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [] });
       for (const message of progress.messages) this.#handle(drillId, message);
-      if (isAlive) await new Promise((next) => setTimeout(next, FOLLOW_MS));
+      if (isAlive) await pause(FOLLOW_MS);
     }
     this.#finish(drillId, { state: "failed", error: "the configuration manager was replaced while it ran" });
     await this.#cleanUp(running);

@@ -2,7 +2,7 @@
  * A manager's lease in a cluster of several hosts (ADR 0040). The holder counts from the moment it sent its last
  * successful renewal, and stops a second early. It has therefore stopped before the database lets another manager start.
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { LeaseStore } from "@redoubt/database";
 
 interface LeaseTimes {
@@ -53,7 +53,7 @@ export class ManagerLease {
   async acquire(onWaiting: (holder: string | undefined, error?: unknown) => Promise<void>): Promise<number> {
     const { store, server, node, reachesMajority } = this.#parts;
     const { lastsMs, pollMs, preferenceMs: delayMs, renewMs } = TIMES;
-    for (; ; await sleep(pollMs)) {
+    for (; ; await pause(pollMs)) {
       const sentAt = performance.now();
       try {
         const result = await store.claim({ server, node, lastsMs, delayMs, reachesMajority: reachesMajority() });

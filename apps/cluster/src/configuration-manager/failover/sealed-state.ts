@@ -3,7 +3,7 @@
  * and authenticated with a key derived from the authority's: the database's administrators can neither read nor forge it.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { LeaseStore } from "@redoubt/database";
 
 const CIPHER = "aes-256-gcm";
@@ -87,7 +87,7 @@ export class StateWriter {
       } catch (error) {
         if (performance.now() - progressAt > SAVE_TIMEOUT_MS)
           return onFailure(`the manager's state cannot be saved (${error instanceof Error ? error.message : error})`);
-        await sleep(RETRY_MS);
+        await pause(RETRY_MS);
         continue;
       }
       progressAt = performance.now();

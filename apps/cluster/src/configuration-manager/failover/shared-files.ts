@@ -3,8 +3,9 @@
  * schedule and the console's address. The active manager saves them in the database, and backups copy them from there.
  */
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 
 /** Relative to the data folder. Secrets that never change reach a host through its agent. */
 const PATHS: readonly string[] = [
@@ -57,7 +58,5 @@ function replace(file: string, text: string | undefined): void {
     rmSync(file);
     return;
   }
-  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  writeFileSync(`${file}.tmp`, text, { mode: 0o600, flush: true });
-  renameSync(`${file}.tmp`, file);
+  replaceFile(file, text, { mode: 0o600, folderMode: 0o700 });
 }

@@ -3,7 +3,7 @@
  * host's administration port and keeps the shared files current. Once it has the lease, everything that it writes or
  * sends carries the lease's epoch. It exits when it loses the lease, and its agent restarts it as a backup.
  */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -109,7 +109,7 @@ export class Candidate {
   }
 
   async #prepareDatabase(): Promise<void> {
-    for (; ; await sleep(RETRY_MS)) {
+    for (; ; await pause(RETRY_MS)) {
       try {
         await migrateDeploy(this.#parts.url, migrationsDirectory("manager"));
         await this.#store.install();

@@ -4,6 +4,7 @@
  */
 import type { TrafficSample } from "@redoubt/database";
 import { LATENCY_BINS, latencyQuantile } from "@redoubt/protocol";
+import { serialQueue } from "../../runtime/async/promises.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { Increase } from "./counter-increases.ts";
 import { type TrafficHistoryView, type TrafficRange, trafficRanges, type TrafficSummary } from "./traffic-types.ts";
@@ -19,7 +20,7 @@ export class TrafficHistory {
   #unsaved: TrafficSample[] = [];
   #savedAt: number | undefined;
   /** Saves and queries run one at a time, so that a query sees each sample exactly once. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #inOrder = serialQueue();
 
   constructor(database: Pick<ManagerDatabase, "store" | "answering">) {
     this.#database = database;
@@ -83,12 +84,6 @@ export class TrafficHistory {
         };
       }),
     );
-  }
-
-  #inOrder<Value>(work: () => Promise<Value>): Promise<Value> {
-    const result = this.#queue.then(work);
-    this.#queue = result.catch(() => undefined);
-    return result;
   }
 
   #sampleAt(now: number): TrafficSample {

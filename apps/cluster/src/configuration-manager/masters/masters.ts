@@ -2,6 +2,7 @@
  * Compares the masters and their databases, and shows the replicas' scrub progress. Built from health reports and
  * queries.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import { majority } from "@redoubt/protocol";
 import { type MasterDigestAnswer, METADATA_TIMEOUT_MS, type StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
@@ -52,7 +53,7 @@ export class Masters {
         new Set(reachable.map(({ appliedSlot, comparedAfter }) => `${appliedSlot} ${comparedAfter}`)).size === 1;
       from = Math.max(from, ...reachable.map(({ comparedAfter }) => comparedAfter));
       if (isLevel || Date.now() > deadline) return toComparison(found, isLevel);
-      await new Promise((resume) => setTimeout(resume, Math.min(COMPARE_PAUSE_MS, METADATA_TIMEOUT_MS)));
+      await pause(Math.min(COMPARE_PAUSE_MS, METADATA_TIMEOUT_MS));
     }
   }
 }

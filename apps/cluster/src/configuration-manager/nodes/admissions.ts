@@ -1,8 +1,9 @@
 /** Decides which node a request on the join port comes from, and records new nodes. Each decision is audited first. */
-import { type NodeRecord, nodeNameProblem, shortRoles } from "@redoubt/shared";
+import { nodeNameProblem, type NodeRecord, shortRoles } from "@redoubt/shared";
 import { LINK_PROTOCOL } from "../../adapters/link/index.ts";
 import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { INVITATION, JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
+import { serialQueue } from "../../runtime/async/promises.ts";
 import { AdministrationError, type AuditCompletion, type AuditRecord } from "../api/actor.ts";
 import type { Invitations } from "./invitations.ts";
 import type { NodeRecords } from "./node-records.ts";
@@ -44,7 +45,7 @@ export class Admissions {
   readonly #parts: AdmissionParts;
   readonly #admitters = new Map<string, Admitter>();
   /** Changes are made one at a time, so that nothing checked before an audit entry is changed by another join. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #serially = serialQueue();
   /** The refusal of an invitation is audited once, so that its bearer cannot fill the log. */
   readonly #refused = new WeakSet<object>();
 
@@ -74,12 +75,6 @@ export class Admissions {
       if (now) return this.#admit(() => ({ ...now, address, by: "its node key" }), request, from);
       return this.#admitInvited(credential?.secret ?? "", request, from);
     });
-  }
-
-  #serially<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#queue.then(work);
-    this.#queue = result.catch(() => undefined);
-    return result;
   }
 
   /** Throws if the key is that of a removed node. */

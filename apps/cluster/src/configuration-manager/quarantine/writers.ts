@@ -1,6 +1,7 @@
 /** Finds out who wrote stored versions, for the incident about an operation that fails on them. */
 import type { WrittenVersion } from "@redoubt/protocol";
 import type { Diagnosis, RequestId } from "@redoubt/shared";
+import { withTimeout } from "../../runtime/async/promises.ts";
 import type { StateLink } from "../links/state-link.ts";
 
 /** How far back from an object's newest version to search. */
@@ -13,13 +14,8 @@ type State = Pick<StateLink, "objectVersions" | "verifiedChanges">;
 /** Never rejects: what the masters and replicas cannot say in time is null. */
 export async function writersOf(state: State, objects: Diagnosis["objects"]): Promise<WrittenVersion[]> {
   const unknown = objects.map((each) => ({ ...each, requestId: null, writer: null }));
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<WrittenVersion[]>((resolve) => {
-    timer = setTimeout(() => resolve(unknown), TIMEOUT_MS);
-  });
-  const found = await Promise.race([lookUp(state, objects).catch(() => unknown), late]);
-  clearTimeout(timer);
-  return found;
+  const found = lookUp(state, objects).catch(() => unknown);
+  return withTimeout(found, TIMEOUT_MS, unknown);
 }
 
 async function lookUp(state: State, objects: Diagnosis["objects"]): Promise<WrittenVersion[]> {

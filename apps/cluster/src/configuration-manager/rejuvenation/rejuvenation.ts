@@ -3,6 +3,7 @@
  * `nextRenewal` chooses the next step. This file releases a server, replaces it, and waits until it is running and
  * counts towards the degree again.
  */
+import { setTimeout as pause } from "node:timers/promises";
 import {
   type Leeway,
   nextRenewal,
@@ -311,7 +312,7 @@ export class Rejuvenation {
     const isDrained = component === "execution-server";
     if (isDrained) {
       admission.release([server]);
-      await new Promise((resume) => setTimeout(resume, DRAIN_MS));
+      await pause(DRAIN_MS);
     }
     membership.replace(server);
     if (isDrained) admission.endRelease([server]);

@@ -1,5 +1,6 @@
 /** Connects to each of the cluster's databases regularly, and reports those that refuse, hang or accept no writes. */
 import { connectClient } from "@redoubt/database";
+import { withTimeout } from "../../runtime/async/promises.ts";
 import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
 import type { DatabaseStatus } from "./types.ts";
 
@@ -54,14 +55,10 @@ async function query(url: string | undefined): Promise<string | null> {
 
 /** What is wrong with the database; null if nothing is. */
 export async function probeDatabase(url: () => string | undefined): Promise<string | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<string>((resolve) => {
-    timer = setTimeout(resolve, TIMEOUT_MS, `no answer within ${TIMEOUT_MS / 1_000} s`).unref();
-  });
   const answer = (async () => query(url()))().catch(
     (error: unknown) => messageOf(error).slice(0, 200) || "no connection",
   );
-  return Promise.race([answer, timeout]).finally(() => clearTimeout(timer));
+  return withTimeout(answer, TIMEOUT_MS, `no answer within ${TIMEOUT_MS / 1_000} s`);
 }
 
 export class Databases implements ResourceCheck {

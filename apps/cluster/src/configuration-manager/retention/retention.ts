@@ -5,6 +5,7 @@ import { messageOf } from "../../archive/file-errors.ts";
 import { archiveSegments, checkArchiveFolder } from "../../node-agent/requests/archive-segments.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
+import { serialQueue } from "../../runtime/async/promises.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Effects } from "../effects/effects.ts";
@@ -45,7 +46,7 @@ export class Retention {
   #archiveProblems = new Map<string, string | null>();
   #policy: RetentionPolicy = RETENTION_OFF;
   #samples: DiskSamples = new Map();
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #serially = serialQueue();
 
   constructor(parts: RetentionParts) {
     this.#parts = parts;
@@ -68,7 +69,7 @@ export class Retention {
 
   /** Changes are applied one after the other, because each may leave out fields. */
   change(change: PolicyChange, actor: Actor): Promise<RetentionOverview> {
-    const changed = this.#lastChange.then(async () => {
+    return this.#serially(async () => {
       const policy = changedPolicy(this.#policy, change, actor, this.#windowMs);
       if (typeof change.archiveFolder === "string") await this.#checkFolder(change.archiveFolder);
       await this.#parts.database.answering((store) => store.settings.set(SETTING, policy, actor.name, new Date()));
@@ -78,8 +79,6 @@ export class Retention {
       await this.mover.step(() => this.#policy);
       return this.show();
     });
-    this.#lastChange = changed.catch(() => undefined);
-    return changed;
   }
 
   async #checkFolder(folder: string): Promise<void> {

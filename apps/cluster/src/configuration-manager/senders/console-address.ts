@@ -4,10 +4,14 @@
  * whatever the response.
  */
 import { randomUUID } from "node:crypto";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { remoteUrl } from "../../runtime/configuration/remote-file.ts";
+import { portsOf } from "../../runtime/ports.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Actor } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ConsoleReach } from "./types.ts";
@@ -108,18 +112,32 @@ export class ConsoleAddress {
 
   #name(origin: string | null): void {
     this.#named = origin ?? this.#parts.remoteUrl ?? null;
-    publish(this.#parts.file, this.#named ?? "");
+    replaceFile(this.#parts.file, this.#named ?? "", { folderMode: 0o777 });
   }
 
   #trust(proxies: string[]): void {
     const { file, clientProxies = [] } = this.#parts;
     this.#proxies = proxies;
-    publish(join(dirname(file), "console-proxies"), [...clientProxies, ...proxies].join("\n"));
+    replaceFile(join(dirname(file), "console-proxies"), [...clientProxies, ...proxies].join("\n"), {
+      folderMode: 0o777,
+    });
   }
 }
 
-function publish(file: string, text: string): void {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(`${file}.tmp`, text, { flush: true });
-  renameSync(`${file}.tmp`, file);
+interface ClusterParts {
+  readonly cluster: ClusterFile;
+  readonly server: Pick<ServerProcess, "layout">;
+  readonly database: ManagerDatabase;
+}
+
+/** Until an administrator sets its public address, the console is reached at its local or remote port. */
+export function consoleAddressOf({ cluster, server, database }: ClusterParts): ConsoleAddress {
+  const ports = portsOf(cluster.portBase);
+  return new ConsoleAddress({
+    database,
+    localUrl: `http://127.0.0.1:${ports.console}`,
+    remoteUrl: cluster.remote && remoteUrl(cluster.remote, ports.remoteAdministration),
+    file: server.layout.consoleUrl,
+    clientProxies: cluster.door?.trustedProxies ?? [],
+  });
 }

@@ -21,6 +21,7 @@ import {
 import { z } from "zod";
 import { type InputForms, inputFormsOf } from "../../applications/input-forms.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { serialQueue } from "../../runtime/async/promises.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { type Actor, AdministrationError, UnconfirmedOrder } from "../api/actor.ts";
 import { isAllowed } from "../api/permissions.ts";
@@ -66,7 +67,7 @@ export class Signatures {
   #pauses: readonly Pause[] = [];
   #isStrict = false;
   /** Changes of the switches run in turn, so that the last one stored is the one in force. */
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #serially = serialQueue();
 
   constructor(parts: SignaturesParts) {
     this.#parts = parts;
@@ -121,9 +122,7 @@ export class Signatures {
 
   /** Resolves with the switches that the regulator acts on afterwards, if it answers. */
   async #change(save: () => Promise<void>): Promise<DefenceSwitches | undefined> {
-    const saved = this.#saving.then(save);
-    this.#saving = saved.catch(() => undefined);
-    await saved;
+    await this.#serially(save);
     return (await this.#tryToAsk({ kind: "screened", requestIds: [] }))?.switches;
   }
 

@@ -2,6 +2,7 @@
  * The manager's own Postgres: starts or adopts it, keeps it running, migrates it and opens it. It may be down at any
  * time. Background work waits for it (`persistently`); interactive calls report that it is unavailable (`answering`).
  */
+import { setTimeout as pause } from "node:timers/promises";
 import {
   isTransient,
   type ManagerOpening,
@@ -203,5 +204,3 @@ export class ManagerDatabase {
     return true;
   }
 }
-
-const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms));

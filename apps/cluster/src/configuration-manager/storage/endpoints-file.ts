@@ -1,6 +1,6 @@
 /** DATA/run/endpoints.json: the managers' addresses. The console and the CLI read it for every request. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 
 export interface AdministrationEndpoint {
   readonly server: string;
@@ -9,9 +9,7 @@ export interface AdministrationEndpoint {
 }
 
 export function writeEndpoints(file: string, administration: readonly AdministrationEndpoint[]): void {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(`${file}.${process.pid}.tmp`, `${JSON.stringify({ administration })}\n`, { flush: true });
-  renameSync(`${file}.${process.pid}.tmp`, file);
+  replaceFile(file, `${JSON.stringify({ administration })}\n`, { folderMode: 0o777, isShared: true });
 }
 
 /** The current or most recent primary manager. */

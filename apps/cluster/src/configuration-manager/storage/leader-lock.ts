@@ -4,6 +4,7 @@
  * one is killed first.
  */
 import { createConnection, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as pause } from "node:timers/promises";
 import { ObserverClock } from "@redoubt/protocol";
 
 const HOST = "127.0.0.1";
@@ -90,5 +91,3 @@ export class LeaderLock {
     });
   }
 }
-
-const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms));

@@ -6,11 +6,12 @@
  * Managers that use a lease keep it in their database instead (ADR 0040). The file is then a copy, for backups and for
  * `redoubt up`.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from "@redoubt/shared";
 import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { convictionBookSchema } from "./conviction-records.ts";
 import { drillLeftSchema } from "./drill-record.ts";
 import { moveJobSchema } from "./stored-moves.ts";
@@ -195,11 +196,7 @@ export class MemoryFile {
     this.#timer = undefined;
     this.#shared?.writer.save(JSON.stringify(this.value));
     const text = JSON.stringify(this.#shared ? { ...this.value, isCopy: true } : this.value);
-    const isWritten = tryWrite(() => {
-      mkdirSync(dirname(this.#file), { recursive: true });
-      writeFileSync(`${this.#file}.tmp`, text, { mode: 0o600, flush: true });
-      renameSync(`${this.#file}.tmp`, this.#file);
-    });
+    const isWritten = tryWrite(() => replaceFile(this.#file, text, { mode: 0o600, folderMode: 0o777 }));
     if (!isWritten) this.#timer = setTimeout(() => this.write(), WRITE_RETRY_MS).unref();
     return isWritten;
   }

@@ -2,8 +2,10 @@
  * Settings that contain a password. Each is a separate file among the secrets, readable only by its owner, and may be
  * edited by hand.
  */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { z } from "zod";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 
 export class SecretSettings<Settings> {
   readonly #file: string;
@@ -35,7 +37,12 @@ export class SecretSettings<Settings> {
       rmSync(this.#file, { force: true });
       return;
     }
-    writeFileSync(`${this.#file}.tmp`, `${JSON.stringify(settings, undefined, 2)}\n`, { mode: 0o600, flush: true });
-    renameSync(`${this.#file}.tmp`, this.#file);
+    replaceFile(this.#file, `${JSON.stringify(settings, undefined, 2)}\n`, { mode: 0o600 });
   }
+}
+
+/** Reads a cluster secret from its file, generating it on first use. */
+export function secretOf(file: string): string {
+  if (!existsSync(file)) writeFileSync(file, randomBytes(32).toString("base64url"), { mode: 0o600, flush: true });
+  return readFileSync(file, "utf8").trim();
 }
