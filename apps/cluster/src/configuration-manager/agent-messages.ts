@@ -1,26 +1,21 @@
 /** Routes the control messages of node agents to the manager's parts. */
 import type { ControlMessage, HealthReportMessage } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";
-import type { HealthHistory } from "./health/health-history.ts";
-import type { Registry } from "./membership/registry.ts";
-import type { RegulatorLink } from "./links/regulator-link.ts";
-import type { CertificateIssuer } from "./membership/certificates.ts";
-import type { Membership } from "./membership/membership.ts";
-import type { ProcessControl } from "./servers/process-control.ts";
 import type { Detectors } from "./detectors/detectors.ts";
+import type { HealthHistory } from "./health/health-history.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { CertificateIssuer } from "./membership/certificates.ts";
 import { invalidField } from "./nodes/agent-reports.ts";
 import type { Agents } from "./nodes/agents.ts";
 import type { NodeRecords } from "./nodes/node-records.ts";
+import type { ProcessControl } from "./servers/process-control.ts";
 
-export interface AgentMessageParts {
+export interface AgentMessageParts extends BaseParts<"registry" | "membership" | "regulator"> {
   readonly server: Pick<ServerProcess, "log">;
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly registry: Registry;
   readonly history: HealthHistory;
   readonly detectors: Detectors;
-  readonly membership: Membership;
-  readonly regulator: RegulatorLink;
   readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
 }

@@ -26,6 +26,7 @@ import { AuditHead } from "./audit/audit-head.ts";
 import { addBackupMetrics } from "./backups/backup-metrics.ts";
 import { HostReach } from "./failover/host-reach.ts";
 import { Candidate, type TermParts } from "./failover/term.ts";
+import type { BaseParts } from "./links/base-parts.ts";
 import { Manager } from "./manager.ts";
 import { readMembershipKey } from "./membership/certificates.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
@@ -148,11 +149,8 @@ function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock
   });
 }
 
-interface Standby {
-  readonly server: ServerProcess;
-  readonly cluster: ClusterFile;
+interface Standby extends BaseParts<"server" | "cluster" | "database"> {
   readonly lock: LeaderLock;
-  readonly database: ManagerDatabase;
 }
 
 /** Resolves when this manager becomes the primary. */

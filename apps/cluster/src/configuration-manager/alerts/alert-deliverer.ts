@@ -1,11 +1,9 @@
 /** Drains the alert outbox: claims due deliveries, sends them, and records the receiving server's response. */
 import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
-import type { Logger } from "pino";
 import type { WebhookOutcome } from "../../adapters/webhook/index.ts";
 import { withTimeout } from "../../runtime/async/promises.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { AlertSenders } from "./alert-senders.ts";
 import type { DeadChannels } from "./dead-channels.ts";
 
@@ -36,10 +34,7 @@ export interface AlertedIncident {
   readonly causes: readonly { readonly number: number; readonly at: string; readonly text: string }[];
 }
 
-export interface DelivererParts {
-  readonly database: ManagerDatabase;
-  readonly feed: ManagerFeed;
-  readonly log: Logger;
+export interface DelivererParts extends BaseParts<"log" | "database" | "feed"> {
   readonly senders: AlertSenders;
   readonly channels: DeadChannels;
 }

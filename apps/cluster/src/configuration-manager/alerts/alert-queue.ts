@@ -13,10 +13,8 @@ import {
   resolvedAtOf,
   type Silence,
 } from "@redoubt/protocol";
-import { type FeedEvent, type FeedSeverity, feedSeverities } from "@redoubt/shared";
-import type { Logger } from "pino";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
+import { type FeedEvent, feedSeverities, type FeedSeverity } from "@redoubt/shared";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import { alertText } from "./alert-text.ts";
 
@@ -24,10 +22,7 @@ export const CURSOR = "alerts.through";
 const BATCH_MAX = 200;
 const RETRY_MS = 5_000;
 
-export interface AlertQueueParts {
-  readonly database: ManagerDatabase;
-  readonly feed: ManagerFeed;
-  readonly log: Logger;
+export interface AlertQueueParts extends BaseParts<"log" | "database" | "feed"> {
   readonly clusterName: string;
   readonly console: { readonly url: string };
   readonly silence: Silence;

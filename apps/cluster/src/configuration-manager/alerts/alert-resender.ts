@@ -3,14 +3,11 @@
  * they are not refreshed.
  */
 import type { AlertSubscription } from "@redoubt/database";
-import type { Logger } from "pino";
-import type { ManagerDatabase } from "../storage/database.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { AlertmanagerSender } from "./alertmanager-sender.ts";
 import type { DeadChannels } from "./dead-channels.ts";
 
-export interface ResenderParts {
-  readonly database: ManagerDatabase;
-  readonly log: Logger;
+export interface ResenderParts extends BaseParts<"log" | "database"> {
   readonly sender: AlertmanagerSender;
   readonly channels: DeadChannels;
 }

@@ -5,13 +5,12 @@
 import { createHash, randomInt, randomUUID } from "node:crypto";
 import type { AlertSubscription, ManagerOpening } from "@redoubt/database";
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
-import type { Logger } from "pino";
 import { deriveWebhookKey, shownAddress } from "../../adapters/webhook/index.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
 import { audited } from "../audit/audit.ts";
 import type { Incidents } from "../incidents/incidents.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { hasSeveralMachines, type LayoutParts } from "../placement/layout.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
 import { AlertResender } from "./alert-resender.ts";
@@ -27,10 +26,8 @@ import { isUnsubscribeToken } from "./unsubscribe.ts";
 const SUBSCRIPTIONS_MAX = 1_000;
 const CODE_DIGITS = 6;
 
-export interface AlertsParts extends AlertSenderParts, MaintainedNodes {
-  readonly feed: ManagerFeed;
+export interface AlertsParts extends BaseParts<"log" | "feed">, AlertSenderParts, MaintainedNodes {
   readonly incidents: Pick<Incidents, "report" | "close">;
-  readonly log: Logger;
   readonly membership?: LayoutParts["membership"];
   /** How often open incidents are sent to Alertmanager again. */
   readonly resendMs?: number;

@@ -7,8 +7,7 @@ import { buffer } from "node:stream/consumers";
 import type { Logger } from "pino";
 import { isIntactBundle, PACKED_BYTES_MAX, unpackBundle } from "../../applications/packed-bundle.ts";
 import { stageBundle, stagedBundlePath } from "../../node-agent/requests/stage-bundle.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 
@@ -24,10 +23,8 @@ interface BundleSources {
   readonly log: Pick<Logger, "info" | "error">;
 }
 
-interface HostParts {
-  readonly server: ServerProcess;
+interface HostParts extends BaseParts<"server" | "registry"> {
   readonly nodes: NodeRecords;
-  readonly registry: Registry;
   readonly agents: Agents;
 }
 

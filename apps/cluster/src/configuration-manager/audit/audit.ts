@@ -9,8 +9,7 @@ import {
   completionOf,
   type OpenEntry,
 } from "../api/actor.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { csvOf } from "./audit-export.ts";
 import type { AuditHead } from "./audit-head.ts";
 import { summaryOf } from "./audit-summary.ts";
@@ -38,10 +37,7 @@ export async function audited<Answer>(
   }
 }
 
-interface AuditParts {
-  readonly database: ManagerDatabase;
-  readonly feed: ManagerFeed;
-}
+type AuditParts = BaseParts<"database" | "feed">;
 
 export class AuditLog {
   readonly #parts: AuditParts;

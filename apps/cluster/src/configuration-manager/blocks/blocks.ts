@@ -16,10 +16,9 @@ import {
 } from "@redoubt/shared";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../api/actor.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { describeEffects } from "../quarantine/review-sentences.ts";
 import type { DecisionPreview } from "../quarantine/types.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import type { AllowedSender, Block, BlockedHost, Blocks as BlocksShown, SenderName, Unblocked } from "./types.ts";
 
 const SETTING = "screening.allowed";
@@ -48,9 +47,7 @@ interface Order extends Named {
   readonly forMs: number | null;
 }
 
-export interface BlocksParts {
-  readonly database: ManagerDatabase;
-  readonly regulator: RegulatorLink;
+export interface BlocksParts extends BaseParts<"database" | "regulator"> {
   /** Addresses of the cluster's own nodes. */
   readonly exemptAddresses: readonly string[];
 }

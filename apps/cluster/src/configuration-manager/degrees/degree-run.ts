@@ -7,8 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { DegreePlan as PlanRow } from "@redoubt/database";
 import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { MemberAdmission } from "./member-admission.ts";
 import type { DegreeChange } from "./types.ts";
 
@@ -19,9 +18,7 @@ const LIMIT_MS = 170_000;
 /** The timeout for stateful servers, which must copy their data. */
 const STATE_LIMIT_MS = 60 * 60_000;
 
-export interface DegreeRunParts {
-  readonly database: ManagerDatabase;
-  readonly feed: ManagerFeed;
+export interface DegreeRunParts extends BaseParts<"database" | "feed"> {
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
   readonly live: () => number;
   readonly leaving: () => readonly ServerName[];

@@ -20,14 +20,10 @@ import {
   serverNumber,
 } from "@redoubt/protocol";
 import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Pods } from "../kubernetes/pods.ts";
-import type { Membership } from "../membership/membership.ts";
-import type { Registry } from "../membership/registry.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
@@ -38,14 +34,9 @@ import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./typ
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
 
-export interface DegreesParts {
-  readonly cluster: ClusterFile;
-  readonly database: ManagerDatabase;
-  readonly membership: Membership;
-  readonly registry: Registry;
+export interface DegreesParts extends BaseParts<"cluster" | "database" | "feed" | "registry" | "membership"> {
   readonly pods?: Pick<Pods, "expect" | "plan"> | undefined;
   readonly admission: MemberAdmission;
-  readonly feed: ManagerFeed;
   readonly incidents: Incidents;
   readonly isMoving?: () => boolean;
 }

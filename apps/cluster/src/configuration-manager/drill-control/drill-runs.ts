@@ -10,11 +10,10 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerComponent } from "@redoubt/protocol";
 import { type ServerName, trimOldest } from "@redoubt/shared";
-import type { Logger } from "pino";
 import { inheritedEnvironment } from "../../env.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { DrillLeft } from "../storage/drill-record.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { removeMessages } from "./drill-ledger.ts";
 import {
@@ -57,11 +56,9 @@ export interface DrillTools {
   readonly dismiss: (server: ServerName) => Promise<void>;
 }
 
-export interface DrillRunsParts {
+export interface DrillRunsParts extends BaseParts<"log" | "feed"> {
   readonly allowed: boolean;
   readonly assignment: Omit<DrillAssignment, "drillId" | "drill">;
-  readonly feed: ManagerFeed;
-  readonly log: Logger;
   /** Where this manager runs. */
   readonly node: string;
   readonly memory: { readonly value: Pick<MemoryFile["value"], "drill">; write(): void };

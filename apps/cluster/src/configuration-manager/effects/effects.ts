@@ -1,11 +1,10 @@
 /** The application's effects in the manager: a dispatcher for each name, and what operators see and do. */
 import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
 import type { ControlMessage, ServerHealthMessage, SystemRequestMessage } from "@redoubt/shared";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { MailServer } from "../senders/mail-server.ts";
 import { deliver, type DeliveryParts, recipientOf } from "./deliver.ts";
 import { Destinations } from "./destinations.ts";
@@ -39,11 +38,9 @@ interface Selection {
   readonly id?: string | undefined;
 }
 
-interface ManagerParts {
-  readonly server: ServerProcess;
+interface ManagerParts extends BaseParts<"server" | "regulator"> {
   readonly incidents: Incidents;
   readonly alerts: { readonly senders: { readonly mail: MailServer } };
-  readonly regulator: RegulatorLink;
   readonly applications: ApplicationVersions;
 }
 

@@ -6,9 +6,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import { readLinkIdentity, type ServerProcess } from "../../runtime/server-process.ts";
+import { readLinkIdentity } from "../../runtime/server-process.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { readMembershipKey } from "../membership/certificates.ts";
 import type { SharedMemory } from "../storage/memory.ts";
 import { acceptForwarded, forwardAdministration, type RelayParts } from "./administration-relay.ts";
@@ -22,9 +22,7 @@ const LEASE_LOST = 75;
 const RETRY_MS = 1_000;
 const FILES_POLL_MS = 1_000;
 
-export interface TermParts {
-  readonly server: ServerProcess;
-  readonly cluster: ClusterFile;
+export interface TermParts extends BaseParts<"server" | "cluster"> {
   /** Of the manager's external database. */
   readonly url: string;
   readonly reach: HostReach;

@@ -4,19 +4,15 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { majority } from "@redoubt/protocol";
-import { type MasterDigestAnswer, METADATA_TIMEOUT_MS, type StateLink } from "../links/state-link.ts";
-import type { Membership } from "../membership/membership.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
+import { type MasterDigestAnswer, METADATA_TIMEOUT_MS } from "../links/state-link.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { MastersComparison, MastersStatus, MasterStatus, ScrubStatus } from "./types.ts";
 
 const COMPARE_LIMIT_MS = 8_000;
 const COMPARE_PAUSE_MS = 150;
 
-interface MastersParts {
-  readonly membership: Membership;
-  readonly registry: Registry;
-  readonly state: StateLink;
-}
+type MastersParts = BaseParts<"registry" | "membership" | "state">;
 
 export class Masters {
   readonly #parts: MastersParts;

@@ -9,12 +9,10 @@ import { closeIncidentsOfRemoved, reportCondition } from "../health/health-event
 import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { Membership } from "../membership/membership.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { domainFindings, strandedFindings } from "../placement/layout.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
@@ -23,11 +21,8 @@ import type { ClusterHealth } from "./types.ts";
 
 const SAMPLE_MS = 1_000;
 
-interface MonitoringParts extends ResourceParts {
-  readonly feed: ManagerFeed;
+interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">, ResourceParts {
   readonly incidents: Incidents;
-  readonly membership: Membership;
-  readonly regulator: RegulatorLink;
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;

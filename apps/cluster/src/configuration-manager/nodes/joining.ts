@@ -5,7 +5,6 @@ import { NODE_REMOVED } from "@redoubt/protocol";
 import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState } from "@redoubt/shared";
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import { parseLinkPublicKey } from "../../adapters/certificates/keys.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { secondManagerHostProblem } from "../../runtime/databases.ts";
 import { endpointText } from "../../runtime/joining/addresses.ts";
 import { publicNodeKey } from "../../runtime/joining/client.ts";
@@ -14,24 +13,20 @@ import { portsOf } from "../../runtime/ports.ts";
 import { readLinkIdentity, type ServerProcess } from "../../runtime/server-process.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import type { Registry } from "../membership/registry.ts";
-import { refuseInKubernetes } from "./kubernetes-refusal.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { type CertificateIssuer, readMembershipKey } from "../membership/certificates.ts";
-import type { Membership } from "../membership/membership.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Admissions, type Admitter, type JoinAudit } from "./admissions.ts";
 import { INVITATION_LIFETIME_MS, Invitations } from "./invitations.ts";
 import { JoinListener } from "./join-listener.ts";
+import { refuseInKubernetes } from "./kubernetes-refusal.ts";
 import type { NodeRecords } from "./node-records.ts";
 
 const LISTEN_RETRY_MS = 2_000;
 
-export interface JoiningParts {
+export interface JoiningParts extends BaseParts<"cluster" | "registry" | "membership"> {
   readonly server: Pick<ServerProcess, "environment" | "layout" | "log" | "isConnected" | "onStop">;
-  readonly cluster: ClusterFile;
   readonly nodes: NodeRecords;
-  readonly membership: Membership;
-  readonly registry: Registry;
   readonly certificates: CertificateIssuer;
   readonly incidents: Pick<Incidents, "close">;
 }

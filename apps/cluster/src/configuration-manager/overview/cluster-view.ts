@@ -6,23 +6,19 @@ import { domainTolerance, keepsState, serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { hostPid } from "../../adapters/supervisor/index.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Backups } from "../backups/backups.ts";
 import type { Convictions } from "../convictions/convictions.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { TrafficView } from "../health/traffic.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { LeaseHolders } from "../links/lease-holders.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { Membership } from "../membership/membership.ts";
-import { type NodeView, type Registry, type ServerView, writeFaultOf } from "../membership/registry.ts";
+import { type NodeView, type ServerView, writeFaultOf } from "../membership/registry.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import { layoutOf } from "../placement/layout.ts";
 import type { Moves } from "../placement/moves.ts";
 import type { Signatures } from "../signatures/signatures.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "./types.ts";
 
 /** The fields in which events name a node, a server or a client. */
@@ -32,17 +28,12 @@ const eventFields = {
   client: ["client", "subject"],
 } as const;
 
-interface ClusterViewParts {
-  readonly cluster: ClusterFile;
+interface ClusterViewParts
+  extends BaseParts<"server" | "cluster" | "database" | "registry" | "membership" | "regulator"> {
   readonly contract: ContractJson;
-  readonly server: ServerProcess;
-  readonly database: ManagerDatabase;
   readonly nodes: NodeRecords;
   readonly moves: Pick<Moves, "isArriving">;
-  readonly registry: Registry;
-  readonly membership: Membership;
   readonly degrees: Degrees;
-  readonly regulator: RegulatorLink;
   readonly holders: LeaseHolders;
   readonly traffic: TrafficView;
   readonly signatures: Signatures;

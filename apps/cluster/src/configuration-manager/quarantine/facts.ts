@@ -25,9 +25,8 @@ import {
 } from "@redoubt/shared";
 import { z } from "zod";
 import type { Incidents } from "../incidents/incidents.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
 
 /** A sequence number that is still missing after this long was dropped by the regulator. */
 const GAP_TIMEOUT_MS = 2_000;
@@ -50,9 +49,7 @@ const REOPENED = {
 const cursorSchema = z.object({ number: z.number().int(), at: z.number() });
 type Cursor = z.infer<typeof cursorSchema>;
 
-export interface FactsParts {
-  readonly database: ManagerDatabase;
-  readonly feed: ManagerFeed;
+export interface FactsParts extends BaseParts<"database" | "feed"> {
   readonly incidents: Incidents;
   readonly regulator: Pick<RegulatorLink, "acknowledge" | "noteFact">;
   readonly nodeOf: (server: ServerName) => string;

@@ -9,10 +9,8 @@ import {
   type RequestHop,
   type RequestTraceSeen,
 } from "@redoubt/shared";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { StateLink } from "../links/state-link.ts";
-import type { Registry } from "../membership/registry.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "./types.ts";
 
 const SIMILAR_MAX = 20;
@@ -64,12 +62,8 @@ function evidenceOf(row: QuarantineRow): Evidence {
   };
 }
 
-export interface ItemParts {
-  readonly cluster: ClusterFile;
+export interface ItemParts extends BaseParts<"cluster" | "database" | "registry" | "state"> {
   readonly contract: ContractJson;
-  readonly database: ManagerDatabase;
-  readonly registry: Registry;
-  readonly state: StateLink;
 }
 
 export async function quarantineItem(

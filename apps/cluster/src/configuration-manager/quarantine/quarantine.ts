@@ -6,9 +6,8 @@ import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoub
 import { type QuarantineState, quarantineStates, type RequestId, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
-import type { ManagerFeed } from "../storage/feed.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
 import { confidentialNames, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
@@ -41,9 +40,7 @@ interface Reasoned {
 
 type OfOne = Reasoned & { readonly requestId: RequestId };
 
-interface QuarantineParts extends ItemParts {
-  readonly feed: ManagerFeed;
-  readonly regulator: RegulatorLink;
+interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts {
   readonly applications: ApplicationVersions;
   readonly signatures: Signatures;
 }

@@ -2,8 +2,7 @@
 import type { RequestId } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import { describeChanges } from "./replay-changes.ts";
 import type { QuarantineReplay, ReplayVersion } from "./replay-types.ts";
 import { verdictAdvice, verdictSentence, verdictSummary, versionName } from "./replay-verdict.ts";
@@ -15,9 +14,7 @@ export interface ReplayOrder {
   readonly unmask: boolean;
 }
 
-interface ReplayParts {
-  readonly database: ManagerDatabase;
-  readonly regulator: RegulatorLink;
+interface ReplayParts extends BaseParts<"database" | "regulator"> {
   readonly applications: ApplicationVersions;
 }
 

@@ -5,9 +5,7 @@ import {
   restartProblem,
   type RestartTarget,
 } from "../../node-agent/requests/restart-problem.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 
@@ -15,11 +13,8 @@ export type { RestartTarget };
 
 const ANSWER_MS = 5_000;
 
-interface RestartCheckParts {
-  readonly server: ServerProcess;
-  readonly cluster: ClusterFile;
+interface RestartCheckParts extends BaseParts<"server" | "cluster" | "registry"> {
   readonly nodes: NodeRecords;
-  readonly registry: Registry;
   readonly agents: Agents;
   readonly monitoring: { readonly health: { readonly databases: readonly { name: string; problem: string | null }[] } };
 }

@@ -8,33 +8,30 @@ import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { isCancellationCause, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import type { TrafficView } from "../health/traffic.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { StateLink, StoredRequestStep } from "../links/state-link.ts";
+import type { StoredRequestStep } from "../links/state-link.ts";
 import type { Retention } from "../retention/retention.ts";
 import { droppedNote } from "../state-explorer/horizon.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import { cancelRequest } from "./cancel-request.ts";
 import { faultOf, runsOf } from "./request-fault.ts";
 import { answersOf, attemptOf, attemptsOf, hopsOf, testsOf } from "./request-hops.ts";
 import { type Entry, recordsOf, text, traceOf } from "./request-records.ts";
 import { objectsWritten, storedVersions, verifiedVersions } from "./request-versions.ts";
 import type {
+  DescribedHop,
   LogEntry,
   LogName,
   LogPage,
   RequestAttempt,
   RequestAttribution,
   RequestHistory,
-  DescribedHop,
 } from "./types.ts";
 
 const PAGE_MAX = 500;
 
-interface RequestParts {
+interface RequestParts extends BaseParts<"database" | "regulator" | "state"> {
   readonly contract: ContractJson;
-  readonly database: ManagerDatabase;
-  readonly regulator: RegulatorLink;
-  readonly state: StateLink;
   readonly traffic: TrafficView;
 }
 

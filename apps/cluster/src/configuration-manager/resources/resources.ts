@@ -1,18 +1,16 @@
 /** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
 import { serverNumber } from "@redoubt/protocol";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Detectors } from "../detectors/detectors.ts";
 import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
 import type { Retention } from "../retention/retention.ts";
 import type { ConsoleAddress } from "../senders/console-address.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import { Certificates } from "./certificates.ts";
 import { Databases, type WatchedDatabase } from "./databases.ts";
 import { detectorFindings } from "./detector-findings.ts";
@@ -24,12 +22,8 @@ import { ReportedDisks } from "./reported-disks.ts";
 const CLUSTER_START_MS = 240_000;
 const MASTER_START_MS = 20_000;
 
-export interface ResourceParts {
-  readonly server: ServerProcess;
-  readonly cluster: ClusterFile;
-  readonly database: ManagerDatabase;
+export interface ResourceParts extends BaseParts<"server" | "cluster" | "database" | "registry"> {
   readonly nodes: NodeRecords;
-  readonly registry: Registry;
   readonly degrees: Degrees;
   readonly consoleAddress: Pick<ConsoleAddress, "url">;
   readonly rejuvenation: Pick<Rejuvenation, "blocked" | "isReplacing">;

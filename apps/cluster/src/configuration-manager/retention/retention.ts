@@ -3,18 +3,15 @@ import type { HistorySize } from "@redoubt/protocol";
 import type { Horizon } from "@redoubt/shared";
 import { messageOf } from "../../archive/file-errors.ts";
 import { archiveSegments, checkArchiveFolder } from "../../node-agent/requests/archive-segments.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
 import { serialQueue } from "../../runtime/async/promises.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
+import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Effects } from "../effects/effects.ts";
 import type { Finding } from "../health/finding.ts";
-import type { StateLink } from "../links/state-link.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import { oldestEvidence } from "./evidence.ts";
 import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";
@@ -24,14 +21,9 @@ import type { DiskGrowth, ReplicaRetention, RetentionOverview, RetentionPolicy }
 const SETTING = "retention";
 const AGENT_TIMEOUT_MS = 5_000;
 
-export interface RetentionParts {
-  readonly server: ServerProcess;
-  readonly cluster: ClusterFile;
-  readonly database: ManagerDatabase;
-  readonly registry: Registry;
+export interface RetentionParts extends BaseParts<"server" | "cluster" | "database" | "registry" | "state"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly state: StateLink;
   readonly effects: Effects;
 }
 

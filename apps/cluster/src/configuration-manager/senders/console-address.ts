@@ -8,11 +8,11 @@ import { dirname, join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
-import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { remoteUrl } from "../../runtime/configuration/remote-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Actor } from "../api/actor.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ConsoleReach } from "./types.ts";
 
@@ -124,10 +124,8 @@ export class ConsoleAddress {
   }
 }
 
-interface ClusterParts {
-  readonly cluster: ClusterFile;
+interface ClusterParts extends BaseParts<"cluster" | "database"> {
   readonly server: Pick<ServerProcess, "layout">;
-  readonly database: ManagerDatabase;
 }
 
 /** Until an administrator sets its public address, the console is reached at its local or remote port. */

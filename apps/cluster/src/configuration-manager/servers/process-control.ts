@@ -4,24 +4,16 @@
  */
 import type { EndedProcess } from "@redoubt/protocol";
 import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/shared";
-import type { ServerProcess } from "../../runtime/server-process.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
-import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { MemoryFile } from "../storage/memory.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { CertificateIssuer } from "../membership/certificates.ts";
-import type { Membership } from "../membership/membership.ts";
+import type { ServerView } from "../membership/registry.ts";
 
 const DISCARDED_MAX = 200;
 /** An agent that still reports a discarded process as running this much later has not received the order. */
 const ORDER_LOST_MS = 5_000;
 
-export interface ProcessControlParts {
-  readonly server: ServerProcess;
-  readonly memory: MemoryFile;
-  readonly membership: Membership;
-  readonly registry: Registry;
+export interface ProcessControlParts extends BaseParts<"server" | "memory" | "registry" | "membership" | "regulator"> {
   readonly certificates: CertificateIssuer;
-  readonly regulator: RegulatorLink;
 }
 
 export class ProcessControl {

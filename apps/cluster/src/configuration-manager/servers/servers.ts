@@ -1,12 +1,11 @@
 /** Stops and starts individual servers. A stopped server keeps its slot, its data and its membership. */
 import { join } from "node:path";
 import { startedAtOf } from "../../runtime/incarnation.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
-import type { Membership } from "../membership/membership.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { PlacedServer } from "../membership/orders.ts";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import type { ServerView } from "../membership/registry.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
@@ -20,12 +19,9 @@ const startOf = ({ report }: ServerView): number | undefined =>
 const timeText = (time: number | undefined): string | null =>
   time === undefined ? null : new Date(time).toISOString();
 
-interface ServersParts {
-  readonly server: ServerProcess;
+interface ServersParts extends BaseParts<"server" | "registry" | "membership"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly registry: Registry;
-  readonly membership: Membership;
   readonly degrees: Degrees;
   readonly rejuvenation: Pick<Rejuvenation, "outlookOf">;
 }

@@ -3,20 +3,15 @@
  * corruption is detected, repaired from other members, and never served in the meantime. The audit entry is written first.
  */
 import { corruptRecord, flipRecord } from "../../node-agent/requests/corrupt-record.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../api/actor.ts";
-import type { StateLink } from "../links/state-link.ts";
-import type { Membership } from "../membership/membership.ts";
+import type { BaseParts } from "../links/base-parts.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { CorruptedRecord } from "./types.ts";
 
-interface CorruptionParts {
-  readonly server: ServerProcess;
+interface CorruptionParts extends BaseParts<"server" | "membership" | "state"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
-  readonly membership: Membership;
-  readonly state: StateLink;
 }
 
 export class Corruption {

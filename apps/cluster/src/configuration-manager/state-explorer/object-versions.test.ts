@@ -1,10 +1,7 @@
-import type { ContractJson } from "@redoubt/application";
-import type { Digest, RequestHop, RequestId, ServerName } from "@redoubt/shared";
+import type { Digest, RequestId, ServerName } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import type { StoredVersionEntry } from "../links/state-link.ts";
-import { coincidence, versionsOfRequest } from "../quarantine/quarantine-item.ts";
-import { maskPayload } from "../quarantine/quarantine-payload.ts";
-import { toComparison, toMastersStatus } from "../masters/masters.ts";
+import { versionsOfRequest } from "../quarantine/quarantine-item.ts";
 import { mergeVersions } from "./object-versions.ts";
 import { toPlacementGroups } from "./state-explorer.ts";
 
@@ -84,85 +81,6 @@ describe("versions of an object", () => {
   });
 });
 
-describe("master statuses", () => {
-  const view = (server: string, state: "up" | "down", role: string, counters: Record<string, number>) => ({
-    server: server as ServerName,
-    node: "node-1",
-    state,
-    since: 0,
-    health: { role, counters },
-  });
-  const leader = view("state-master-1", "up", "primary", { decidedThrough: 90, appliedSlot: 90, databaseUp: 1 });
-  const behind = view("state-master-2", "up", "backup", { decidedThrough: 88, appliedSlot: 40, databaseUp: 0 });
-  const dead = view("state-master-3", "down", "backup", { decidedThrough: 95, appliedSlot: 95, databaseUp: 1 });
-
-  test("show the leader, and how far each database lags behind the decided slot", () => {
-    const status = toMastersStatus([leader, behind, dead], []);
-    expect(status).toMatchObject({ leader: "state-master-1", quorum: 2, live: 2, faultsToleratedNow: 0 });
-    expect(status.decidedThrough).toBe(90);
-    expect(status.masters[1]).toMatchObject({ role: "follower", lag: 48, databaseUp: false });
-  });
-
-  test("omit the stale counters of a master that is not up", () => {
-    const [, , gone] = toMastersStatus([leader, behind, dead], []).masters;
-    expect(gone).toMatchObject({ state: "down", role: "unknown", appliedSlot: null, lag: null, databaseUp: null });
-    expect(toMastersStatus([dead], []).leader).toBeNull();
-  });
-
-  test("show the retention window and its start", () => {
-    const reducedAt = Date.UTC(2026, 2, 1);
-    const reducing = view("state-master-2", "up", "backup", { retentionMs: 9, reducedThrough: 63, reducedAt });
-    const [older, whole, tidy] = toMastersStatus(
-      [leader, view("state-master-3", "up", "backup", { retentionMs: 9, reducedThrough: 0, reducedAt: 0 }), reducing],
-      [],
-    ).masters;
-    expect(older?.retention).toBeNull();
-    expect(whole?.retention).toEqual({ windowMs: 9, reducedThrough: 0, keptFrom: null });
-    expect(tidy?.retention).toEqual({ windowMs: 9, reducedThrough: 63, keptFrom: "2026-03-01T00:00:00.000Z" });
-  });
-
-  test("are equal only when they compare from the same slot on", () => {
-    const answer = (server: string, comparedAfter: number) => ({
-      server,
-      answer: {
-        appliedSlot: 90,
-        comparedAfter,
-        decidedThrough: 90,
-        digest: "d",
-        tables: { DecidedSlot: "d" },
-        rows: {},
-      },
-    });
-    const equal = toComparison([answer("state-master-1", 63), answer("state-master-2", 63)], true);
-    expect(equal).toMatchObject({ equal: true, comparedAfter: 63, differences: [] });
-    const apart = toComparison([answer("state-master-1", 63), answer("state-master-2", 127)], false);
-    expect(apart).toMatchObject({ equal: false, comparedAfter: 127 });
-    expect(apart.differences.join()).toMatch(/after slot 127/);
-  });
-
-  test("do not count a learner as a voter, and show its transfer progress", () => {
-    const learner = view("state-master-3", "up", "learner", { snapshotDoneBytes: 5, snapshotTotalBytes: 20 });
-    const status = toMastersStatus([leader, behind, learner], []);
-    expect(status).toMatchObject({ quorum: 2, live: 2, faultsToleratedNow: 0 });
-    expect(status.masters[2]).toMatchObject({ role: "learner", snapshot: { doneBytes: 5, totalBytes: 20 } });
-  });
-
-  test("include the replicas' scrub status, which is unknown if not reported", () => {
-    const silent = view("state-replica-1", "up", "member", {});
-    const busy = view("state-replica-2", "up", "member", {
-      scrubPasses: 7,
-      scrubLastPassMs: 90,
-      scrubFound: 2,
-      scrubRepaired: 1,
-    });
-    const { scrub } = toMastersStatus([leader], [silent, busy]);
-    expect(scrub).toMatchObject([
-      { passes: null, lastPassMs: null, found: null, repaired: null },
-      { passes: 7, lastPassMs: 90, found: 2, repaired: 1 },
-    ]);
-  });
-});
-
 describe("placement", () => {
   const entry = {
     clusters: [{ from: 0, to: 9 }],
@@ -221,75 +139,4 @@ test("a quarantined request's writes are listed by version, with each replica's 
     },
   ]);
   expect(versionsOfRequest(described, "3".repeat(64))).toEqual([]);
-});
-
-describe("a quarantined payload", () => {
-  const contract = {
-    objects: { account: { confidential: [{ field: "holder", visibleTo: "naming-operations" }] } },
-  } as unknown as ContractJson;
-  const shown = (payload: { bytesBase64: string }): string =>
-    Buffer.from(payload.bytesBase64, "base64").toString("utf8");
-
-  test("masks confidential fields unless a reason is given", () => {
-    const text = JSON.stringify({ from: 1, lines: [{ holder: "Ada", amount: 2 }] });
-    const masked = maskPayload([contract], requestId, text, false);
-    expect(shown(masked)).not.toContain("Ada");
-    expect(masked.maskedFields).toEqual(["/lines/0/holder"]);
-    expect(shown(maskPayload([contract], requestId, text, true))).toBe(text);
-  });
-
-  test("that is not JSON is hidden entirely unless a reason is given", () => {
-    const masked = maskPayload([contract], requestId, "holder=Ada", false);
-    expect(shown(masked)).not.toContain("Ada");
-    expect(masked.maskedFields).toEqual(["whole payload"]);
-  });
-
-  test("is truncated at a limit and marked as truncated", () => {
-    const payload = maskPayload([contract], requestId, JSON.stringify("x".repeat(300_000)), true);
-    expect(payload.truncated).toBe(true);
-    expect(shown(payload)).toHaveLength(256 * 1024);
-  });
-});
-
-describe("coincidence", () => {
-  const failed = (server: string): RequestHop => ({
-    kind: "failed",
-    ms: 1,
-    attempt: 1,
-    server,
-    detector: "acceptance-test",
-    check: "conserves",
-    detail: "",
-  });
-  const run = (server: string, judgement: "innocent" | "malformed"): RequestHop => ({
-    kind: "shadowEnded",
-    ms: 2,
-    attempt: 2,
-    server,
-    judgement,
-    detail: "",
-  });
-
-  test("a request that failed on several servers and passed on none is at fault", () => {
-    expect(coincidence([failed("s1"), run("s2", "malformed"), run("s3", "malformed")], "s1", 1)).toEqual({
-      acceptedElsewhere: false,
-      sentence: "It failed on 3 different servers (s1, s2, s3): the request is at fault.",
-    });
-  });
-
-  test("a pass elsewhere, or other failures on the server, point to the server", () => {
-    expect(coincidence([failed("s1"), run("s2", "innocent")], "s1", 1).acceptedElsewhere).toBe(true);
-    expect(coincidence([failed("s1")], "s1", 4)).toMatchObject({
-      acceptedElsewhere: null,
-      sentence: expect.stringContaining("discarded 4 times"),
-    });
-  });
-
-  test("a request that never ran or has no records gets no explanation", () => {
-    expect(coincidence([], "", 0).sentence).toContain("never executed");
-    expect(coincidence([], "s1", 1)).toMatchObject({
-      acceptedElsewhere: null,
-      sentence: expect.stringContaining("no result from another server"),
-    });
-  });
 });

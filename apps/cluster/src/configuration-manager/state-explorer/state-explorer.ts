@@ -4,10 +4,9 @@ import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protoco
 import { createHasher } from "../../runtime/hasher.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { StorageMarks } from "../health/storage-marks.ts";
-import type { ObjectHeadEntry, PlacementAnswer, StateLink, StoredObjectVersions } from "../links/state-link.ts";
-import type { Registry } from "../membership/registry.ts";
+import type { BaseParts } from "../links/base-parts.ts";
+import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../links/state-link.ts";
 import type { Retention } from "../retention/retention.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import { isoOf } from "./found-versions.ts";
 import { droppedBeforeOf, throughSnapshot } from "./horizon.ts";
 import { mergeVersions } from "./object-versions.ts";
@@ -17,11 +16,8 @@ import { whyInvalid } from "./why-invalid.ts";
 
 const hasher = createHasher();
 
-interface ExplorerParts {
+interface ExplorerParts extends BaseParts<"database" | "registry" | "state"> {
   readonly contract: ContractJson;
-  readonly database: ManagerDatabase;
-  readonly registry: Registry;
-  readonly state: StateLink;
   readonly marks: StorageMarks;
 }
 

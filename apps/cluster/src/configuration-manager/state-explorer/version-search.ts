@@ -1,8 +1,8 @@
 /** The state explorer's search for versions and reads, across masters, replicas and the manager's own records. */
 import type { RequestId } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
-import type { ChangeSearch, FoundVersions, KeptMetadata, StateLink } from "../links/state-link.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
+import type { BaseParts } from "../links/base-parts.ts";
+import type { ChangeSearch, FoundVersions, KeptMetadata } from "../links/state-link.ts";
 import { isoOf, type KnownChange, mergeChanges, type Page, pageOf, readPlace, writePlace } from "./found-versions.ts";
 import type { FoundRead, FoundVersion, VersionFilter, VersionPage } from "./types.ts";
 import { whyInvalid } from "./why-invalid.ts";
@@ -14,10 +14,7 @@ const NO_VERSIONS: FoundVersions = { versions: [], next: null, kept: { after: 0,
 
 export const toKeptFrom = ({ at }: KeptMetadata): string | null => (at === null ? null : isoOf(at));
 
-interface SearchParts {
-  readonly database: ManagerDatabase;
-  readonly state: StateLink;
-}
+type SearchParts = BaseParts<"database" | "state">;
 
 export class VersionSearch {
   readonly #parts: SearchParts;
