@@ -6,7 +6,7 @@ import type { Manager } from "./manager.ts";
 import { secretOf } from "./storage/secret-settings.ts";
 
 export function alertsOf(manager: Manager): Alerts {
-  const { cluster, database, membership, registry, feed, incidents, degrees } = manager;
+  const { cluster, database, membership, registry, feed, incidents } = manager;
   const { layout, log } = manager.server;
   const common = { cluster, database, membership, registry, feed, incidents, log };
   return new Alerts({
@@ -18,6 +18,6 @@ export function alertsOf(manager: Manager): Alerts {
     get nodes() {
       return manager.nodes.all.map(({ name }) => name);
     },
-    lostWithout: (nodes) => lostWithout({ membership, degrees }, nodes),
+    lostWithout: (nodes) => lostWithout(manager, nodes),
   });
 }

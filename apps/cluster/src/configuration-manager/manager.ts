@@ -76,11 +76,6 @@ import { StoredData } from "./stored-data.ts";
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
 
-interface Sender {
-  readonly component: Component;
-  readonly server: ServerName;
-}
-
 export class Manager {
   readonly server: ServerProcess;
   readonly cluster: ClusterFile;
@@ -340,7 +335,7 @@ export class Manager {
     this.control.repeatDiscards();
   }
 
-  #onControl(from: Sender, message: ControlMessage): void {
+  #onControl(from: { readonly component: Component; readonly server: ServerName }, message: ControlMessage): void {
     if (from.component === "node-agent") takeAgentMessage(this, from.server, message);
     else if (message.kind === "serverHealth" && this.#gate.mayPass(from.server, performance.now())) {
       const health = parseServerHealth(message, from.server);

@@ -2,6 +2,7 @@
 import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 import type { WebhookOutcome } from "../../adapters/webhook/index.ts";
+import { messageOf } from "../../archive/file-errors.ts";
 import { withTimeout } from "../../runtime/async/promises.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { AlertSenders } from "./alert-senders.ts";
@@ -168,11 +169,7 @@ export class AlertDeliverer {
   }
 
   #waits(error: unknown): void {
-    if (!this.#closed)
-      this.#parts.log.warn(
-        { error: error instanceof Error ? error.message : error },
-        "the alert outbox is unavailable; retrying",
-      );
+    if (!this.#closed) this.#parts.log.warn({ error: messageOf(error) }, "the alert outbox is unavailable; retrying");
   }
 
   async #deliver(delivery: ClaimedDelivery): Promise<void> {

@@ -3,6 +3,7 @@
  * they are not refreshed.
  */
 import type { AlertSubscription } from "@redoubt/database";
+import { messageOf } from "../../archive/file-errors.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { AlertmanagerSender } from "./alertmanager-sender.ts";
 import type { DeadChannels } from "./dead-channels.ts";
@@ -30,8 +31,7 @@ export class AlertResender {
   start(intervalMs = RESEND_MS): void {
     void this.#resendAll()
       .catch((error: unknown) => {
-        const reason = error instanceof Error ? error.message : error;
-        if (!this.#isClosed) this.#parts.log.warn({ error: reason }, "alerts could not be re-sent");
+        if (!this.#isClosed) this.#parts.log.warn({ error: messageOf(error) }, "alerts could not be re-sent");
       })
       .then(() => {
         if (!this.#isClosed) this.#timer = setTimeout(() => this.start(intervalMs), intervalMs);

@@ -17,9 +17,7 @@ export const alertChannels = [
 ] as const;
 export type AlertChannel = (typeof alertChannels)[number];
 
-export interface Subscription {
-  subscriptionId: string;
-  owner: string;
+export interface NewSubscription {
   channel: AlertChannel;
   /** E-mail or XMPP address, telephone number, or http(s) URL. */
   address: string;
@@ -28,19 +26,16 @@ export interface Subscription {
   kinds: FeedEventKind[];
   /** Notified only after an incident has been unacknowledged for this long; 0 means immediately. */
   afterMinutes: number;
+}
+
+export interface Subscription extends NewSubscription {
+  subscriptionId: string;
+  owner: string;
   /** An unverified address gets nothing but its code; deliveries to a flagged one fail, but are still attempted. */
   state: "unverified" | "active" | "flagged";
   createdAt: string;
   verifiedAt: string | null;
   flaggedBecause: string | null;
-}
-
-export interface NewSubscription {
-  channel: AlertChannel;
-  address: string;
-  minimumSeverity: FeedSeverity;
-  kinds: FeedEventKind[];
-  afterMinutes: number;
 }
 
 /** Suppresses alerts about its subject until it expires. */

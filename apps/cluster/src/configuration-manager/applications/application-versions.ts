@@ -328,14 +328,14 @@ export class ApplicationVersions {
       ...inProgress.filter((hash) => known.has(hash)),
     ]);
     const candidate = this.#loadingCandidate ?? this.#state.candidate;
-    const versions = {
+    const published = {
       known: [...known],
       ready: [...ready],
       ...(candidate === undefined ? {} : { candidate }),
       ...(choice.order > 0 ? { choice } : {}),
     };
-    if (JSON.stringify(versions) === JSON.stringify(memory.value.applications)) return;
-    memory.value.applications = versions;
+    if (JSON.stringify(published) === JSON.stringify(memory.value.applications)) return;
+    memory.value.applications = published;
     memory.write();
     membership.applicationsChanged();
     regulator.configure();

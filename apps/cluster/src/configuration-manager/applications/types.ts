@@ -82,11 +82,7 @@ export interface RollbackOffer {
 }
 
 /** A bundle on the manager's node that is not the current version. */
-export interface ApplicationBundle {
-  hash: string;
-  name: string;
-  title: string;
-  version: number;
+export interface ApplicationBundle extends Pick<ApplicationVersion, "hash" | "name" | "title" | "version"> {
   bundledAt: string;
 }
 

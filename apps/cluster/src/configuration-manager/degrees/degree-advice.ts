@@ -15,6 +15,7 @@ import {
 import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { z } from "zod";
+import { messageOf } from "../../archive/file-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
 import { audited } from "../audit/audit.ts";
@@ -134,8 +135,7 @@ export class DegreeAdvice {
     this.#timer = setTimeout(() => {
       this.evaluate()
         .catch((error: unknown) => {
-          const text = error instanceof Error ? error.message : String(error);
-          this.#parts.log.warn({ error: text }, "automatic scaling failed; degrees are unchanged");
+          this.#parts.log.warn({ error: messageOf(error) }, "automatic scaling failed; degrees are unchanged");
         })
         .finally(() => this.#evaluateIn(POLL_MS));
     }, ms);

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerComponent } from "@redoubt/protocol";
 import { type ServerName, trimOldest } from "@redoubt/shared";
+import { messageOf } from "../../archive/file-errors.ts";
 import { inheritedEnvironment } from "../../env.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { BaseParts } from "../links/base-parts.ts";
@@ -201,12 +202,7 @@ export class DrillRuns {
     try {
       send({ kind: "answer", id: received.id, ok: true, value: await this.#carryOut(running, received.order) });
     } catch (error) {
-      send({
-        kind: "answer",
-        id: received.id,
-        ok: false,
-        error: error instanceof Error ? error.message : String(error),
-      });
+      send({ kind: "answer", id: received.id, ok: false, error: messageOf(error) });
     }
   }
 

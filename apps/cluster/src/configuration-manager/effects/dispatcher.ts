@@ -11,6 +11,7 @@ import {
   type OutboxOutput,
   type OutboxProgress,
 } from "@redoubt/application";
+import { messageOf } from "../../archive/file-errors.ts";
 import type { DeliveryOutcome } from "./deliver.ts";
 import type { CallOutbox } from "./system-requests.ts";
 
@@ -245,5 +246,3 @@ function afterFailure(effect: OutboxEffect, outcome: Exclude<DeliveryOutcome, { 
   const pauseMs = Math.max(backoffMs, Math.min(RETRY_AFTER_MS_MAX, outcome.afterMs ?? 0));
   return { ...failed, state: "pending", due: now + Math.ceil(pauseMs) };
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -15,8 +15,6 @@ export interface ResourceCheck {
   readonly findings: readonly Finding[];
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 /** Findings come first, because they are the likely cause of the service's symptoms. */
 export function withFindings(service: ServiceCheck, findings: readonly HealthFinding[]): ServiceCheck {
   const linesOf = (level: HealthFinding["level"]): string[] =>

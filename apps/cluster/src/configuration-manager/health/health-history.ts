@@ -18,6 +18,7 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import type { Logger } from "pino";
+import { messageOf } from "../../archive/file-errors.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { healthMarks } from "./health-marks.ts";
@@ -103,10 +104,7 @@ export class HealthHistory {
       await database.store?.healthFigures.addMinute(new Date(at), minutes);
       if (isCondensed) await database.store?.healthFigures.condense(new Date(now));
     } catch (error) {
-      log.warn(
-        { error: error instanceof Error ? error.message : error },
-        "a minute of health history could not be saved",
-      );
+      log.warn({ error: messageOf(error) }, "a minute of health history could not be saved");
     }
   }
 

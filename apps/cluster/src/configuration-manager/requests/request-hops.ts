@@ -73,9 +73,10 @@ function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | 
         detail: `${hop.durable ? "change" : "reading"} ${hop.change}…${hop.durable ? " is durable" : ""}${verdictWords(hop.verdict)}`,
       };
     case "tested":
+    case "shadowTested":
       return {
         server: hop.server,
-        event: "tested",
+        event: hop.kind === "tested" ? "tested" : "shadow run tested",
         attempt: hop.attempt,
         ...judged(hop.verdict),
         detail: verdictWords(hop.verdict).slice(2),
@@ -94,14 +95,6 @@ function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | 
         event: "shadow run",
         attempt: hop.attempt,
         detail: `alone in a fresh worker; tested by ${hop.testers.join(", ")}`,
-      };
-    case "shadowTested":
-      return {
-        server: hop.server,
-        event: "shadow run tested",
-        attempt: hop.attempt,
-        ...judged(hop.verdict),
-        detail: verdictWords(hop.verdict).slice(2),
       };
     case "shadowEnded":
       return {

@@ -3,8 +3,9 @@ import { formatDuration } from "@redoubt/shared";
 import { type CertificateFiles, readCertificate } from "../../adapters/certificates/certificate-files.ts";
 import { readServedCertificate, type Validity } from "../../adapters/certificates/served-certificate.ts";
 import { proxyFor } from "../../adapters/webhook/proxy-choice.ts";
+import { messageOf } from "../../archive/file-errors.ts";
 import { readProxyEnvironment } from "../../env.ts";
-import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { Finding, ResourceCheck } from "../health/finding.ts";
 import type { CertificateStatus } from "./types.ts";
 
 const FILES_CHECK_MS = 5_000;

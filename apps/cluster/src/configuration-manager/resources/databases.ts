@@ -1,7 +1,8 @@
 /** Connects to each of the cluster's databases regularly, and reports those that refuse, hang or accept no writes. */
 import { connectClient } from "@redoubt/database";
+import { messageOf } from "../../archive/file-errors.ts";
 import { withTimeout } from "../../runtime/async/promises.ts";
-import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { Finding, ResourceCheck } from "../health/finding.ts";
 import type { DatabaseStatus } from "./types.ts";
 
 const CHECK_MS = 8_000;

@@ -1,10 +1,11 @@
 /** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
 import { serverNumber } from "@redoubt/protocol";
+import { messageOf } from "../../archive/file-errors.ts";
 import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Detectors } from "../detectors/detectors.ts";
-import { type Finding, messageOf, type ResourceCheck } from "../health/finding.ts";
+import type { Finding, ResourceCheck } from "../health/finding.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { ServerView } from "../membership/registry.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";

@@ -4,6 +4,7 @@
  */
 import type { EndedProcess } from "@redoubt/protocol";
 import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/shared";
+import { messageOf } from "../../archive/file-errors.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { CertificateIssuer } from "../membership/certificates.ts";
 import type { ServerView } from "../membership/registry.ts";
@@ -42,10 +43,7 @@ export class ProcessControl {
       if (hasSeveralHosts && certificates.giveTo(node, server, serial)) membership.publishDirectory();
       links.send(node, { kind: "certificate", server, incarnation, certificatePem, serial });
     } catch (error) {
-      links.log.warn(
-        { node, server, error: error instanceof Error ? error.message : error },
-        "certificate could not be issued",
-      );
+      links.log.warn({ node, server, error: messageOf(error) }, "certificate could not be issued");
     }
   }
 

@@ -13,6 +13,7 @@ import {
   readManagerOpening,
 } from "@redoubt/database";
 import { DatabaseKeeper } from "../../adapters/postgres/index.ts";
+import { messageOf } from "../../archive/file-errors.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../api/actor.ts";
@@ -187,8 +188,7 @@ export class ManagerDatabase {
       if (!isThere) await this.#openAt(this.#keeper.url());
     } catch (error) {
       if (this.#closed) return;
-      const text = error instanceof Error ? error.message : String(error);
-      this.#server.log.error({ error: text }, "the database did not start; trying again");
+      this.#server.log.error({ error: messageOf(error) }, "the database did not start; trying again");
       setTimeout(() => void this.#open(), START_RETRY_MS).unref();
     }
   }
