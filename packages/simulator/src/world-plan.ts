@@ -36,3 +36,10 @@ export interface WorldPlan {
   readonly hasher: Hasher;
   readonly wrapCore?: WrapCore;
 }
+
+/** Clients `name-1`, `name-2` and so on, with the same plan. */
+export const namedClients = (name: string, length: number, operations: number, attacks: ClientPlan["attacks"] = []) =>
+  Array.from(
+    { length },
+    (_, index): ClientPlan => ({ name: `${name}-${index + 1}`, operations, attacks: [...attacks] }),
+  );

@@ -23,7 +23,7 @@ import {
   isAdmitting,
   isPastWindow,
   makePending,
-  quarantineRequest,
+  quarantineAtAdmission,
   quarantineResponse,
   refuseBelowQuorum,
   replyResponse,
@@ -33,7 +33,7 @@ import {
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
-import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
+import type { AdmittedRecord, Hold } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
 import { screenExact } from "./exact-signatures.ts";
 import { refuseForLane, refuseLearned } from "./learned.ts";
@@ -255,20 +255,9 @@ function quarantineBySignature(
   record: AdmittedRecord,
   signature: MalformedSignature,
 ): void {
-  const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   regulator.traffic.count("screen.signature");
   const hold = holdAtAdmission(regulator, record);
-  const entry: QuarantinedRecord = {
-    kind: "quarantined",
-    requestId,
-    attempt: 0,
-    clientId,
-    key,
-    address,
-    operation,
-    applicationVersion,
-    inputText,
-    inputDigest,
+  quarantineAtAdmission(regulator, exchange, record, {
     reason: "signature",
     check: signature.signature,
     detail: `learned from ${signature.requestId}`,
@@ -277,9 +266,7 @@ function quarantineBySignature(
     blamed: true,
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
-  };
-  quarantineRequest(regulator, entry);
-  respond(regulator, exchange, quarantineResponse(regulator, entry));
+  });
 }
 
 /** Refuses the request. If the request itself was invalid or unauthorised, logs it in L1. */

@@ -1,9 +1,9 @@
 /** Answers a request that a learned signature rejects, or for which the suspect lane has no room. Nobody is blocked. */
 import { respond } from "../context.ts";
 import { laneFullResponse, type LearnedMatch } from "../learning/index.ts";
-import { quarantineRequest, quarantineResponse } from "../lifecycle/index.ts";
+import { quarantineAtAdmission } from "../lifecycle/index.ts";
 import { problemResponse } from "../problems.ts";
-import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
+import type { AdmittedRecord, Hold } from "../types.ts";
 import type { AdmissionContext } from "./state.ts";
 
 export function refuseForLane(regulator: AdmissionContext, exchange: string, record: AdmittedRecord): void {
@@ -29,20 +29,9 @@ export function refuseLearned(
     respond(regulator, exchange, problemResponse("rejected", { requestId }));
     return;
   }
-  const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   const { id, requestId: origin } = match.signature;
   const hold = holdOf();
-  const entry: QuarantinedRecord = {
-    kind: "quarantined",
-    requestId,
-    attempt: 0,
-    clientId,
-    key,
-    address,
-    operation,
-    applicationVersion,
-    inputText,
-    inputDigest,
+  quarantineAtAdmission(regulator, exchange, record, {
     reason: "signature",
     check: id,
     detail: `learned from ${origin}; nobody was blocked`,
@@ -52,7 +41,5 @@ export function refuseLearned(
     spared: true,
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
-  };
-  quarantineRequest(regulator, entry);
-  respond(regulator, exchange, quarantineResponse(regulator, entry));
+  });
 }

@@ -16,7 +16,7 @@ import { append, respond } from "../context.ts";
 import { laneOfFailure, noteAttack } from "../learning/index.ts";
 import { noteAnswered, type PendingRequest, reportEvent } from "../logs/index.ts";
 import { cancellationResponse, problemResponse } from "../problems.ts";
-import type { Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
+import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
 import { heldResponse } from "./holding.ts";
 import type { LifecycleContext } from "./state.ts";
 
@@ -166,4 +166,17 @@ function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedReco
   if (regulator.wanted?.switches?.isLearningPaused) return;
   if (earnsSignature(entry) && !regulator.attribution.quarantine.match(entry))
     learn(regulator, signatureFor(regulator, entry));
+}
+
+/** Puts a request that was never dispatched into L1, and answers it. */
+export function quarantineAtAdmission(
+  regulator: LifecycleContext,
+  exchange: string,
+  { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest }: AdmittedRecord,
+  verdict: Omit<QuarantinedRecord, keyof AdmittedRecord | "attempt">,
+): void {
+  const request = { clientId, key, address, operation, applicationVersion, inputText, inputDigest };
+  const entry: QuarantinedRecord = { kind: "quarantined", requestId, attempt: 0, ...request, ...verdict };
+  quarantineRequest(regulator, entry);
+  respond(regulator, exchange, quarantineResponse(regulator, entry));
 }

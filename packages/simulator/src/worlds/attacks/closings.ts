@@ -3,22 +3,14 @@
  * delayed.
  */
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const ATTACKERS = 6;
 
 export function closings(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("closings");
-  const honest = Array.from({ length: 3 }, (_, index) => ({
-    name: `honest-${index + 1}`,
-    operations: 20,
-    attacks: [],
-  }));
-  const attackers = Array.from({ length: ATTACKERS }, (_, index) => ({
-    name: `attacker-${index + 1}`,
-    operations: 1,
-    attacks: ["plunder" as const],
-  }));
+  const honest = namedClients("honest", 3, 20);
+  const attackers = namedClients("attacker", ATTACKERS, 1, ["plunder"]);
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, executionServers: 4 },

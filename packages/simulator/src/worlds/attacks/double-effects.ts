@@ -8,7 +8,7 @@ import { computeC1, type Hasher, summarize } from "@redoubt/protocol";
 import type { Batch, ChangeRecord } from "@redoubt/shared";
 import { type Account, type BankInput, canonical } from "../../bank.ts";
 import { CALM } from "../../runtime/network.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const CHANCE = 0.3;
 
@@ -59,7 +59,7 @@ export function doubled(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3 },
-    clients: Array.from({ length: 4 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 25, attacks: [] })),
+    clients: namedClients("honest", 4, 25),
     faults: { network: CALM, events: [] },
     behavioursOf: (server, life) => (server.startsWith("execution-server") && life % 2 === 1 ? [doubling] : []),
     faultyReplicas: new Set(),

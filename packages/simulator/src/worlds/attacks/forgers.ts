@@ -4,7 +4,7 @@
  */
 import { COLLUDING_REPLICAS, forgingAdversaries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const ACCOMPLICE = "state-replica-2";
 const LIVES_HONEST = 4;
@@ -15,7 +15,7 @@ export function forged(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, faultsTolerated: 1, replicas: 3 },
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 30, attacks: [] })),
+    clients: namedClients("honest", 5, 30),
     behavioursOf: (server, life) => {
       if (server === ACCOMPLICE) return COLLUDING_REPLICAS.slice(0, 1);
       if (!server.startsWith("execution-server") || life % LIVES_HONEST === 0) return [];

@@ -5,7 +5,7 @@
  * after closing, and no execution without a release.
  */
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const HOLD_MS = 900;
 const ATTACKERS = 2;
@@ -15,16 +15,8 @@ const BETS = 6;
 
 export function held(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("held");
-  const honest = Array.from({ length: 3 }, (_, index) => ({
-    name: `honest-${index + 1}`,
-    operations: 20,
-    attacks: [],
-  }));
-  const attackers = Array.from({ length: ATTACKERS }, (_, index) => ({
-    name: `attacker-${index + 1}`,
-    operations: 1,
-    attacks: ["plunder" as const],
-  }));
+  const honest = namedClients("honest", 3, 20);
+  const attackers = namedClients("attacker", ATTACKERS, 1, ["plunder"]);
   const betters = Array.from({ length: BETTERS }, (_, index) => ({
     name: `better-${index + 1}`,
     operations: BETS,

@@ -7,7 +7,7 @@ import { computeC1 } from "@redoubt/protocol";
 import type { ChangeRecord, VersionReference } from "@redoubt/shared";
 import { type Account, type BankInput, canonical } from "../../bank.ts";
 import { CALM } from "../../runtime/network.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const CHANCE = 0.2;
 
@@ -44,7 +44,7 @@ export function staleReaders(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3 },
-    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 40, attacks: [] })),
+    clients: namedClients("honest", 6, 40),
     faults: { network: CALM, events: [] },
     behavioursOf: (server, life) => (server.startsWith("execution-server") && life % 2 === 1 ? [staleReads] : []),
     faultyReplicas: new Set(),

@@ -1,6 +1,6 @@
 /** A world in which the manager temporarily configures more replicas. */
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 /** Three members become five and three again, under load, with a replica down for a while in between. */
 export function growsAndShrinks(plan: WorldPlan): WorldPlan {
@@ -9,7 +9,7 @@ export function growsAndShrinks(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, faultsTolerated: 2, replicas: 5, wantedMembers: 3 },
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 90, attacks: [] })),
+    clients: namedClients("honest", 5, 90),
     faults: {
       network: { loss: 0.01, duplication: 0.01, reordering: 0.02, delayMs: 0.5 },
       events: [

@@ -5,7 +5,7 @@
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { isPrimary } from "../placement-watch.ts";
 
 const MASTERS = 5;
@@ -50,7 +50,7 @@ export function regroupings(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", masters: MASTERS },
-    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
+    clients: namedClients("honest", 6, 60),
     faults: { network: { loss: 0, duplication: 0, reordering: 0.1, delayMs: 1 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

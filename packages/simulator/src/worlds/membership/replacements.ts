@@ -6,7 +6,7 @@
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { isVoting, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const MEMBERS = 3;
@@ -62,7 +62,7 @@ export function replacements(plan: WorldPlan): WorldPlan {
       replicas: MEMBERS + REPLACED,
       wantedMembers: MEMBERS,
     },
-    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 50, attacks: [] })),
+    clients: namedClients("honest", 6, 50),
     faults: {
       network: { loss: 0, duplication: 0, reordering: 0.02, delayMs: 0.4 },
       events: [{ kind: "script", atMs: FIRST_MS + random.between(0, 200), lastsMs: 0, run }],

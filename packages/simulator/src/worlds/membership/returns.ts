@@ -7,7 +7,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { isVoting, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const MEMBERS = 3;
@@ -65,7 +65,7 @@ export function returns(plan: WorldPlan): WorldPlan {
       replicas: PRESENT.length + RETURNING.length,
       wantedMembers: MEMBERS,
     },
-    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
+    clients: namedClients("honest", 6, 60),
     faults: {
       network: CALM,
       events: [

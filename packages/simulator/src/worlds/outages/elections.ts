@@ -2,7 +2,7 @@
 
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const MASTERS = ["state-master-1", "state-master-2", "state-master-3"];
 const EVENTS = 24;
@@ -29,7 +29,7 @@ export function elections(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", masters: 3 },
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 40, attacks: [] })),
+    clients: namedClients("honest", 5, 40),
     faults: { network: { loss: 0.05, duplication: 0.05, reordering: 0.1, delayMs: 1 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

@@ -5,7 +5,7 @@
  */
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const GAPS = 8;
 const APART_MS = 420;
@@ -23,7 +23,7 @@ export function overtaken(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 2 },
-    clients: Array.from({ length: 8 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 40, attacks: [] })),
+    clients: namedClients("honest", 8, 40),
     faults: { network: { loss: 0.01, duplication: 0.01, reordering: 0.25, delayMs: 0.5 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

@@ -1,7 +1,7 @@
 /** Worlds in which one kind of fault comes again and again. */
 import { SAFETY_PHASE_MS } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const STORMS = 9;
 
@@ -17,7 +17,7 @@ export function powerCuts(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized" },
-    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 40, attacks: [] })),
+    clients: namedClients("honest", 6, 40),
     faults: { network: { loss: 0, duplication: 0, reordering: 0.02, delayMs: 0.3 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),
@@ -50,7 +50,7 @@ export function lostDisks(plan: WorldPlan): WorldPlan {
   }));
   return {
     ...plan,
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 80, attacks: [] })),
+    clients: namedClients("honest", 5, 80),
     faults: { network: { loss: 0.01, duplication: 0.01, reordering: 0.02, delayMs: 0.5 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

@@ -3,7 +3,7 @@
  * No server is compromised and nothing is lost, so timeouts are the only evidence against anyone.
  */
 import { CALM } from "../../runtime/network.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 /** Longer than both an attempt's deadline and the shadow run timeout. */
 const EXECUTION_MS = [3_000, 4_500] as const;
@@ -14,11 +14,7 @@ const OPERATIONS = 8;
 export const starved = (plan: WorldPlan): WorldPlan => ({
   ...plan,
   shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 3 },
-  clients: Array.from({ length: CLIENTS }, (_, index) => ({
-    name: `honest-${index + 1}`,
-    operations: OPERATIONS,
-    attacks: [],
-  })),
+  clients: namedClients("honest", CLIENTS, OPERATIONS),
   faults: { network: CALM, events: [] },
   starvedMs: EXECUTION_MS,
   safetyPhaseMs: STARVED_FOR_MS,

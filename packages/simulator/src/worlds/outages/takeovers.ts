@@ -8,7 +8,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
 import { CALM } from "../../runtime/network.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { calm, crowd } from "../batches/crowds.ts";
 
 const TAKEOVERS = 6;
@@ -47,7 +47,7 @@ export function takeovers(plan: WorldPlan): WorldPlan {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", executionServers: 4, regulators: 2 },
     clients: [
-      ...Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 50, attacks: [] })),
+      ...namedClients("honest", 6, 50),
       ...["plunder" as const, "crash" as const].map((attack, index) => ({
         name: `attacker-${index + 1}`,
         operations: 12,

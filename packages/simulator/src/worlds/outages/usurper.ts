@@ -7,7 +7,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import type { Host, HostEffect } from "../../runtime/host.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 import { isPrimary } from "../placement-watch.ts";
 
 const ROUNDS = 4;
@@ -65,7 +65,7 @@ export function usurped(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", masters: 3 },
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
+    clients: namedClients("honest", 5, 60),
     faults: { network: { loss: 0, duplication: 0, reordering: 0.02, delayMs: 0.5 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

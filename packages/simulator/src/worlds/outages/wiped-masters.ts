@@ -4,7 +4,7 @@
  */
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
-import type { WorldPlan } from "../../world-plan.ts";
+import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
 const WIPES = 3;
 const APART_MS = 1_150;
@@ -23,7 +23,7 @@ export function wipedMasters(plan: WorldPlan): WorldPlan {
   return {
     ...plan,
     shape: { ...plan.shape, profile: "optimized", masters: 3 },
-    clients: Array.from({ length: 5 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 50, attacks: [] })),
+    clients: namedClients("honest", 5, 50),
     faults: { network: { loss: 0.01, duplication: 0.01, reordering: 0.02, delayMs: 0.5 }, events },
     behavioursOf: () => [],
     faultyReplicas: new Set(),

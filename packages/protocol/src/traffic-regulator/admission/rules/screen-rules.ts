@@ -1,10 +1,9 @@
 /** Applies the screening rules to a new request and carries out their action. No rule blocks a sender. */
-import { respond } from "../../context.ts";
 import { findAccess } from "../../leases/index.ts";
-import { holdTerms, quarantineRequest, quarantineResponse } from "../../lifecycle/index.ts";
+import { holdTerms, quarantineAtAdmission } from "../../lifecycle/index.ts";
 import type { Refusal } from "../../problems.ts";
 import { expressionErrorText } from "../../rule-language.ts";
-import type { AdmittedRecord, QuarantinedRecord } from "../../types.ts";
+import type { AdmittedRecord } from "../../types.ts";
 import type { AdmissionContext } from "../state.ts";
 import { isScreened } from "./rule-matcher.ts";
 import type { Ruling } from "./rule-set.ts";
@@ -48,7 +47,7 @@ function holdForReview(
   record: AdmittedRecord,
   { rule, error }: Ruling,
 ): RuleOutcome {
-  const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
+  const { clientId, operation, inputText } = record;
   const access = findAccess(regulator.application, operation, inputText, clientId);
   if ("problem" in access) return { ...access, clientId };
   const hold = holdTerms(regulator, record, { home: access.home, attempts: 0, holdMs: rule.holdMs });
@@ -61,17 +60,7 @@ function holdForReview(
       retryAfterSeconds: HOLD_RETRY_SECONDS,
       logged: `rule ${rule.name}: too many requests are held`,
     };
-  const quarantined: QuarantinedRecord = {
-    kind: "quarantined",
-    requestId,
-    attempt: 0,
-    clientId,
-    key,
-    address,
-    operation,
-    applicationVersion,
-    inputText,
-    inputDigest,
+  quarantineAtAdmission(regulator, exchange, record, {
     reason: "rule",
     check: rule.name,
     detail: error ? expressionErrorText(error) : "held for review, not executed",
@@ -80,8 +69,6 @@ function holdForReview(
     spared: true,
     at: record.admittedAt,
     hold,
-  };
-  quarantineRequest(regulator, quarantined);
-  respond(regulator, exchange, quarantineResponse(regulator, quarantined));
+  });
   return "held";
 }
