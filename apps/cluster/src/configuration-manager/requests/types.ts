@@ -6,7 +6,7 @@ import type {
   QuarantineState,
   RequestTraceSeen,
 } from "@redoubt/shared";
-import type { VersionStatus } from "../state-explorer/types.ts";
+import type { VersionSummary } from "../state-explorer/types.ts";
 
 export type HopTone = "plain" | "good" | "warn" | "bad";
 
@@ -55,13 +55,8 @@ export interface RequestTest {
   ms: number;
 }
 
-export interface RequestVersion {
+export interface RequestVersion extends VersionSummary {
   object: string;
-  number: number;
-  epoch: number;
-  status: VersionStatus;
-  c1: string;
-  executionServer: string;
   attempt: number | null;
   /** Slot of the decision; null while there is none. */
   slot: number | null;

@@ -10,7 +10,6 @@ import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
 import { remoteUrl } from "../../runtime/configuration/remote-file.ts";
 import { portsOf } from "../../runtime/ports.ts";
-import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { Actor } from "../api/actor.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -124,12 +123,12 @@ export class ConsoleAddress {
   }
 }
 
-interface ClusterParts extends BaseParts<"cluster" | "database"> {
-  readonly server: Pick<ServerProcess, "layout">;
-}
-
 /** Until an administrator sets its public address, the console is reached at its local or remote port. */
-export function consoleAddressOf({ cluster, server, database }: ClusterParts): ConsoleAddress {
+export function consoleAddressOf({
+  cluster,
+  server,
+  database,
+}: BaseParts<"cluster" | "server" | "database">): ConsoleAddress {
   const ports = portsOf(cluster.portBase);
   return new ConsoleAddress({
     database,

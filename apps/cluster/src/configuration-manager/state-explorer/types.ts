@@ -11,16 +11,19 @@ export interface ReplicaCopy {
   mark?: "corrupt" | "repaired" | "unread";
 }
 
-export interface StateVersion {
+export interface VersionSummary {
   number: number;
   epoch: number;
-  parent: { number: number; epoch: number } | null;
   status: VersionStatus;
   c1: string;
+  executionServer: string;
+}
+
+export interface StateVersion extends VersionSummary {
+  parent: { number: number; epoch: number } | null;
   /** Null until the version is verified. */
   c2: string | null;
   requestId: string;
-  executionServer: string;
   /** Members whose passing acceptance tests the masters counted; empty until the version is verified. */
   testers: string[];
   replicas: ReplicaCopy[];
@@ -93,15 +96,10 @@ export interface VersionFilter {
   limit: number;
 }
 
-export interface FoundVersion {
+export interface FoundVersion extends VersionSummary {
   object: string;
-  number: number;
-  epoch: number;
-  status: VersionStatus;
   requestId: string;
-  executionServer: string;
   testers: string[];
-  c1: string;
   /** Null unless it is verified. */
   c2: string | null;
   /** The slot of the decision that verified or aborted it; null while it is pending. */
