@@ -19,7 +19,7 @@ function allRoutes(): Route[] {
   const routes = pages.map((file) => {
     const folders = dirname(file).split(sep);
     const names = folders.filter((name) => name !== "." && !name.startsWith("("));
-    return { path: `/${names.join("/")}`, needsLogIn: folders[0] === "(console)" };
+    return { path: `/${names.join("/")}`, needsLogIn: ["(console)", "manual"].includes(folders[0] ?? "") };
   });
   const rank = ({ path, needsLogIn }: Route): number => (needsLogIn ? 0 : 2) + (path.includes("[") ? 1 : 0);
   return routes.sort((a, b) => rank(a) - rank(b));
@@ -41,14 +41,15 @@ async function linksOf(page: Page): Promise<string[]> {
 
 /** Adds the links on the page to those by which later ones are found. */
 async function auditPage(page: Page, { path, needsLogIn }: Route, links: Set<string>): Promise<void> {
-  const pattern = new RegExp(`^${path.replace(/\[\w+\]/g, "[^/?#]+")}$`);
+  const pattern = new RegExp(`^${path.replace("[...path]", ".+").replace(/\[\w+\]/g, "[^/?#]+")}$`);
   const address = path.includes("[") ? [...links].find((link) => pattern.test(link)) : path + (QUICK[path] ?? "");
   expect(address, `a link to ${path} on some page before it`).toBeDefined();
   if (!needsLogIn) await page.context().clearCookies();
   await page.setViewportSize(desk);
   await page.goto(address ?? path);
   await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
-  expect(page.url(), `${path} is shown, not another page`).toMatch(new RegExp(`${path.split("[")[0]}[^/]*$`));
+  const rest = path.includes("[...") ? ".*" : "[^/]*";
+  expect(page.url(), `${path} is shown, not another page`).toMatch(new RegExp(`${path.split("[")[0]}${rest}$`));
   for (const link of await linksOf(page)) links.add(link);
   await expectAccessible(page, path);
   await page.setViewportSize(telephone);

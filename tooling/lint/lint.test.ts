@@ -43,6 +43,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
   },
   citations: {
     "foreign-section": "§4 names no document",
+    "missing-anchor": "docs/operate/hosts.md has no section #tokens",
     "missing-decision": "there is no ADR 0007",
     "missing-page": "docs/reference/limits.md does not exist",
     "missing-section": "docs/internals/protocol.md has no §7",

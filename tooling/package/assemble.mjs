@@ -17,6 +17,9 @@ const folders = [
   "apps/cli/completion",
   "apps/cli/starter",
   "apps/cluster/dist/servers",
+  // The console shows the manual, and messages refer to it.
+  "bench/README.md",
+  "docs",
   "examples/bank",
   ...["master", "manager", "auth"].map(migrationsOf),
 ];
@@ -56,7 +59,7 @@ function copyLibrary(root, out, library) {
 
 /** @param {string} path */
 const isWanted = (path) =>
-  extname(path) !== ".map" && !/\/bank\/(dist|\.turbo|tsconfig\.json|.*\.test\.ts)$/.test(path);
+  ![".map", ".png"].includes(extname(path)) && !/\/bank\/(dist|\.turbo|tsconfig\.json|.*\.test\.ts)$/.test(path);
 
 /**
  * @param {string} root the checkout, built with the console

@@ -1,8 +1,9 @@
 /** Command output: one line of JSON with `--json`, otherwise tables and text with terminal escape sequences removed. */
 
-import { inert } from "@redoubt/shared";
+import { inert, withManualPaths } from "@redoubt/shared";
 import Table from "cli-table3";
 import pc from "picocolors";
+import { INSTALLATION_ROOT } from "./installation-root.ts";
 
 let isNeededUnread = false;
 /** Keeps a command that others depend on running after its output is closed. */
@@ -17,7 +18,10 @@ export function outputClosed(): void {
 const write = (text: string): void => void process.stdout.write(`${text}\n`);
 /** Sanitises the text, so that a client-chosen name cannot inject terminal escape sequences. */
 export const print = (text: string): void => write(inert(text));
-export const note = (text: string): void => void process.stderr.write(`${inert(text)}\n`);
+export const note = (text: string): void =>
+  void process.stderr.write(`${inert(withManualPaths(text, INSTALLATION_ROOT))}\n`);
+/** For Redoubt's own text that refers to the manual. */
+export const printAdvice = (text: string): void => print(withManualPaths(text, INSTALLATION_ROOT));
 export const printJson = (value: unknown): void => write(JSON.stringify(value));
 
 export function printTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): void {

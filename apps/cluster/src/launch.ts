@@ -8,7 +8,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { shellWord } from "@redoubt/shared";
+import { shellWord, withManualPaths } from "@redoubt/shared";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
 import {
@@ -54,7 +54,8 @@ interface Request extends BackupRequest {
   readonly isAttached?: boolean;
 }
 
-const print = (line: string): void => void process.stderr.write(`${line}\n`);
+const INSTALLATION_ROOT = resolve(import.meta.dirname, "..", "..", "..");
+const print = (line: string): void => void process.stderr.write(`${withManualPaths(line, INSTALLATION_ROOT)}\n`);
 
 const hostCommand = ({ data, debug }: Request, interrupted: AbortSignal): HostCommand => ({
   data: resolve(data),

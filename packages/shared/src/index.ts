@@ -26,6 +26,7 @@ export * from "./ids.ts";
 export * from "./ip-address.ts";
 export * from "./limits.ts";
 export * from "./mail-address.ts";
+export * from "./manual.ts";
 export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/cancellation.ts";
 export * from "./messages/configuration-manager.ts";

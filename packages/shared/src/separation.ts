@@ -44,5 +44,5 @@ export function separationWarning(
     .map(({ name }) => name)
     .sort((one, other) => one.length - other.length || (one < other ? -1 : 1));
   const reasons = [...new Set(exposed.map(({ reason }) => reason))];
-  return `An intruder in ${names.join(", ")} can read all keys and data of the cluster. Cause: ${reasons.join("; ")}. See docs/security/sandbox.md.`;
+  return `An intruder in ${names.join(", ")} can read all keys and data of the cluster. Cause: ${reasons.join("; ")}. See docs/security/sandbox.md#when-no-mechanism-works.`;
 }

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { findAll } from "../project.mjs";
 import { lineAt } from "../source.mjs";
+import { anchorsOf } from "./documents.mjs";
 
 /** @typedef {import("../project.mjs").Project} Project */
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */
@@ -13,7 +14,7 @@ import { lineAt } from "../source.mjs";
 
 const protocol = "docs/internals/protocol.md";
 const numbered = /\b[RU]\d{1,2}\b(?![-+/=])/g;
-const page = /\bdocs\/[\w/-]+\.md\b/g;
+const page = /\bdocs\/[\w/-]+\.md\b(?:#[\w-]+)?/g;
 const decision = /\bADR (?<number>\d{4})\b/g;
 const section = /§(?<number>\d+)/g;
 /** Matches a preceding reference to the document, possibly followed by other section numbers. */
@@ -34,6 +35,14 @@ function findForeignSections(project, file) {
   });
 }
 
+/** @param {Project} project @param {string} reference a page, possibly with an anchor @returns {string} empty if it exists */
+function problemOf(project, reference) {
+  const [path = "", anchor] = reference.split("#");
+  if (!existsSync(join(project.root, path))) return `${path} does not exist`;
+  const text = project.files.find((file) => file.path === path)?.text ?? "";
+  return anchor === undefined || anchorsOf(text).has(anchor) ? "" : `${path} has no section #${anchor}`;
+}
+
 /** @type {import("../project.mjs").Rule} */
 export const rule = {
   name: "citations",
@@ -41,7 +50,6 @@ export const rule = {
     const decisions = new Set(
       project.files.flatMap(({ path }) => /^docs\/internals\/adr\/(?<number>\d{4})-/.exec(path)?.groups?.number ?? []),
     );
-    const isThere = (/** @type {string} */ path) => existsSync(join(project.root, path));
     return project.files
       .filter(({ path }) => !path.startsWith("tooling/lint/"))
       .flatMap((file) => [
@@ -51,7 +59,7 @@ export const rule = {
           numbered,
           (match) => `${match} refers to a list outside the repository: state the reason instead`,
         ),
-        ...findAll(file, file.text, page, (path) => (isThere(path) ? "" : `${path} does not exist`)),
+        ...findAll(file, file.text, page, (reference) => problemOf(project, reference)),
         ...findAll(file, file.text, decision, (match) => (decisions.has(match.slice(4)) ? "" : `there is no ${match}`)),
         ...findForeignSections(project, file),
       ])

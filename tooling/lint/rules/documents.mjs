@@ -23,7 +23,7 @@ const isTest = /\.(test|spec)\.ts$|^e2e\/|^packages\/simulator\/src\/|^tooling\/
 const proseOf = (text) => text.replace(codeBlock, (block) => block.replace(/[^\n]/g, " "));
 
 /** @param {string} text @returns {Set<string>} the anchors that GitHub gives its headings */
-function anchorsOf(text) {
+export function anchorsOf(text) {
   const titles = [...proseOf(text).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) => title);
   return new Set(
     titles.map((title) =>

@@ -20,7 +20,7 @@ export interface Call {
 }
 
 const UNTRUSTED =
-  "its certificate is not from a trusted authority; pass the authority's certificate with --ca-file (the cluster's own is ca/certificate.pem in the manager's data folder)";
+  "its certificate is not from a trusted authority; pass the authority's certificate with --ca-file (the cluster's own is ca/certificate.pem in the manager's data folder); see docs/operate/remote.md#the-command-line";
 
 /** Failures that waiting does not cure, by error code. */
 const LASTING: Readonly<Record<string, string>> = {
@@ -32,7 +32,8 @@ const LASTING: Readonly<Record<string, string>> = {
   CERT_SIGNATURE_FAILURE: UNTRUSTED,
   CERT_HAS_EXPIRED: "its certificate has expired, or this machine's clock is wrong",
   CERT_NOT_YET_VALID: "its certificate is not valid yet, or this machine's clock is wrong",
-  EPROTO: "it does not speak TLS; the HTTPS port is the port base + 97, opened by redoubt up --admin-address",
+  EPROTO:
+    "it does not speak TLS; the HTTPS port is the port base + 97, opened by redoubt up --admin-address (see docs/operate/remote.md)",
   ENOTFOUND: "its host name is unknown",
 };
 
@@ -119,7 +120,7 @@ function describe(error: NodeJS.ErrnoException & { cert?: { subjectaltname?: str
   const { code = "", message, cert } = error;
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
     const names = cert?.subjectaltname?.replace(/DNS:|IP Address:/g, "") ?? "no host name";
-    const cause = `its certificate is for other names (${names}); use one of them, or add this one with redoubt up --admin-name`;
+    const cause = `its certificate is for other names (${names}); use one of them, or add this one with redoubt up --admin-name (see docs/operate/remote.md#the-command-line)`;
     return { cause, isLasting: true };
   }
   const lasting = LASTING[code];

@@ -96,7 +96,10 @@ function checkSnapshot(
   if (key) held.omitCopiesOf(key.secret);
   const { fatal, gaps, warnings } = checkCompleteness(held.inventory, held.files, held.unreadable);
   if (fatal.length > 0 || (gaps.length > 0 && !allowsDegraded)) {
-    const remedy = fatal.length > 0 ? "" : "\nRepair this, or pass --allow-degraded to back up the remaining copies.";
+    const remedy =
+      fatal.length > 0
+        ? ""
+        : "\nRepair this, or pass --allow-degraded to back up the remaining copies (see docs/operate/backup.md#a-backup-is-complete-or-refused).";
     const source = held.inventory.hasOtherHosts ? "the cluster's hosts" : data;
     throw new RefusedError(
       `no backup was written, because data is missing from ${source}:${listProblems([...fatal, ...gaps.map(describeGap)])}${remedy}`,

@@ -69,7 +69,7 @@ async function checkFree(wanted: readonly Wanted[], isNew: boolean): Promise<voi
     if (code === "EADDRNOTAVAIL") throw new RefusedError(`${address} (${what}) is not an address of this machine`);
     if (code === "EACCES") throw new RefusedError(`port ${port} (${what}) may not be used by this user`);
     throw new RefusedError(
-      `port ${port} (${what}) is taken by ${ownerOf(port)}; stop that process${isNew ? ", or choose another --port-base" : " (a cluster's ports cannot be changed)"}`,
+      `port ${port} (${what}) is taken by ${ownerOf(port)}; stop that process${isNew ? ", or choose another --port-base" : " (a cluster's ports cannot be changed)"}; see docs/operate/running.md#ports`,
     );
   }
 }

@@ -28,7 +28,7 @@ export const DATA_FORMAT = CHANGES.length + 1;
 export function migrationsOf(format: number): string[] {
   if (format > DATA_FORMAT)
     throw new RefusedError(
-      `this data folder was used by a newer version of Redoubt (format ${format}, and this version supports up to ${DATA_FORMAT}): start it with that version`,
+      `this data folder was used by a newer version of Redoubt (format ${format}, and this version supports up to ${DATA_FORMAT}): start it with that version (see docs/operate/upgrades.md#downgrading)`,
     );
   return CHANGES.slice(format - 1).map((change) => `migrating this data folder: ${change}`);
 }

@@ -24,7 +24,8 @@ export async function startAgain(previous: ClusterFile, given: LaunchOptions): P
   const layout = dataLayout(given.data);
   const orders = ordersOf(given.data, previous);
   const wrong = [...contradictions(previous, given), ...otherDegrees(previous, given, orders.wanted)];
-  if (wrong.length > 0) throw new UsageError(wrong.join("; "));
+  if (wrong.length > 0)
+    throw new UsageError(`${wrong.join("; ")} (see docs/operate/running.md#configuration-is-saved-at-the-first-start)`);
   if (!existsSync(join(layout.applications, previous.application))) {
     await restoreBundle(previous, given);
   } else if (given.application !== undefined) {

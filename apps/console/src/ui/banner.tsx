@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { classes } from "./classes";
+import { withManualLinks } from "./manual-link";
 import { ToneIcon } from "./status";
 import type { Tone } from "./tone";
 
@@ -33,8 +34,8 @@ export function Banner({ tone, title, children, action, urgent = false, classNam
     >
       <ToneIcon tone={tone} className="mt-[3px] size-4" />
       <div className="min-w-0 flex-1 text-ink">
-        <p className="font-medium">{title}</p>
-        {children !== undefined && <div className="text-ink-soft">{children}</div>}
+        <p className="font-medium">{withManualLinks(title)}</p>
+        {children !== undefined && <div className="text-ink-soft">{withManualLinks(children)}</div>}
       </div>
       {/* On a telephone it stands below the text, in line with it. */}
       {action !== undefined && <div className="max-sm:w-full max-sm:pl-[26px]">{action}</div>}

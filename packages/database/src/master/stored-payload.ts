@@ -37,7 +37,9 @@ export function withPlainPayload<Row extends StoredSlot>(row: Row): Row {
   const { slot, payload } = row;
   const isMarked = payload[0] === MARK;
   if (isMarked !== sha256(payload.subarray(DIGEST_AT)).equals(payload.subarray(CHECKSUM_AT, DIGEST_AT)))
-    throw new Error(`the payload of slot ${slot} is damaged in this database (see docs/operate/troubleshooting.md)`);
+    throw new Error(
+      `the payload of slot ${slot} is damaged in this database (see docs/operate/troubleshooting.md#damaged-data)`,
+    );
   if (!isMarked) return row;
   return { ...row, payload: brotliDecompressSync(payload.subarray(HEADER_BYTES)) };
 }

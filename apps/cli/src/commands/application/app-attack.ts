@@ -4,7 +4,7 @@
 import type { AttackReport, Survivor } from "@redoubt/application/test";
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { wholeNumber } from "../shared-options.ts";
 
 interface AttackCommandOptions {
@@ -55,7 +55,7 @@ function failuresOf({ stateChanging: { tried, caught }, neverSucceeded }: Attack
   return [
     ...accepted,
     `never succeeded, so not attacked: ${neverSucceeded.join(", ")}`,
-    "add a request that succeeds to scenarios.ts in the application's folder (see docs/develop/testing.md)",
+    "add a request that succeeds to scenarios.ts in the application's folder (see docs/develop/testing.md#scenarios)",
   ];
 }
 
@@ -126,7 +126,9 @@ function describeAppendable({ appendableReplies }: AttackReport): void {
   if (appendableReplies.length === 0) return;
   print("text can be appended to these replies, so a compromised server can leak data in them:");
   for (const { operation, field } of appendableReplies) print(`    ${operation}: ${field}`);
-  print("  use a derived reply (see docs/develop/data.md), or compare the whole text in the test");
+  printAdvice(
+    "  use a derived reply (see docs/develop/data.md#derived-replies), or compare the whole text in the test",
+  );
 }
 
 const EXAMPLES_MAX = 3;

@@ -7,7 +7,7 @@ import {
   shellWord,
   shortRoles,
 } from "@redoubt/shared";
-import { print, printJson, printTable, state } from "../../output.ts";
+import { print, printAdvice, printJson, printTable, state } from "../../output.ts";
 
 /** As the launcher reports it. */
 export interface JoinedStatus {
@@ -40,7 +40,7 @@ export function printJoinedStatus(status: JoinedStatus): void {
   print(headline(status));
   print(`agent: ${agentPid === null ? "not running" : `pid ${agentPid}`}   manager: ${manager ?? "no answer"}\n`);
   const warning = separationWarning(servers);
-  if (warning !== undefined) print(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
+  if (warning !== undefined) printAdvice(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
   if (servers.length === 0) print("no server is placed on this node");
   else
     printTable(

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { isPlainJoinedHost } from "../../data-folder.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable, state } from "../../output.ts";
+import { print, printAdvice, printJson, printTable, state } from "../../output.ts";
 import { currentConnection } from "../../remote/options.ts";
 import { describePause } from "../security/signatures.ts";
 import { describeBackups } from "./backup.ts";
@@ -92,7 +92,7 @@ export function registerStatus(program: Command): void {
     print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}\n`);
     const servers = status.nodes.flatMap((node) => node.servers);
     const warning = separationWarning(servers);
-    if (warning !== undefined) print(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
+    if (warning !== undefined) printAdvice(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
     printTable(
       ["node", "server", "pid", "state", "role"],
       status.nodes.flatMap((node) =>

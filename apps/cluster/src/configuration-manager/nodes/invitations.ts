@@ -58,14 +58,18 @@ export class Invitations {
   check(secret: string): StoredInvitation {
     const invitation = this.find(secret);
     if (!invitation)
-      throw new JoinRefusal("the manager does not know this token; create one with: redoubt node invite NAME");
+      throw new JoinRefusal(
+        "the manager does not know this token; create one with: redoubt node invite NAME (see docs/operate/hosts.md#tokens)",
+      );
     if (isOpen(invitation)) return invitation;
     const { name, closed, expiresAt } = invitation;
     if (closed === "used")
       throw new JoinRefusal(
-        `the token for ${name} has already been used by another host or data folder; if you did not use it, run: redoubt node revoke ${name}`,
+        `the token for ${name} has already been used by another host or data folder; if you did not use it, run: redoubt node revoke ${name} (see docs/operate/hosts.md#tokens)`,
       );
     const fate = closed === "withdrawn" ? "was withdrawn" : `expired at ${new Date(expiresAt).toISOString()}`;
-    throw new JoinRefusal(`the token for ${name} ${fate}; create another with: redoubt node invite ${name}`);
+    throw new JoinRefusal(
+      `the token for ${name} ${fate}; create another with: redoubt node invite ${name} (see docs/operate/hosts.md#tokens)`,
+    );
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The HTTPS port for other machines (docs/security/access.md): a reverse proxy in front of the administration API, the metrics and
+ * The HTTPS port for other machines (docs/operate/remote.md): a reverse proxy in front of the administration API, the metrics and
  * the console, which all stay on loopback. Only API tokens are passed to the API, so the data folder's administration
  * token is of no use from elsewhere.
  */

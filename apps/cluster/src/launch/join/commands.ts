@@ -79,7 +79,7 @@ async function whileStopped<Result>({ data, print }: HostCommand, work: () => Pr
     const [agent] = runningAgents(data);
     if (agent)
       throw new RefusedError(
-        `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
+        `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)} (see docs/operate/upgrades.md#procedure)`,
       );
     for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) print(migration);
     checkFreeSpace(data, false);

@@ -51,7 +51,7 @@ export async function joinedStatus(data: string, node: NodeFile): Promise<Joined
   const agentPid = pidOf(node.name);
   const reports = [...new SavedReports(layout.nodeFolder(node.name)).read().values()];
   const isRefused = answer instanceof JoinRefusal;
-  const unlinked = `the manager and the agent cannot reach each other; check that ${node.address} is this host's address, and that ports ${node.portBase + 4} to ${node.portBase + 69} are open between the hosts`;
+  const unlinked = `the manager and the agent cannot reach each other; check that ${node.address} is this host's address, and that ports ${node.portBase + 4} to ${node.portBase + 69} are open between the hosts (see docs/operate/running.md#ports)`;
   const ofAgent = agentPid === null ? "the agent is not running" : isRefused || answer.isLinked ? null : unlinked;
   return {
     data,

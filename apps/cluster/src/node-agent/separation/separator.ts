@@ -69,7 +69,10 @@ function whyNoUserId(data: string, order: ServerOrder): string | undefined {
 function moreProgramsOf(data: string, order: ServerOrder): string[] {
   if (!hasGivenFiles(order)) return [];
   const socket = socketFolderOf(data, order);
-  const own = [...(isConsole(order) ? ["apps/console/.next"] : []), ...(socket === undefined ? [] : [socket])];
+  const own = [
+    ...(isConsole(order) ? ["apps/console/.next", "docs", "bench/README.md"] : []),
+    ...(socket === undefined ? [] : [socket]),
+  ];
   return ["prisma", ...own, ...trustedAuthorities()];
 }
 

@@ -51,5 +51,7 @@ export function causeIn(errorOutput: string): string {
 export function withAppArmorHint(cause: string, setting: string = APPARMOR_SETTING): string {
   const isDenied = /^bwrap: .*(Permission denied|not permitted)/.test(cause);
   const isRestricted = isDenied && existsSync(setting) && readFileSync(setting, "latin1").trim() === "1";
-  return isRestricted ? `${cause}; AppArmor restricts user namespaces, see docs/security/sandbox.md` : cause;
+  return isRestricted
+    ? `${cause}; AppArmor restricts user namespaces, see docs/security/sandbox.md#ubuntu-2404-and-later`
+    : cause;
 }

@@ -2,6 +2,7 @@
 import { CircleUserRound, KeyRound, LogOut, Monitor, Moon, Sun } from "lucide-react";
 import { useRouter } from "next/navigation";
 import { useTheme } from "next-themes";
+import { HelpLink } from "@/features/manual/help-link";
 import { useLive } from "@/live/live-provider";
 import type { Person } from "@/server/session";
 import { formatTime } from "@/text/format";
@@ -17,6 +18,7 @@ export function TopBar({ person }: { person: Person }) {
       <LiveStatus />
       <FindBox />
       <div className="flex items-center gap-1">
+        <HelpLink />
         <ThemeMenu />
         <Menu
           label="Your account"

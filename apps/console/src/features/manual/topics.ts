@@ -1,0 +1,37 @@
+/** The part of the manual that explains each page of the console. A page without an entry has that of its parent. */
+const TOPICS: ReadonlyMap<string, string> = new Map([
+  ["/", "docs/operate/console.md#overview"],
+  ["/account", "docs/security/access.md"],
+  ["/alerts", "docs/operate/alerts.md#subscriptions"],
+  ["/alerts/channels", "docs/operate/alerts.md#mail-xmpp-and-sms-settings"],
+  ["/alerts/deliveries", "docs/operate/alerts.md#retries-and-recovery"],
+  ["/alerts/heartbeat", "docs/operate/incidents.md#monitoring-from-outside"],
+  ["/alerts/silences", "docs/operate/incidents.md#silences-and-maintenance"],
+  ["/applications", "docs/develop/versions.md"],
+  ["/audit", "docs/security/access.md#audit-log"],
+  ["/backups", "docs/operate/backup.md"],
+  ["/blocks", "docs/security/quarantine.md#blocks"],
+  ["/clients", "docs/operate/clients.md"],
+  ["/degrees", "docs/operate/replication.md"],
+  ["/effects", "docs/develop/effects.md#set-destinations"],
+  ["/incidents", "docs/operate/incidents.md"],
+  ["/masters", "docs/operate/storage.md"],
+  ["/nodes", "docs/operate/console.md#nodes-and-servers"],
+  ["/people", "docs/security/access.md#roles"],
+  ["/quarantine", "docs/security/quarantine.md#review"],
+  ["/replication", "docs/operate/replication.md"],
+  ["/requests", "docs/operate/console.md#tracing-a-request"],
+  ["/retention", "docs/operate/retention.md"],
+  ["/rules", "docs/security/rules.md"],
+  ["/servers", "docs/operate/console.md#nodes-and-servers"],
+  ["/signatures", "docs/security/learning.md"],
+  ["/state", "docs/operate/console.md#objects-and-versions"],
+  ["/tokens", "docs/security/access.md#api-tokens"],
+]);
+
+export const MANUAL_INDEX = "docs/README.md";
+
+export function topicOf(pathname: string): string {
+  const [, section = "", tab = ""] = pathname.split("/");
+  return TOPICS.get(`/${section}/${tab}`) ?? TOPICS.get(`/${section}`) ?? MANUAL_INDEX;
+}
