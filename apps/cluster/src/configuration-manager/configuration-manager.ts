@@ -16,7 +16,7 @@ import { type ClusterFile, readClusterFile } from "../runtime/configuration/clus
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, databaseUrl, embeddedDatabaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { certifyHere } from "../runtime/identity-files.ts";
-import { IDENTITY_LOOK_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
+import { IDENTITY_POLL_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { startAdministrationServer } from "./api/server.ts";
@@ -131,7 +131,7 @@ async function awaitLease(
 
 function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock {
   const { layout, log, environment } = server;
-  const port = portsOf(cluster.portBase).managerSeat;
+  const port = portsOf(cluster.portBase).managerLock;
   return new LeaderLock({
     port,
     mayTake: () => !existsSync(layout.ending),
@@ -201,7 +201,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
         () => server.identityChanged(),
         (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate could not be renewed"),
       );
-  }, IDENTITY_LOOK_MS);
+  }, IDENTITY_POLL_MS);
 }
 
 /** Serves the administration API at the same address as the previous manager. */

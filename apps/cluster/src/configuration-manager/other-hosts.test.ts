@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
 import { BUNDLE_FILES, type BundleFile, bundleHash, sha256 } from "../applications/load-application.ts";
 import { isIntactBundle, unpackBundle } from "../applications/packed-bundle.ts";
-import { archiveFile, keepAbout } from "../isolation/archives.ts";
+import { archiveFile, writeDescription } from "../isolation/archives.ts";
 import { hostArchives, shortenedArchives } from "../node-agent/requests/list-archives.ts";
 import { stage, stageBundle, stagedBundlePath } from "../node-agent/requests/stage-bundle.ts";
 import { serveFiles } from "../node-agent/served-files.ts";
@@ -71,7 +71,7 @@ const newIndex = (): ArchiveIndex =>
 async function archiveOn(node: string, archiveId: string, change: object = {}): Promise<void> {
   const about = { server: "s", component: "c", node, isolatedAt: new Date().toISOString(), reason: "", by: "ada" };
   const file = { bytes: node.length, sha256: "", memoryBytes: 0, leftOut: [], failure: null };
-  await keepAbout(pathOn(node, "isolated"), { archiveId, ...about, ...file, ...change });
+  writeDescription(pathOn(node, "isolated"), { archiveId, ...about, ...file, ...change });
   writeFileSync(archiveFile(pathOn(node, "isolated"), archiveId), node);
 }
 

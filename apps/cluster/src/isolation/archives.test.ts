@@ -3,7 +3,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { ARCHIVES_MAX, keepAbout, listArchives, freeSpace, surplus } from "./archives.ts";
+import { ARCHIVES_MAX, writeDescription, listArchives, freeSpace, surplus } from "./archives.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 
 let folder: TemporaryDirectory;
@@ -51,7 +51,7 @@ it("removes the oldest archives, and no more than it has to", () => {
 
 it("lists archives newest first, and skips other files", async () => {
   expect(listArchives(join(folder.path, "none"))).toEqual([]);
-  for (const number of [2, 3, 1]) keepAbout(folder.path, archiveOf(number));
+  for (const number of [2, 3, 1]) writeDescription(folder.path, archiveOf(number));
   writeFileSync(join(folder.path, "half.json"), '{"archiveId":"half"');
   writeFileSync(join(folder.path, "other.json"), JSON.stringify({ ...archiveOf(4), archiveId: "../other" }));
   expect(listArchives(folder.path).map(({ archiveId }) => archiveId)).toEqual(
@@ -60,7 +60,7 @@ it("lists archives newest first, and skips other files", async () => {
 });
 
 it("frees space for another archive, and reports when the disk has none", async () => {
-  for (let number = 1; number <= ARCHIVES_MAX; number++) keepAbout(folder.path, archiveOf(number));
+  for (let number = 1; number <= ARCHIVES_MAX; number++) writeDescription(folder.path, archiveOf(number));
   expect(await freeSpace(folder.path, 1)).toBe(1);
   expect(listArchives(folder.path).at(-1)).toEqual(archiveOf(2));
   expect(await freeSpace(folder.path, 2 ** 60)).toBeLessThan(2 ** 60);

@@ -89,7 +89,7 @@ export async function freeSpace(folder: string, bytes: number): Promise<number> 
   }
 }
 
-export function keepAbout(folder: string, archive: IsolationArchive): void {
+export function writeDescription(folder: string, archive: IsolationArchive): void {
   replaceFile(aboutFile(folder, archive.archiveId), JSON.stringify(archive), {
     mode: 0o600,
     flush: false,

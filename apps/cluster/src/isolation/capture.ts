@@ -6,7 +6,7 @@ import { rmSync } from "node:fs";
 import type { ServerName } from "@redoubt/shared";
 import { processFamily } from "../adapters/supervisor/index.ts";
 import { type ReadContent, writeArchive } from "../archive/archive-writer.ts";
-import { archiveFile, hashOf, keepAbout, freeSpace } from "./archives.ts";
+import { archiveFile, hashOf, writeDescription, freeSpace } from "./archives.ts";
 import { type CapturedFiles, capturedFiles } from "./captured-files.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 import { memoryImage } from "./memory-image.ts";
@@ -63,7 +63,7 @@ export async function capture(
     const failure = isLate ? `it took longer than ${limitMs / 1000} s` : (error as Error).message;
     archive = { ...about, bytes: 0, sha256: "", memoryBytes: 0, leftOut: [], failure };
   }
-  keepAbout(places.archives, archive);
+  writeDescription(places.archives, archive);
   return archive;
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { UsageError } from "../runtime/command-errors.ts";
 import type { ListenerOptions } from "../runtime/configuration/listener-file.ts";
-import { listenerAddresses, doorSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
+import { listenerAddresses, listenerSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
 import { writeCertificate } from "../traffic-regulator/http/certificate.test-support.ts";
 import { listenerOf } from "./listener-options.ts";
 
@@ -30,7 +30,7 @@ describe("the listener for remote clients", () => {
 
   test("keeps the public URL without a trailing slash until it is cleared", () => {
     const listener = listenerOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
-    expect(doorSettings(listenerOf(listener, given({}))).publicUrl).toBe("https://api.example.com/todos");
+    expect(listenerSettings(listenerOf(listener, given({}))).publicUrl).toBe("https://api.example.com/todos");
     expect(publicUrl(listener, 7400)).toBe("https://api.example.com/todos");
     expect(listenerOf(listener, given({ publicUrl: "none" }))).toBeUndefined();
   });

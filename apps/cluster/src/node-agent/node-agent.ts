@@ -20,7 +20,7 @@ import type { ServerEnvironment } from "../env.ts";
 import { Calls } from "../runtime/calls/calls.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { readNodeFile, writeNodeFile } from "../runtime/configuration/node-file.ts";
-import { IDENTITY_LOOK_MS } from "../runtime/identity-renewal.ts";
+import { IDENTITY_POLL_MS } from "../runtime/identity-renewal.ts";
 import { companionOrder, isSignedMembership, readMembership, writeMembership } from "../runtime/membership-file.ts";
 import { reportPeriod } from "../runtime/report-period.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
@@ -114,7 +114,7 @@ class NodeAgent {
       this.#figures.beat(lateMs);
       this.#report();
     }, reportPeriod());
-    this.#server.regularly(() => this.#renewIdentities(), IDENTITY_LOOK_MS);
+    this.#server.regularly(() => this.#renewIdentities(), IDENTITY_POLL_MS);
     this.#server.regularly(() => this.#limitLogs(), LOGS_POLL_MS);
     if (this.#host.hasOthers) this.#server.regularly(() => void this.#supplies.refresh(), SUPPLIES_REFRESH_MS);
     const keeper = this.#keepAgents();

@@ -15,7 +15,7 @@ import { TLS_FILES } from "./data-layout.ts";
 /** A third of a certificate's lifetime, which leaves two more attempts before it expires. */
 const RENEW_AFTER_MS = 8 * 3_600_000;
 /** How often owners check the certificate, and servers check the file. */
-export const IDENTITY_LOOK_MS = 4_000;
+export const IDENTITY_POLL_MS = 4_000;
 const IDENTITY_FILE_POLL_MS = 10;
 
 /** When the certificate in this folder was written (ms since 1970); undefined if there is none. */

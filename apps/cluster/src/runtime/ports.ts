@@ -36,7 +36,7 @@ export const portsOf = (base: number) => ({
   podProbes: base + 99,
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
-  managerSeat: base + 96,
+  managerLock: base + 96,
   /** HTTPS for the command line, the console and the metrics; open only with `--admin-address`. */
   remoteAdministration: base + 97,
   /** Where the active manager admits nodes and replaces their expired certificates. */

@@ -27,7 +27,7 @@ import { type LinkIdentity, type LinkServer, listenForLinks, PeerLinks, Revocati
 import { createLogger } from "../adapters/logging/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
-import { IDENTITY_LOOK_MS, identityWritten, identityTime } from "./identity-renewal.ts";
+import { IDENTITY_POLL_MS, identityWritten, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
 import { ManagerFence } from "./manager-fence.ts";
 import { isWildcard } from "./joining/addresses.ts";
@@ -329,7 +329,7 @@ export class ServerProcess {
       }
     };
     this.#checkIdentity = poll;
-    this.regularly(poll, IDENTITY_LOOK_MS);
+    this.regularly(poll, IDENTITY_POLL_MS);
   }
 
   #violation(peer: string, reason: string): void {

@@ -175,7 +175,7 @@ export class OutboxRepository {
   }
 
   /** Whether a message about this incident was sent, or is being sent, to the subscription. */
-  async wasTold(subscriptionId: string, incidentId: bigint): Promise<boolean> {
+  async wasReported(subscriptionId: string, incidentId: bigint): Promise<boolean> {
     const where = { subscriptionId, incidentId, attemptLog: { not: [] } };
     return (await this.#client.alertDelivery.count({ where })) > 0;
   }

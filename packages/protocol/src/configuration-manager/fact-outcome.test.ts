@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { type FactOutcome, outcomeOfFact } from "./fact-outcome.ts";
 
 const requestId = "ab".repeat(32) as RequestId;
-const surroundings = {
+const context = {
   nodeOf: () => "node-1",
   titleOf: (operation: string) => `Title of ${operation}`,
   isoOf: (at: number) => new Date(at).toISOString(),
 };
-const outcome = (fact: RegulatorFact): FactOutcome => outcomeOfFact(fact, surroundings);
+const outcome = (fact: RegulatorFact): FactOutcome => outcomeOfFact(fact, context);
 
 const quarantined: RegulatorFact = {
   kind: "quarantined",

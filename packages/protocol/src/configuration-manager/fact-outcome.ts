@@ -39,7 +39,7 @@ export interface FactOutcome {
   readonly exonerates?: { readonly requestId: string; readonly text: string };
 }
 
-export interface FactSurroundings {
+export interface FactContext {
   readonly nodeOf: (server: ServerName) => string;
   /** A display title for a request, without its confidential parts. */
   readonly titleOf: (operation: string, payload: string) => string;
@@ -74,18 +74,18 @@ const DETECTORS: Readonly<Record<Extract<RegulatorFact, { kind: "discardServer" 
   "reply-audit": "the reply differs from the one the replicas confirmed",
 };
 
-export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurroundings): FactOutcome {
+export function outcomeOfFact(fact: RegulatorFact, context: FactContext): FactOutcome {
   switch (fact.kind) {
     case "quarantined":
-      return quarantined(fact, surroundings);
+      return quarantined(fact, context);
     case "discardServer":
-      return discarded(fact, surroundings);
+      return discarded(fact, context);
     case "serverConvicted":
-      return convicted(fact, surroundings);
+      return convicted(fact, context);
     case "misbehaviour":
-      return { events: [misbehaved(fact, surroundings)] };
+      return { events: [misbehaved(fact, context)] };
     case "hostBlocked":
-      return { events: [blockEvent(fact, surroundings)] };
+      return { events: [blockEvent(fact, context)] };
     case "blockWithheld":
       return blockWithheld(fact);
     case "hostUnblocked": {
@@ -165,7 +165,7 @@ function signatureChanged(fact: Extract<RegulatorFact, { kind: "signatureChanged
 
 function quarantined(
   fact: Extract<RegulatorFact, { kind: "quarantined" }>,
-  { titleOf, payloadKeyOf }: FactSurroundings,
+  { titleOf, payloadKeyOf }: FactContext,
 ): FactOutcome {
   const reason = quarantineReasonOf(fact.reason);
   const cause = diagnosisOf(fact.evidence)?.cause;
@@ -193,7 +193,7 @@ function quarantined(
   return { events: [event], exonerates: { requestId: fact.requestId, text } };
 }
 
-function discarded(fact: Extract<RegulatorFact, { kind: "discardServer" }>, { nodeOf }: FactSurroundings): FactOutcome {
+function discarded(fact: Extract<RegulatorFact, { kind: "discardServer" }>, { nodeOf }: FactContext): FactOutcome {
   const { server, incarnation, requestId, detector, check, detail } = fact;
   const what = DETECTORS[detector];
   const cause = sentenceText(`${what} (${check}): ${detail}`);
@@ -223,10 +223,7 @@ function discarded(fact: Extract<RegulatorFact, { kind: "discardServer" }>, { no
 export const convictionWords = (severity: FeedSeverity): string =>
   severity === "critical" ? "confirmed faulty" : "hung, crashed or unreachable";
 
-function convicted(
-  fact: Extract<RegulatorFact, { kind: "serverConvicted" }>,
-  { nodeOf }: FactSurroundings,
-): FactOutcome {
+function convicted(fact: Extract<RegulatorFact, { kind: "serverConvicted" }>, { nodeOf }: FactContext): FactOutcome {
   const { server, incarnation, requestId, evidence, detector } = fact;
   const event: FeedFact = {
     kind: "server.discarded",
@@ -244,7 +241,7 @@ function convicted(
 }
 
 /** An informational event. A server that is discarded for the act gets a separate event and incident. */
-function misbehaved(fact: Extract<RegulatorFact, { kind: "misbehaviour" }>, { nodeOf }: FactSurroundings): FeedFact {
+function misbehaved(fact: Extract<RegulatorFact, { kind: "misbehaviour" }>, { nodeOf }: FactContext): FeedFact {
   const { server, component, act, requestId, ticketDigest, changeDigests, reporters, confirmed, count, detail } = fact;
   return {
     kind: "server.misbehaved",
@@ -346,7 +343,7 @@ function machineSlow(operations: readonly string[]): IncidentFact {
 
 function blockEvent(
   fact: Extract<RegulatorFact, { kind: "hostBlocked" }>,
-  { isoOf }: Pick<FactSurroundings, "isoOf">,
+  { isoOf }: Pick<FactContext, "isoOf">,
 ): FeedFact {
   return {
     kind: "host.blocked",

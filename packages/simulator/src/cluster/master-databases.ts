@@ -10,7 +10,7 @@ import type { SeededRandom } from "../random.ts";
 type Lookup = Extract<StateMasterEffect, { readonly kind: "lookupSlots" }>;
 type WithoutClock<Input> = Input extends unknown ? Omit<Input, "now" | "wall"> : never;
 
-export interface DatabaseSurroundings {
+export interface DatabaseDependencies {
   readonly later: (delayMs: number, run: () => void) => void;
   /** Rows up to this slot may be deleted. */
   readonly horizon: (server: ServerName) => Slot;
@@ -40,10 +40,10 @@ const isNeeded = (decision: Decision): boolean => decision.kind !== "verified" |
 
 export class MasterDatabases {
   readonly #databases = new Map<ServerName, Database>();
-  readonly #dependencies: DatabaseSurroundings;
+  readonly #dependencies: DatabaseDependencies;
   readonly #random: SeededRandom;
 
-  constructor(dependencies: DatabaseSurroundings, random: SeededRandom) {
+  constructor(dependencies: DatabaseDependencies, random: SeededRandom) {
     this.#dependencies = dependencies;
     this.#random = random;
   }

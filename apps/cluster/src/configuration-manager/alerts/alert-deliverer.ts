@@ -252,7 +252,7 @@ export class AlertDeliverer {
     const dueAt = new Date(createdAt.getTime() + subscription.afterMinutes * 60_000);
     return this.#parts.database.persistently(async (store) => {
       if (incident?.stage !== "over") return store.incidentGroups.escalation(incidentId, dueAt);
-      return (await store.outbox.wasTold(subscriptionId, incidentId)) ? "send" : "drop";
+      return (await store.outbox.wasReported(subscriptionId, incidentId)) ? "send" : "drop";
     });
   }
 }

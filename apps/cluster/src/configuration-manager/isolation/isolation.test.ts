@@ -2,7 +2,7 @@ import type { ManagerOpening, ManagerStore } from "@redoubt/database";
 import type { IncidentFact } from "@redoubt/protocol";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
-import { keepAbout } from "../../isolation/archives.ts";
+import { writeDescription } from "../../isolation/archives.ts";
 import type { Actor } from "../api/actor.ts";
 import type { ServerView } from "../membership/registry.ts";
 import { ArchiveIndex, type ArchiveIndexParts } from "./archive-index.ts";
@@ -48,7 +48,7 @@ async function keep(server: string, change: { failure?: string; leftOut?: string
   const archiveId = `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
   const about = { server, component: "", node: "", isolatedAt: new Date().toISOString(), reason: "", by: "policy" };
   const kept = { archiveId, bytes: 1, sha256: "", memoryBytes: 1, leftOut: [], failure: null };
-  await keepAbout(folder.path, { ...kept, ...about, ...change });
+  writeDescription(folder.path, { ...kept, ...about, ...change });
   await isolation.ended(server, "1.a");
 }
 

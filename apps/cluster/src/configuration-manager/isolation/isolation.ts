@@ -21,7 +21,7 @@ const SETTING = "isolation.policy";
 const BY_POLICY = "policy";
 /** Without this pause, repeated attacks could evict the first archive and keep servers down constantly. */
 const POLICY_PAUSE_MS = 10 * 60_000;
-const UNDER_WAY_MAX_MS = CAPTURE_LIMIT_MS + 30_000;
+const IN_PROGRESS_MAX_MS = CAPTURE_LIMIT_MS + 30_000;
 const INCIDENT = "isolation";
 
 /** Servers that run application code or are untrusted. The others hold cluster-wide keys and passwords. */
@@ -67,7 +67,7 @@ export class Isolation {
       policy: this.#policy,
       archives: archives.known,
       unreachable: archives.unreachable,
-      underWay: [...this.#pending.keys()].filter((server) => this.#isUnderWay(server)),
+      underWay: [...this.#pending.keys()].filter((server) => this.#isInProgress(server)),
       limits: { archives: ARCHIVES_MAX, bytes: ARCHIVES_BYTES_MAX },
     };
   }
@@ -80,7 +80,7 @@ export class Isolation {
   /** Handles a server that was found faulty. May be called repeatedly for the same process. */
   discard(server: ServerName, incarnation: string, because: string): void {
     const known = this.#pending.get(server);
-    if (known?.incarnation === incarnation && this.#isUnderWay(server)) return;
+    if (known?.incarnation === incarnation && this.#isInProgress(server)) return;
     if (this.#mayIsolate(server)) this.#begin(server, incarnation, { reason: nameText(because), by: BY_POLICY });
     else this.#parts.discard(server, incarnation);
   }
@@ -98,7 +98,7 @@ export class Isolation {
       const text = `A ${component} holds the cluster's keys, which must not be archived. These components can be isolated: ${ISOLABLE.join(", ")}.`;
       throw new AdministrationError("refused", text, "server");
     }
-    if (report?.state !== "running" || this.#isUnderWay(server))
+    if (report?.state !== "running" || this.#isInProgress(server))
       throw new AdministrationError("conflict", `${server} is not running; try again when it is up.`, "server");
     if (!force && degrees.statusOf(component).faultsToleratedNow < 1) {
       const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the isolation to do it anyway.`;
@@ -139,15 +139,15 @@ export class Isolation {
     return this.#parts.archives.known.some(({ archiveId, failure }) => archiveId === id && failure === null);
   }
 
-  #isUnderWay(server: ServerName): boolean {
+  #isInProgress(server: ServerName): boolean {
     const known = this.#pending.get(server);
-    return known !== undefined && performance.now() - known.since < UNDER_WAY_MAX_MS;
+    return known !== undefined && performance.now() - known.since < IN_PROGRESS_MAX_MS;
   }
 
   /** Only one server is isolated at a time, and only while others can do its work. */
   #mayIsolate(server: ServerName): boolean {
     const { registry, archives } = this.#parts;
-    if (this.#policy !== "isolate" || [...this.#pending.keys()].some((each) => this.#isUnderWay(each))) return false;
+    if (this.#policy !== "isolate" || [...this.#pending.keys()].some((each) => this.#isInProgress(each))) return false;
     const component = registry.server(server)?.component;
     const others = component ? registry.of(component).filter((other) => other.server !== server) : [];
     const last = archives.known.find(({ by }) => by === BY_POLICY);

@@ -33,9 +33,9 @@ export class ExecutionList {
       return entry ? [{ view, entry }] : [];
     });
     // A manager that hears none of them may be the one that is cut off. The regulator has timeouts of its own.
-    const hearsOne = usable.some(({ view }) => view.state === "up" && view.health !== undefined);
+    const reachesOne = usable.some(({ view }) => view.state === "up" && view.health !== undefined);
     const list = usable
-      .filter(({ view }) => view.state !== "down" || !hearsOne || this.#mayBeBusy(view))
+      .filter(({ view }) => view.state !== "down" || !reachesOne || this.#mayBeBusy(view))
       .map(({ entry }) => entry);
     const isEarly = list.length === 0 || performance.now() - this.#startedAtMs < SETTLE_MS;
     if (saved === undefined && isEarly && views.some(isUnknown)) return undefined;

@@ -6,7 +6,7 @@ import type { ServerComponent } from "@redoubt/protocol";
 import { serverNumber } from "@redoubt/protocol";
 import type { CompanionOrder, NodeRecord, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { doorSettings } from "../../runtime/configuration/listener-settings.ts";
+import { listenerSettings } from "../../runtime/configuration/listener-settings.ts";
 import { portsOf } from "../../runtime/ports.ts";
 
 export interface PlacedServer {
@@ -65,7 +65,7 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
       ...common,
       strictPaper: String(cluster.strictPaper),
       ...(cluster.settings.idempotencyWindowMs && { idempotencyWindowMs: cluster.settings.idempotencyWindowMs }),
-      ...doorSettings(cluster.door),
+      ...listenerSettings(cluster.door),
       ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
       clientApiPort: String(ports.clientApi),
       // Unused, but a change of settings would restart the regulators of a cluster that is being upgraded.

@@ -27,7 +27,7 @@ export class LogInAudit {
   readonly #parts: LogInAuditParts;
   #timer: NodeJS.Timeout | undefined;
   #endListening: (() => Promise<void>) | undefined;
-  #stirredAt = 0;
+  #activeAt = 0;
   #askedAt = 0;
   /** True while a previous manager or a failed attempt may already have recorded some of the events. */
   #isDoubtful = true;
@@ -52,13 +52,13 @@ export class LogInAudit {
   }
 
   #schedulePoll(): void {
-    this.#stirredAt = performance.now();
+    this.#activeAt = performance.now();
   }
 
   async #poll(): Promise<void> {
     if (!this.#endListening) await this.#listen();
     const now = performance.now();
-    if (now > this.#stirredAt + WATCHFUL_MS && now < this.#askedAt + RESTING_MS) return;
+    if (now > this.#activeAt + WATCHFUL_MS && now < this.#askedAt + RESTING_MS) return;
     this.#askedAt = now;
     await this.take(new Date());
   }

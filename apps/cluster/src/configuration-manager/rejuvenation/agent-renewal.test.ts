@@ -29,7 +29,7 @@ it("replaces agents one at a time, each after the previous one is back", () => {
   expect(agents.step()).toBe(true);
   expect(agents.step()).toBe(true);
   expect(ended).toEqual(["node-1: node-1 shutDown"]);
-  expect([agents.isUnderWay("node-1"), agents.isAsked("node-3")]).toEqual([true, true]);
+  expect([agents.isInProgress("node-1"), agents.isAsked("node-3")]).toEqual([true, true]);
   (nodes[0] as NodeView).pid = 200;
   expect(agents.step()).toBe(true);
   expect(ended).toEqual(["node-1: node-1 shutDown", "node-3: node-3 shutDown"]);

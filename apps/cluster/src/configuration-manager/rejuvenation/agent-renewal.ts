@@ -43,7 +43,7 @@ export class AgentRenewal {
     return this.#asked.has(node);
   }
 
-  isUnderWay(node: string): boolean {
+  isInProgress(node: string): boolean {
     return this.#renewal?.node === node;
   }
 

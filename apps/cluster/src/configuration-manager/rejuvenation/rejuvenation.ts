@@ -47,7 +47,7 @@ export interface RejuvenationParts {
     readonly surge: Pick<SurgeServers, "has" | "begin" | "end">;
   };
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
-  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isUnderWay">;
+  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isInProgress">;
   /** Stores the fault tolerance timeline. */
   readonly memory: TimelineParts["memory"];
   readonly incidents: Pick<Incidents, "report">;
@@ -153,13 +153,13 @@ export class Rejuvenation {
 
   /** Whether this node's agent is being replaced deliberately. */
   isRenewing(node: string): boolean {
-    return this.#parts.agents.isUnderWay(node);
+    return this.#parts.agents.isInProgress(node);
   }
 
   outlookOf({ server, startedAt }: Pick<RenewableServer, "server" | "startedAt">): RenewalOutlook {
     const { periodMs, agents } = this.#parts;
     const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
-    if (this.#renewal?.server === server || agents.isUnderWay(server))
+    if (this.#renewal?.server === server || agents.isInProgress(server))
       return { dueAt, now: "its process is being replaced" };
     const problem = this.#guard.problemOf(server);
     if (problem !== undefined) return { dueAt, now: `a new process might not start: ${problem}` };
@@ -169,7 +169,7 @@ export class Rejuvenation {
 
   /** To be called whenever a server goes up or down. */
   noteTolerance(): void {
-    this.#timeline.note(this.#isUnderWay);
+    this.#timeline.note(this.#isInProgress);
   }
 
   /** The fault tolerance during the current or last round. */
@@ -177,9 +177,9 @@ export class Rejuvenation {
     return this.#timeline.show();
   }
 
-  get #isUnderWay(): boolean {
+  get #isInProgress(): boolean {
     const { agents, degrees } = this.#parts;
-    const isOfAgents = agents.names.some((name) => agents.isAsked(name) || agents.isUnderWay(name));
+    const isOfAgents = agents.names.some((name) => agents.isAsked(name) || agents.isInProgress(name));
     const hasSurgeServers = SERVER_COMPONENTS.some((component) => degrees.surge.has(component));
     return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasSurgeServers;
   }

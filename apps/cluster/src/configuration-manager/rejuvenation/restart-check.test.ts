@@ -114,7 +114,7 @@ test("scheduled rejuvenation leaves a blocked server running, goes on with the o
       surge: { has: () => false },
     },
     admission: { waitsFor: async () => undefined },
-    agents: { names: [], due: [], step: () => false, isUnderWay: () => false, isAsked: () => false },
+    agents: { names: [], due: [], step: () => false, isInProgress: () => false, isAsked: () => false },
     memory: { value: {}, changed: () => undefined },
     log: { info: () => undefined, warn: () => undefined },
   } as unknown as RejuvenationParts);

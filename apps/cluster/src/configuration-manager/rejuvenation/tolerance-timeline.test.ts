@@ -23,10 +23,10 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function at(seconds: number, now: Record<string, number>, isUnderWay = true): void {
+function at(seconds: number, now: Record<string, number>, isInProgress = true): void {
   vi.setSystemTime(seconds * 1_000);
   faults = { ...faults, ...now };
-  timeline.note(isUnderWay);
+  timeline.note(isInProgress);
 }
 
 const pointsOf = (component: string) =>

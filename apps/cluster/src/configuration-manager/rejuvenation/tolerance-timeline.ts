@@ -26,13 +26,13 @@ export class ToleranceTimeline {
 
   /**
    * Records any change in fault tolerance.
-   * @param isUnderWay whether replacements are running or pending
+   * @param isInProgress whether replacements are running or pending
    */
-  note(isUnderWay: boolean): void {
+  note(isInProgress: boolean): void {
     const { memory } = this.#parts;
     const { renewalRound: last } = memory.value;
     const isOpen = last !== undefined && last.endedAt === null;
-    if (!isOpen && !isUnderWay) return;
+    if (!isOpen && !isInProgress) return;
     const round = isOpen ? last : this.#begin();
     let isChanged = round !== last;
     for (const { component, points } of round.components) {
@@ -41,8 +41,8 @@ export class ToleranceTimeline {
       points.push({ at: Date.now(), faults });
       isChanged = true;
     }
-    if (!isUnderWay) round.endedAt = Date.now();
-    if (isChanged || !isUnderWay) memory.changed();
+    if (!isInProgress) round.endedAt = Date.now();
+    if (isChanged || !isInProgress) memory.changed();
   }
 
   #begin() {

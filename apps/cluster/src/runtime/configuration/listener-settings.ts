@@ -21,7 +21,7 @@ export const listenerAddresses = (address: string): string[] =>
   ANY.has(address) ? [address] : [...new Set([LOCAL, address])];
 
 /** Settings of the traffic regulator. */
-export const doorSettings = ({
+export const listenerSettings = ({
   address,
   tls,
   trustedProxies,

@@ -28,11 +28,11 @@ export interface Lane {
 }
 
 /** `overMs`: the end time for spans that no hop closes. */
-export function lanesOf(hops: readonly RequestHop[], overMs: number, isUnderWay: boolean): Lane[] {
+export function lanesOf(hops: readonly RequestHop[], overMs: number, isInProgress: boolean): Lane[] {
   const drawing = new Drawing(overMs);
   drawing.start("client", "client", { fromMs: 0, look: "wait", title: "Waiting for the response" });
   for (const hop of hops) drawing.take(hop);
-  return drawing.finished(isUnderWay);
+  return drawing.finished(isInProgress);
 }
 
 const order = ["client", "traffic-regulator", "execution-server", "state-replica", "acceptance-test-server"];
@@ -153,8 +153,8 @@ class Drawing {
   }
 
   /** Client and regulator first, then execution servers, then replicas and testers, then the masters. */
-  finished(isUnderWay: boolean): Lane[] {
-    if (isUnderWay) for (const span of this.#open.values()) span.title = `${span.title}, in progress`;
+  finished(isInProgress: boolean): Lane[] {
+    if (isInProgress) for (const span of this.#open.values()) span.title = `${span.title}, in progress`;
     const rank = ({ name }: Lane) => {
       const place = order.findIndex((beginning) => name.startsWith(beginning));
       return place < 0 ? order.length : place;

@@ -1,6 +1,16 @@
 import type { FeedFact } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { closed, decide, discard, MINUTE, opened, quarantine, START_MS, server, Reported } from "./feed.test-support.ts";
+import {
+  closed,
+  decide,
+  discard,
+  MINUTE,
+  opened,
+  quarantine,
+  START_MS,
+  server,
+  Reported,
+} from "./feed.test-support.ts";
 import { resolvedAtOf } from "./group.ts";
 import { SERVER_REMOVED } from "./signals.ts";
 
@@ -113,7 +123,12 @@ describe("critical incidents", () => {
 
 test("a subject is under 80 characters, and no message quotes a check as if it held", () => {
   const long = "🙂".repeat(90);
-  const told = new Reported().at(0, quarantine("a", long), opened(long, "other", "critical"), server(long, "up", "down"));
+  const told = new Reported().at(
+    0,
+    quarantine("a", long),
+    opened(long, "other", "critical"),
+    server(long, "up", "down"),
+  );
   told.at(3 * HOUR + 70, decide("confirmed"), closed(long), server(long, "starting", "up")).pass(4 * HOUR);
   expect(told.notices).toHaveLength(6);
   for (const { subject, text } of told.notices) {
