@@ -28,8 +28,11 @@ test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
 
 test.each([
   [530, "a backup regulator reuses the number of an attempt that failed on another server"],
+  [572, "the second server for a diagnosis is being replaced, and the first frames a client"],
   [859, "a bystander's shadow runs begin while an attack's batch is a survivor"],
+  [1012, "the third tester's verdict arrives after each of many shadow runs"],
   [1373, "a bystander's shadow runs read an attack's writes before those have failed their test"],
+  [1644, "verdicts on the former primary's shadow run arrive before the claim is granted"],
 ])("nobody is wrongly blamed in seed %i, where %s", (seed) => {
   expect(runSeed(seed, nodeHasher).violations).toEqual([]);
 });

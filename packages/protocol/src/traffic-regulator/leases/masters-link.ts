@@ -54,7 +54,8 @@ export class MastersLink {
 
   /** True while unknown work may stem from the previous primary, or from this regulator before a power cut. */
   mayBeOfFormer(now: number): boolean {
-    return (this.replaces !== undefined || this.hasLedBefore) && now - this.#leadsSince < FORMER_ORDERS_MS;
+    if (this.replaces === undefined && !this.hasLedBefore) return false;
+    return !this.claimed || now - this.#leadsSince < FORMER_ORDERS_MS;
   }
 
   /** The grant was lost to an old claim: claim again under another nonce. */

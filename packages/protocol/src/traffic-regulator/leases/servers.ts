@@ -60,6 +60,8 @@ export class ExecutionServers {
   /** `server incarnation` of processes that get no more work, oldest first. */
   readonly #discarded = new Set<string>();
   readonly #strikes = new Map<ServerName, number[]>();
+  /** Wall-clock time until which each server was on the manager's list; infinite while it is. */
+  readonly #listedUntil = new Map<ServerName, number>();
 
   /** Applies the manager's list. Returns the processes that are no longer on it. */
   configure(list: RegulatorConfigurationMessage["executionServers"], wall = 0): ExecutionServer[] {
@@ -70,7 +72,11 @@ export class ExecutionServers {
       this.#servers.delete(known.server);
       gone.push(known);
     }
+    for (const [server, until] of this.#listedUntil)
+      if (wall - until >= STRIKE_MS) this.#listedUntil.delete(server);
+      else this.#listedUntil.set(server, Math.min(until, wall));
     for (const { server, incarnation, publicKey } of list) {
+      this.#listedUntil.set(server, Infinity);
       if (this.#servers.has(server) || this.#discarded.has(`${server} ${incarnation}`)) continue;
       this.#servers.set(server, {
         server,
@@ -128,6 +134,13 @@ export class ExecutionServers {
   /** True if a server that failed after this time has no new process yet. */
   isMissingSince(since: number): boolean {
     return [...this.#strikes].some(([server, times]) => !this.#servers.has(server) && (times.at(-1) ?? 0) > since);
+  }
+
+  /** Servers that had a process a short while ago, and will probably have one again. */
+  awaited(wall: number): ServerName[] {
+    return [...this.#listedUntil].flatMap(([server, until]) =>
+      wall - until < STRIKE_MS && !this.#servers.has(server) ? [server] : [],
+    );
   }
 
   get isBusy(): boolean {

@@ -79,7 +79,7 @@ function proceed(
   procedure: Procedure,
   answers: readonly (DryRunOutcome | undefined)[],
   finish: (diagnosis: Diagnosis) => void,
-  servers: string[] = [],
+  servers: (string | undefined)[] = [],
 ): void {
   const next = procedure.next(answers);
   if (next.done) {
@@ -99,14 +99,22 @@ function proceed(
   }
 }
 
-/** Keeps the choice in `chosen`. A lease holder comes last, because it serves everyone. */
-function serverFor({ leases }: AttributionContext, chosen: string[], place: 0 | 1): string | undefined {
+/**
+ * Keeps the choice in `chosen`. A lease holder comes last, because it serves everyone. If the only other server is being
+ * replaced, the run waits for it: one server's word must not get a client blocked.
+ */
+function serverFor(
+  { leases, step }: AttributionContext,
+  chosen: (string | undefined)[],
+  place: 0 | 1,
+): string | undefined {
   const isHolder = (server: string): number => Number(leases.placement.domains.some(({ holder }) => holder === server));
   const [free] = leases.servers.live
     .map(({ server }) => server)
     .filter((server) => !chosen.includes(server))
     .sort((one, other) => isHolder(one) - isHolder(other));
   if (free !== undefined && !leases.servers.isLive(chosen[place] ?? "")) chosen[place] = free;
+  chosen[place] ??= leases.servers.awaited(step.wall).find((server) => !chosen.includes(server));
   return chosen[place];
 }
 

@@ -1,5 +1,5 @@
 /** Bookkeeping for queued, running and inconclusive shadow runs. There are only a few at a time. */
-import type { ExecutionFailedMessage, ServerName, ShadowRunMessage } from "@redoubt/shared";
+import { type ExecutionFailedMessage, type ServerName, type ShadowRunMessage, trimOldest } from "@redoubt/shared";
 import type { PendingRequest } from "../../logs/index.ts";
 import type { ShadowVote } from "../attribution.ts";
 
@@ -28,6 +28,8 @@ export interface ShadowRun {
   deadlineAt: number;
 }
 
+const STARTED_KEPT_MAX = 1_024;
+
 export class ShadowRuns {
   readonly queue = new Set<PendingRequest>();
   readonly active = new Map<string, ShadowRun>();
@@ -38,6 +40,20 @@ export class ShadowRuns {
 
   /** Since when no suitable process has been available. */
   readonly stuckSince = new Map<PendingRequest, number>();
+
+  /** `run server` of the latest runs. A run ends with t+1 verdicts, so the other testers' arrive after it. */
+  readonly #started = new Set<string>();
+
+  start(run: ShadowRun): void {
+    this.queue.delete(run.request);
+    this.active.set(run.run, run);
+    this.#started.add(`${run.run} ${run.server}`);
+    trimOldest(this.#started, STARTED_KEPT_MAX);
+  }
+
+  wasStarted(run: string, server: ServerName): boolean {
+    return this.#started.has(`${run} ${server}`);
+  }
 
   /** Number of active runs on this server. */
   at(server: ServerName): number {

@@ -60,9 +60,10 @@ export function onShadowVerdict(regulator: AttributionContext, from: Sender, mes
     onDryRunVerdict(regulator, from, message);
     return;
   }
-  const run = regulator.attribution.shadows.active.get(message.run);
+  const { shadows } = regulator.attribution;
+  const run = shadows.active.get(message.run);
   const mayBeOfFormer = regulator.leases.link.mayBeOfFormer(regulator.step.now);
-  if (!run && !mayBeOfFormer) {
+  if (!run && !mayBeOfFormer && !shadows.wasStarted(message.run, message.executionServer)) {
     noteUnorderedResult(regulator, from.server, message);
     onUnknownRun(regulator, from, message);
   }

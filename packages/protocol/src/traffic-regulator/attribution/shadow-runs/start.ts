@@ -65,8 +65,7 @@ export function startRun(
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
   });
   const order = { kind: "shadowRun", run, ticket, input: record.inputText, reads } as const;
-  shadows.queue.delete(request);
-  shadows.active.set(run, {
+  shadows.start({
     run,
     request,
     server: server.server,
