@@ -70,6 +70,16 @@ describe("the bank's bundle", () => {
     expect(again.ok && again.value.hash).toBe(loaded.hash);
   });
 
+  test("has zod's translated messages only if the application uses them", async () => {
+    const hasGerman = async (execution: string) => {
+      const bundled = await bundleApplication(application({ execution }), out);
+      if (!bundled.ok) throw new Error(JSON.stringify(bundled.error));
+      return readFileSync(join(bundled.value.directory, "execution.mjs"), "utf8").includes("locales/de.js");
+    };
+    expect(await hasGerman(`import { z } from "zod"; z.string().parse(""); ${EXECUTION}`)).toBe(false);
+    expect(await hasGerman(`import { z } from "zod"; z.config(z.locales.de()); ${EXECUTION}`)).toBe(true);
+  }, 30_000);
+
   test("does not load when a file was changed", async () => {
     const bundled = await bundleApplication(application({}), out);
     if (!bundled.ok) throw new Error(JSON.stringify(bundled.error));

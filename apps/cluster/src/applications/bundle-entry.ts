@@ -7,8 +7,9 @@ import type { ContractProblem } from "@redoubt/application";
 import { platformPackages } from "@redoubt/application/platform-packages";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
-import type { BuildFailure, Metafile, Plugin } from "esbuild";
+import type { BuildFailure, BuildResult, Metafile, Plugin } from "esbuild";
 import { build, stop } from "esbuild";
+import { mentionsLocales, englishZod } from "./zod-locales.ts";
 
 export interface BundleEntry {
   readonly folder: string;
@@ -33,41 +34,49 @@ const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
 export async function bundleEntry(entry: BundleEntry): Promise<Result<string, readonly ContractProblem[]>> {
   building++;
   try {
-    const result = await build({
-      ...(entry.contents === undefined
-        ? { entryPoints: [join(entry.folder, entry.entry)] }
-        : {
-            stdin: {
-              contents: entry.contents,
-              resolveDir: entry.folder,
-              sourcefile: entry.entry,
-              loader: "ts" as const,
-            },
-          }),
-      absWorkingDir: entry.folder,
-      bundle: true,
-      write: false,
-      metafile: true,
-      format: entry.format ?? "esm",
-      target: "node20",
-      platform: entry.rules === "any" ? "node" : "neutral",
-      conditions: ["source", "import"],
-      sourcemap: entry.isMapped ? "inline" : false,
-      sourcesContent: false,
-      legalComments: "none",
-      logLevel: "silent",
-      plugins: entry.rules === "any" ? [platformPackages] : [foreignImports(entry.folder), platformPackages],
-      // Packages in the CommonJS form call `require` for Node's modules; an ES module has none.
-      banner: entry.rules === "any" && entry.format !== "cjs" ? { js: REQUIRE_BANNER } : {},
-    });
-    const problems = entry.rules === "acceptance" ? importProblems(result.metafile?.inputs ?? {}, entry) : [];
-    return problems.length > 0 ? fail(problems) : ok(result.outputFiles?.[0]?.text ?? "");
+    const small = await buildWith(entry, [englishZod]);
+    const result = (await mentionsLocales(entry.folder, small.metafile.inputs)) ? await buildWith(entry, []) : small;
+    const problems = entry.rules === "acceptance" ? importProblems(result.metafile.inputs, entry) : [];
+    return problems.length > 0 ? fail(problems) : ok(result.outputFiles[0]?.text ?? "");
   } catch (error) {
     return fail(buildProblems(error, entry.entry));
   } finally {
     building--;
     if (building === 0) await stop();
   }
+}
+
+function buildWith(
+  entry: BundleEntry,
+  plugins: readonly Plugin[],
+): Promise<BuildResult<{ metafile: true; write: false }>> {
+  return build({
+    ...(entry.contents === undefined
+      ? { entryPoints: [join(entry.folder, entry.entry)] }
+      : {
+          stdin: {
+            contents: entry.contents,
+            resolveDir: entry.folder,
+            sourcefile: entry.entry,
+            loader: "ts" as const,
+          },
+        }),
+    absWorkingDir: entry.folder,
+    bundle: true,
+    write: false,
+    metafile: true,
+    format: entry.format ?? "esm",
+    target: "node20",
+    platform: entry.rules === "any" ? "node" : "neutral",
+    conditions: ["source", "import"],
+    sourcemap: entry.isMapped ? "inline" : false,
+    sourcesContent: false,
+    legalComments: "none",
+    logLevel: "silent",
+    plugins: [...(entry.rules === "any" ? [] : [foreignImports(entry.folder)]), platformPackages, ...plugins],
+    // Packages in the CommonJS form call `require` for Node's modules; an ES module has none.
+    banner: entry.rules === "any" && entry.format !== "cjs" ? { js: REQUIRE_BANNER } : {},
+  });
 }
 
 /** esbuild runs a helper process. It is stopped after the last build, so no cluster process has a stray child. */

@@ -251,13 +251,18 @@ class Pool implements ExecutionPool {
     return member;
   }
 
-  /** Takes the spare if it is ready, and replaces it; otherwise starts a new process. */
+  /** Takes the spare, even if it is still starting; otherwise starts a new process. */
   #take(role: "regular" | "disposable"): Member {
-    const spare = [...this.#members].find((member) => member.role === "spare" && member.ready);
+    const spare = [...this.#members].find((member) => member.role === "spare");
     if (!spare) return this.#spawn(role);
     spare.role = role;
-    this.#spawn("spare");
+    this.#keepSpare();
     return spare;
+  }
+
+  /** A start takes a core for a moment, so the spare's waits until all other workers are ready. */
+  #keepSpare(): void {
+    if ([...this.#members].every(({ role, ready }) => role !== "spare" && ready)) this.#spawn("spare");
   }
 
   #leastLoaded(): Member {
@@ -304,9 +309,7 @@ class Pool implements ExecutionPool {
     member.ready = true;
     member.startDeadline?.clear();
     for (const running of member.running.values()) this.#arm(member, running);
-    // The spare starts only once all other workers are ready, because they serve requests.
-    const members = [...this.#members];
-    if (members.every(({ role, ready }) => role !== "spare" && ready)) this.#spawn("spare");
+    this.#keepSpare();
     if (member.role === "regular") this.#options.handlers.onReady?.();
   }
 
