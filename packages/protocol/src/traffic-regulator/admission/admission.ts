@@ -159,9 +159,13 @@ function screenCapacity(
 ): Refusal | undefined {
   const ownPending = isEndUser(principal) ? undefined : logs.pendingOf(principal);
   const isExcess = admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending);
-  if (isExcess && !leases.servers.hasFailedSince(step.now - BACKLOG_MS))
-    return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
-  const pendingMax = Math.min(settings.pendingRequestsMax, attribution.lateness.admissionControl.capacity);
+  const isBacklog = leases.servers.hasFailedSince(step.now - BACKLOG_MS);
+  if (isExcess && !isBacklog) return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
+  // The requests that waited through a failover are late too, but established users must not pay for the attack.
+  const isExempt =
+    isBacklog && isEndUser(principal) && attribution.standings.of(principal, step.wall) === "established";
+  const capacity = isExempt ? Infinity : attribution.lateness.admissionControl.capacity;
+  const pendingMax = Math.min(settings.pendingRequestsMax, capacity);
   const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
   return (
     ofEndUser ??
