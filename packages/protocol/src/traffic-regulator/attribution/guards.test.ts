@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Site } from "../site.test-support.ts";
-import { type Dispatched, fails, Stage } from "../stage.test-support.ts";
+import { type Dispatched, fails, Stage, starving } from "../stage.test-support.ts";
 
 const fresh = (count: number): string[] => Array.from({ length: count }, (_, index) => `fresh-${index}`);
 const statusesOf = (site: Site, exchanges: string[]) => exchanges.map((exchange) => site.status(exchange));
@@ -148,4 +148,17 @@ test("the backlog after a discarded server is not shed, but a later one is", () 
     return refused;
   };
   expect([refusedOfBurst(), refusedOfBurst()]).toEqual([0, 44]);
+});
+
+test("when the backlog of a failover looks like an overload, only established users are still admitted", () => {
+  const site = guarded();
+  site.processor = starving;
+  const read = (as: string, index: number) => site.send({ as, operation: "get", address: `198.51.100.${index}` });
+  fresh(16).forEach(read);
+  for (let passed = 0; passed < 3_000; passed += 200) {
+    site.heartbeat();
+    site.pass(200);
+  }
+  expect(site.factsOf("machineSlow")).toHaveLength(1);
+  expect(statusesOf(site, [read("new", 20), read("old", 21)])).toEqual([503, undefined]);
 });
