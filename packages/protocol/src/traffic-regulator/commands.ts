@@ -143,10 +143,13 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
   for (const entry of plan.entries)
     if (kind === "confirm" || (kind === "reopen" && entry.review === "released" && entry.blamed))
       considerLearning(regulator, entry);
-  // A released request runs under its own ID, so it runs at most once even if the command is repeated.
-  for (const held of plan.readmitted) readmit(regulator, held);
   for (const held of plan.rejected) endHold(regulator, held);
-  for (const { entry, runsAs } of plan.reruns) rerun(regulator, entry, runsAs);
+  for (const { entry, runsAs } of plan.runs) {
+    // A released request runs under its own ID, so it runs at most once even if the command is repeated.
+    const held = regulator.logs.held.get(entry.requestId);
+    if (held) readmit(regulator, held);
+    else rerun(regulator, entry, runsAs);
+  }
 }
 
 export function rememberCommand(regulator: RegulatorState, order: string): void {

@@ -38,7 +38,7 @@ export const RERUN_KEY_PREFIX = "\u0001rerun/";
 const SENDERS_LISTED_MAX = 2_000;
 
 export interface ReviewPlan {
-  /** The named requests that are in L1. */
+  /** The named requests that are in L1, in the order in which they arrived. */
   readonly entries: readonly MalformedEntry[];
   readonly evicted: readonly RequestId[];
   readonly skipped: readonly RequestId[];
@@ -48,16 +48,16 @@ export interface ReviewPlan {
   readonly revoked: MalformedSignature[];
   /** IDs of learned signatures. */
   readonly withdrawn: string[];
-  readonly readmitted: HeldEntry[];
   readonly rejected: HeldEntry[];
-  readonly reruns: { readonly entry: MalformedEntry; readonly runsAs: RequestId }[];
+  /** In the order of their execution. A held request runs under its own ID. */
+  readonly runs: { readonly entry: MalformedEntry; readonly runsAs: RequestId }[];
 }
 
 export function planReview(regulator: RegulatorState, decision: ReviewDecision): ReviewPlan {
   const { logs } = regulator;
   const named = decision.kind === "unblock" ? [] : [...new Set(decision.requestIds)];
   const plan: ReviewPlan = {
-    entries: named.flatMap((requestId) => logs.malformed(requestId) ?? []),
+    entries: byArrival(regulator, named),
     evicted: named.filter((requestId) => logs.which(requestId) === undefined),
     skipped: named.filter((requestId) => (logs.which(requestId) ?? "L1") !== "L1"),
     blocks: [],
@@ -65,9 +65,8 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
     learned: [],
     revoked: [],
     withdrawn: [],
-    readmitted: [],
     rejected: [],
-    reruns: [],
+    runs: [],
   };
   if (decision.kind === "unblock") {
     const { kind: _kind, ...names } = decision;
@@ -79,6 +78,15 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
     plan.rejected.push(...stillHeld(regulator, plan.entries));
   }
   return plan;
+}
+
+/** Requests of the same millisecond keep their order in the log. */
+function byArrival({ logs }: RegulatorState, requestIds: readonly RequestId[]): MalformedEntry[] {
+  const named = new Set(requestIds);
+  const arrival = ({ hold, at }: MalformedEntry): number => hold?.admittedAt ?? at;
+  return [...logs.allMalformed(), ...logs.held.all()]
+    .filter(({ requestId }) => named.has(requestId))
+    .sort((one, other) => arrival(one) - arrival(other));
 }
 
 const stillHeld = ({ logs }: RegulatorState, entries: readonly MalformedEntry[]): HeldEntry[] =>
@@ -120,8 +128,9 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
   for (const other of others)
     if (other.signature !== undefined && revoked.has(payloadOf(other))) lifted.add(other.requestId);
   plan.unblocks.push(...quarantine.blocksOfAll(lifted).values());
-  plan.readmitted.push(...stillHeld(regulator, plan.entries));
-  if (rerun) for (const entry of plan.entries) planRerun(regulator, plan, entry);
+  for (const entry of plan.entries)
+    if (stillHeld(regulator, [entry]).length > 0) plan.runs.push({ entry, runsAs: entry.requestId });
+    else if (rerun) planRerun(regulator, plan, entry);
 }
 
 /** The new request's ID derives from the old one's, so it takes effect at most once even if the command is repeated. */
@@ -131,7 +140,7 @@ function planRerun({ dependencies, logs, application }: RegulatorState, plan: Re
   if (logs.held.get(requestId)) return;
   const runsAs = computeRequestId(dependencies.hasher, clientId, RERUN_KEY_PREFIX + requestId, operation, inputDigest);
   if (logs.which(runsAs) !== undefined || "problem" in findAccess(application, operation, inputText, clientId)) return;
-  plan.reruns.push({ entry, runsAs });
+  plan.runs.push({ entry, runsAs });
 }
 
 function planReopen(regulator: RegulatorState, plan: ReviewPlan): void {
@@ -194,10 +203,7 @@ export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEf
       wasActive: before.match(payload) !== undefined,
       isActive: after.match(payload) !== undefined,
     })),
-    runs: [
-      ...plan.readmitted.map(({ requestId }) => ({ requestId, runsAs: requestId })),
-      ...plan.reruns.map(({ entry, runsAs }) => ({ requestId: entry.requestId, runsAs })),
-    ],
+    runs: plan.runs.map(({ entry, runsAs }) => ({ requestId: entry.requestId, runsAs })),
     rejected: plan.rejected.map(({ requestId }) => requestId),
   };
   return {

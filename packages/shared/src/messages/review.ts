@@ -49,7 +49,7 @@ export interface ReviewEffects {
   readonly signatures: readonly SignatureEffect[];
   /** Learned signatures that a release removes. Not covered by `previewId`, because learning may still be running. */
   readonly withdrawn?: readonly string[];
-  /** Requests that run: a held one under its own ID, a rejected one under a new ID. */
+  /** Requests that run, one after another in this order: a held one under its own ID, a rejected one under a new ID. */
   readonly runs: readonly { readonly requestId: RequestId; readonly runsAs: RequestId }[];
   /** Held requests that are rejected for good. */
   readonly rejected: readonly RequestId[];

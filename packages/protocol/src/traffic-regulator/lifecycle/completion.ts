@@ -9,7 +9,7 @@ import { laneFullResponse, noteVerified } from "../learning/index.ts";
 import { type Completion, noteAnswered, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { RespondEffect, VerifiedRecord } from "../types.ts";
-import { dispatchOldest } from "./dispatch.ts";
+import { dispatchOldest, dispatchWaiting, isReleasedByReviewer } from "./dispatch.ts";
 import { advanceGenesis } from "./genesis.ts";
 import { endQuarantined } from "./quarantining.ts";
 import { attestedFollows } from "./release/release.ts";
@@ -32,7 +32,8 @@ export function enterEnded(regulator: LifecycleContext, request: PendingRequest)
   for (const { exchange } of request.exchanges) regulator.logs.exchanges.delete(exchange);
   request.exchanges.length = 0;
   if (current) judgeDivergenceNow(regulator, request, current);
-  dispatchOldest(regulator);
+  if (isReleasedByReviewer(request)) dispatchWaiting(regulator);
+  else dispatchOldest(regulator);
   if (request.internal === "genesis") advanceGenesis(regulator, request.requestId);
 }
 

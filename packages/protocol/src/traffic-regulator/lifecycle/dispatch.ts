@@ -47,6 +47,7 @@ export function enterWaiting(regulator: LifecycleContext, request: PendingReques
 
 /** True when it left the queue. */
 export function tryDispatch(regulator: LifecycleContext, request: PendingRequest): boolean {
+  if (isBehindEarlierRelease(regulator, request)) return false;
   const domain = domainOf(regulator, request);
   if (!domain) {
     joinDomains(regulator, request);
@@ -68,10 +69,18 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
   return true;
 }
 
-const isForItsOwnWorker = (
-  { attribution: { suspects }, step: { now } }: LifecycleContext,
-  { suspect, internal, record }: PendingRequest,
-): boolean => suspect || internal === "rerun" || record.released || suspects.has(record.clientId, now);
+export const isReleasedByReviewer = ({ internal, record }: PendingRequest): boolean =>
+  internal === "rerun" || record.released === true;
+
+/** Released requests run one after another, in the order of L3, since a later one may depend on an earlier one. */
+function isBehindEarlierRelease({ logs }: LifecycleContext, request: PendingRequest): boolean {
+  if (!isReleasedByReviewer(request)) return false;
+  for (const other of logs.inProgress()) if (isReleasedByReviewer(other)) return other !== request;
+  return false;
+}
+
+const isForItsOwnWorker = ({ attribution: { suspects }, step }: LifecycleContext, request: PendingRequest): boolean =>
+  request.suspect || isReleasedByReviewer(request) || suspects.has(request.record.clientId, step.now);
 
 export function dispatchWaiting(regulator: LifecycleContext): void {
   for (const request of [...regulator.lifecycle.waiting]) tryDispatch(regulator, request);
@@ -83,7 +92,8 @@ export function dispatchOldest(regulator: LifecycleContext): void {
   let dispatched = 0;
   for (const request of regulator.lifecycle.waiting) {
     if (tryDispatch(regulator, request)) dispatched++;
-    if (dispatched === 2 || ++scanned >= SCANNED_MAX) return;
+    if (!isReleasedByReviewer(request)) scanned++;
+    if (dispatched === 2 || scanned >= SCANNED_MAX) return;
   }
 }
 

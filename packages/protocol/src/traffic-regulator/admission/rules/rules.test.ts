@@ -70,6 +70,21 @@ describe("actions", () => {
     expect(countsOf(stage)).toMatchObject([{ hits: 1 }]);
   });
 
+  test.each([false, true])("released requests run one by one in their order of arrival (restart: %s)", (restarts) => {
+    const stage = configure(new Stage(), rule("hold"));
+    const arrived = ["dave", "alice", "carol", "bob"].map((client) => idOf(stage, stage.admit(client, A)));
+    const decision = { kind: "release", requestIds: arrived.toReversed(), rerun: false } as const;
+    stage.message(MANAGER, { kind: "quarantineOrder", order: "o", action: { kind: "decide", decision } });
+    if (restarts) stage.restart(stage.checkpoint());
+    const outcomes = decision.requestIds.map((requestId) => ({ requestId, outcome: { kind: "unknown" as const } }));
+    stage.message("state-master-1", { kind: "outcomes", outcomes });
+    for (const requestId of arrived) {
+      const dispatched = stage.dispatches.splice(0);
+      expect(dispatched.map((each) => each.requestId)).toEqual([requestId]);
+      for (const each of dispatched) stage.answerAll(each);
+    }
+  });
+
   test("the payload of a held request that is confirmed as an attack is rejected from every client, without a test", () => {
     const stage = configure(new Stage(), rule("hold"));
     stage.answerAll(stage.dispatch("bob", { object: "b" }));

@@ -69,7 +69,7 @@ export function watchQuorum(regulator: LifecycleContext): void {
 export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: LifecycleContext): number {
   for (const { suspect, internal, withheldFor, state, arrivedAt, deadlineMs, record } of logs.inProgress()) {
     if (suspect || internal || withheldFor !== undefined || state === "shadowing") continue;
-    if (record.lane !== undefined && state === "waiting") continue;
+    if ((record.lane !== undefined || record.released) && state === "waiting") continue;
     return Math.max(0, Math.round(now - Math.max(quorum.progressAt, arrivedAt) - deadlineMs));
   }
   return 0;
