@@ -1,6 +1,6 @@
 /**
  * Replays of a quarantined request on the command line, in the basic profile, including candidates that are broken and
- * a failover of the regulator. e2e/tests/replay.spec.ts covers the console and the optimized profile.
+ * a failover of the regulator. e2e/tests/quarantine/replay.spec.ts covers the console and the optimized profile.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -30,7 +30,7 @@ import { isDatabase, WorkerAttempts } from "./detectors/worker-attempts.ts";
 import type { DrillRuns } from "./drill-control/drill-runs.ts";
 import { drillRunsOf } from "./drills-wiring.ts";
 import { type Effects, effectsOf } from "./effects/effects.ts";
-import { factIntakeOf, twoPersonReasons } from "./fact-intake-wiring.ts";
+import { factIntakeOf } from "./fact-intake-wiring.ts";
 import { ExpiredCertificates } from "./health/expired-certificates.ts";
 import { Failures } from "./health/failures.ts";
 import { reportNodeState, reportServerState, reportViolations } from "./health/health-events.ts";
@@ -60,6 +60,7 @@ import { supplyAgents } from "./nodes/supplies.ts";
 import { silentMachineOf } from "./placement/layout.ts";
 import { Moves } from "./placement/moves.ts";
 import type { FactIntake } from "./quarantine/facts.ts";
+import { Quarantine } from "./quarantine/quarantine.ts";
 import { AgentRenewal } from "./rejuvenation/agent-renewal.ts";
 import { Rejuvenation, REJUVENATION_PERIOD_MS } from "./rejuvenation/rejuvenation.ts";
 import { restartProblemOf } from "./rejuvenation/restart-check.ts";
@@ -112,6 +113,7 @@ export class Manager {
   readonly effects: Effects;
   readonly isolation: Isolation;
   readonly convictions: Convictions;
+  readonly quarantine: Quarantine;
   readonly facts: FactIntake;
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
@@ -127,7 +129,6 @@ export class Manager {
     onControl: (from, message) => this.#onControl(from, message),
     onPeerConnected: (name) => this.membership.sendDirectory(name),
   };
-  #twoPersons: ReadonlySet<string> = new Set();
 
   constructor(
     server: ServerProcess,
@@ -214,7 +215,8 @@ export class Manager {
     });
     this.convictions = convictionsOf(this, memory);
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
-    this.facts = factIntakeOf(this, (reason) => this.#twoPersons.has(reason));
+    this.quarantine = new Quarantine(this);
+    this.facts = factIntakeOf(this);
   }
 
   /**
@@ -242,7 +244,7 @@ export class Manager {
       clearInterval(housekeeping);
       const { registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects } = this;
       const parts = [registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects];
-      for (const part of [...parts, this.monitoring, this.storedData]) part.close();
+      for (const part of [...parts, this.quarantine, this.monitoring, this.storedData]) part.close();
       this.#memory.write();
       await this.alerts.close();
     });
@@ -252,7 +254,7 @@ export class Manager {
   /** Resolves when the stored settings are loaded and can be changed. */
   async openRecords(): Promise<void> {
     const opening = await this.database.opening;
-    this.#twoPersons = twoPersonReasons(opening.settings);
+    this.quarantine.open(opening);
     await this.degrees.open(opening);
     if (this.pods) this.server.regularly(() => void this.pods?.sync(performance.now()), OWN_BEAT_MS);
     await fetchMissingBundles(bundleSourcesOf(this), this.#memory.value.applications);

@@ -37,7 +37,6 @@ import { peopleProcedures } from "./people/procedures.ts";
 import type { SingleSignOnProvider } from "./people/single-sign-on.ts";
 import { moveProcedures } from "./placement/procedures.ts";
 import { quarantineProcedures } from "./quarantine/procedures.ts";
-import { Quarantine } from "./quarantine/quarantine.ts";
 import { Replays } from "./quarantine/replays.ts";
 import { requestProcedures } from "./requests/procedures.ts";
 import { Requests } from "./requests/request-history.ts";
@@ -88,7 +87,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     monitoring: monitoringProcedures(manager.monitoring),
     nodes: { ...nodeProcedures(manager.joining), ...moveProcedures(manager.moves) },
     people: peopleProcedures(singleSignOn, people),
-    quarantine: quarantineProcedures(new Quarantine(manager), new Replays(manager)),
+    quarantine: quarantineProcedures(manager.quarantine, new Replays(manager)),
     requests: requestProcedures(new Requests(manager, retention)),
     retention: retentionProcedures(retention),
     rules: ruleProcedures(rules),

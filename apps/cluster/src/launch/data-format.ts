@@ -20,6 +20,7 @@ const CHANGES = [
   "replicas and masters store requests in batches, and the regulator and the manager keep screening rules and learned signatures (20261227000011_screening_rules)",
   "journals may continue from a snapshot (20261228000038_horizon), and managers on several hosts share a lease (20261228000040_manager_lease)",
   "the regulator keeps the cause and the sanction of each quarantined request, and end users' password hashes are strengthened as they log in",
+  "the manager's database keeps what each quarantined request turned out to be, and the results of releases (20261229000001_review_jobs)",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;

@@ -17,3 +17,7 @@ function valueText(input: unknown, field: string): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? "?");
   return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text;
 }
+
+/** The title for those who may not read payloads. */
+export const operationTitle = (contract: ContractJson, operation: string): string =>
+  operationOf(contract, operation)?.title.replace(/\{[^}]*\}/g, "…") ?? operation;

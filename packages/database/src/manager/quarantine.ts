@@ -4,7 +4,7 @@
  * running.
  */
 import { createHash } from "node:crypto";
-import { fail, ok, type QuarantineReason, type QuarantineState, type Result } from "@redoubt/shared";
+import { type Finding, fail, ok, type QuarantineReason, type QuarantineState, type Result } from "@redoubt/shared";
 import type { Prisma, PrismaClient, QuarantinedRequest } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
@@ -33,6 +33,8 @@ export interface NewQuarantinedRequest {
   readonly signatureId: string | null;
   /** Required when `payload` is truncated. */
   readonly payloadKey?: string;
+  readonly finding?: Finding;
+  readonly signatureGroup?: string | null;
 }
 
 /** Requests with the same operation and payload share a key, as they share a signature. */
@@ -42,7 +44,11 @@ export const payloadKeyOf = (operation: string, payload: string | Uint8Array): s
 /** A row without its evidence, which is large. */
 export type QuarantineBrief = Omit<QuarantineRow, "detail" | "notes">;
 
+export type QuarantineGrouping = "payload" | "signature" | "cause";
+
 export interface QuarantineGroupRows {
+  /** Unique among the groups of one grouping. */
+  readonly key: string;
   /** How many requests of the group match the filter. */
   readonly total: number;
   readonly lastAt: Date;
@@ -52,6 +58,9 @@ export interface QuarantineGroupRows {
 
 export interface QuarantineFilter {
   readonly payloadKey?: string | undefined;
+  readonly signatureGroup?: string | undefined;
+  readonly finding?: Finding | undefined;
+  readonly check?: string | undefined;
   readonly class?: QuarantineClass | undefined;
   readonly states?: readonly QuarantineState[] | undefined;
   readonly reasons?: readonly QuarantineReason[] | undefined;
@@ -112,7 +121,7 @@ export class QuarantineRepository {
 
   /** Reopens the review of a held request that was released, failed again and is now rejected. */
   async takeBack(request: NewQuarantinedRequest): Promise<boolean> {
-    const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held } = request;
+    const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held, finding = null } = request;
     const { count } = await this.#client.quarantinedRequest.updateMany({
       where: { requestId, state: "released", at: { lt: at } },
       data: {
@@ -123,6 +132,7 @@ export class QuarantineRepository {
         expiresAt,
         signatureId,
         held,
+        finding,
         state: "new",
         check: storableText(request.check),
         detail: storableJson(request.detail),
@@ -164,36 +174,87 @@ export class QuarantineRepository {
     return { items, total };
   }
 
-  /** The groups with the newest requests first: at most `filter.limit` groups, and `rowsMax` rows of each. */
+  /**
+   * The groups with the newest requests first: at most `filter.limit` groups, and `rowsMax` rows of each. Requests without
+   * a signature are grouped by payload instead.
+   */
   async groups(
     filter: QuarantineFilter,
     rowsMax: number,
+    grouping: QuarantineGrouping = "payload",
   ): Promise<{ groups: QuarantineGroupRows[]; total: number; hasMore: boolean }> {
-    const requests = this.#client.quarantinedRequest;
     // An older manager writes no key, which happens during a rolling upgrade.
     await this.#client.$executeRaw`
       UPDATE "QuarantinedRequest" SET "payloadKey" = encode(sha256(convert_to("operation" || chr(10), 'UTF8') || "payload"), 'hex')
       WHERE "payloadKey" IS NULL`;
     const where = whereOf(filter);
-    const found = await requests.groupBy({
-      by: ["payloadKey"],
+    const parts = await Promise.all(
+      GROUPINGS[grouping].map(({ by, only }) => this.#groupsBy(by, { AND: [where, only] }, filter.limit + 1)),
+    );
+    const found = parts.flat().sort((one, other) => other.lastAt.getTime() - one.lastAt.getTime());
+    const shown = found.slice(0, filter.limit);
+    const small = shown.filter(({ total }) => total <= rowsMax).map(({ values }) => values);
+    const rows = await this.#oldest({ AND: [where, { OR: small }] }, small.length * rowsMax);
+    for (const { values, total } of shown)
+      if (total > rowsMax) rows.push(...(await this.#oldest({ AND: [where, values] }, rowsMax)));
+    const groups = shown.map(({ values, total, lastAt }) => {
+      const entries = Object.entries(values) as [GroupField, string | null][];
+      const key = entries.flatMap(([, value]) => value ?? []).join(" ");
+      return { key, total, lastAt, rows: rows.filter((row) => entries.every(([name, value]) => row[name] === value)) };
+    });
+    const total = await this.#client.quarantinedRequest.count({ where });
+    return { groups, total, hasMore: found.length > shown.length };
+  }
+
+  async #groupsBy(by: readonly GroupField[], where: Prisma.QuarantinedRequestWhereInput, take: number) {
+    const found = await this.#client.quarantinedRequest.groupBy({
+      by: [...by],
       where,
       _count: { _all: true },
       _max: { at: true },
-      orderBy: [{ _max: { at: "desc" } }, { payloadKey: "asc" }],
-      take: filter.limit + 1,
+      orderBy: { _max: { at: "desc" } },
+      take,
     });
-    const shown = found.slice(0, filter.limit);
-    const small = shown.flatMap(({ payloadKey, _count }) => (_count._all <= rowsMax ? (payloadKey ?? []) : []));
-    const rows = await this.#oldest({ ...where, payloadKey: { in: small } }, small.length * rowsMax);
-    for (const { payloadKey, _count } of shown)
-      if (_count._all > rowsMax) rows.push(...(await this.#oldest({ ...where, payloadKey }, rowsMax)));
-    const groups = shown.map(({ payloadKey, _count, _max }) => ({
-      total: _count._all,
-      lastAt: _max.at ?? new Date(0),
-      rows: rows.filter((row) => row.payloadKey === payloadKey),
-    }));
-    return { groups, total: await requests.count({ where }), hasMore: found.length > shown.length };
+    return found.map(({ _count, _max, ...values }) => ({ values, total: _count._all, lastAt: _max.at ?? new Date(0) }));
+  }
+
+  /** Rows of an older manager, which wrote neither a finding nor a signature's group. */
+  unclassified(limit: number): Promise<QuarantineRow[]> {
+    return this.#client.quarantinedRequest.findMany({ where: { finding: null }, take: limit, omit: { payload: true } });
+  }
+
+  async classify(requestId: string, data: { finding: Finding; signatureGroup: string | null }): Promise<void> {
+    const learned =
+      data.signatureGroup ?? (await this.#client.signature.findFirst({ where: { requestId } }))?.id ?? null;
+    await this.#client.quarantinedRequest.updateMany({
+      where: { requestId },
+      data: { ...data, signatureGroup: learned },
+    });
+  }
+
+  /** Puts a request into the group of the first signature that is learned from it. */
+  async noteSignature(requestId: string, signatureGroup: string): Promise<void> {
+    const where = { requestId, signatureGroup: null };
+    await this.#client.quarantinedRequest.updateMany({ where, data: { signatureGroup } });
+  }
+
+  /** Requests get high severity if they were quarantined for one of these reasons, and low otherwise. */
+  async setSeverities(reasons: readonly QuarantineReason[]): Promise<void> {
+    const requests = this.#client.quarantinedRequest;
+    await this.#client.$transaction([
+      requests.updateMany({ where: { severity: "low", reason: { in: [...reasons] } }, data: { severity: "high" } }),
+      requests.updateMany({ where: { severity: "high", reason: { notIn: [...reasons] } }, data: { severity: "low" } }),
+    ]);
+  }
+
+  /** Counts the requests in these states by finding. */
+  async findings(states: readonly QuarantineState[]): Promise<{ finding: string | null; count: number }[]> {
+    const groups = await this.#client.quarantinedRequest.groupBy({
+      by: ["finding"],
+      where: { class: "malformed", state: { in: [...states] } },
+      _count: { _all: true },
+    });
+    return groups.map(({ finding, _count }) => ({ finding, count: _count._all }));
   }
 
   /** The oldest requests that match. */
@@ -265,10 +326,24 @@ export class QuarantineRepository {
   }
 }
 
+type GroupField = "payloadKey" | "signatureGroup" | "finding" | "operation" | "check";
+
+const GROUPINGS: Record<QuarantineGrouping, { by: GroupField[]; only: Prisma.QuarantinedRequestWhereInput }[]> = {
+  payload: [{ by: ["payloadKey"], only: {} }],
+  signature: [
+    { by: ["signatureGroup"], only: { signatureGroup: { not: null } } },
+    { by: ["payloadKey", "signatureGroup"], only: { signatureGroup: null } },
+  ],
+  cause: [{ by: ["finding", "operation", "check"], only: {} }],
+};
+
 function whereOf(filter: QuarantineFilter): Prisma.QuarantinedRequestWhereInput {
   return {
     class: filter.class ?? "malformed",
     ...(filter.payloadKey === undefined ? {} : { payloadKey: filter.payloadKey }),
+    ...(filter.signatureGroup === undefined ? {} : { signatureGroup: filter.signatureGroup }),
+    ...(filter.finding === undefined ? {} : { finding: filter.finding }),
+    ...(filter.check === undefined ? {} : { check: filter.check }),
     ...(filter.states === undefined ? {} : { state: { in: [...filter.states] } }),
     ...(filter.reasons === undefined ? {} : { reason: { in: [...filter.reasons] } }),
     ...(filter.operation === undefined ? {} : { operation: filter.operation }),

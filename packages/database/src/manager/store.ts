@@ -13,6 +13,7 @@ import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
 import { OutboxRepository } from "./outbox.ts";
 import { QuarantineRepository } from "./quarantine.ts";
+import { ReviewJobRepository } from "./review-jobs.ts";
 import { RuleRepository } from "./rules.ts";
 import { ScreeningRepository } from "./screening.ts";
 import { SettingRepository } from "./settings.ts";
@@ -34,6 +35,7 @@ export interface ManagerStore {
   readonly incidents: IncidentRepository;
   readonly outbox: OutboxRepository;
   readonly quarantine: QuarantineRepository;
+  readonly reviewJobs: ReviewJobRepository;
   readonly rules: RuleRepository;
   readonly screening: ScreeningRepository;
   readonly settings: SettingRepository;
@@ -58,6 +60,7 @@ export function openManagerStore(url: string): ManagerStore {
     incidents: new IncidentRepository(client),
     outbox: new OutboxRepository(client),
     quarantine: new QuarantineRepository(client),
+    reviewJobs: new ReviewJobRepository(client),
     rules: new RuleRepository(client),
     screening: new ScreeningRepository(client),
     settings: new SettingRepository(client),

@@ -41,8 +41,8 @@ export interface FactOutcome {
 
 export interface FactContext {
   readonly nodeOf: (server: ServerName) => string;
-  /** A display title for a request, without its confidential parts. */
-  readonly titleOf: (operation: string, payload: string) => string;
+  /** An operation's display title. Every role sees events, so it has no values of the input. */
+  readonly titleOf: (operation: string) => string;
   /** Names the group of all requests with this operation and payload. */
   readonly payloadKeyOf?: (operation: string, payload: string) => string;
   /** ISO 8601 UTC of milliseconds since 1970. */
@@ -165,7 +165,7 @@ function signatureChanged(fact: Extract<RegulatorFact, { kind: "signatureChanged
 
 function quarantined(
   fact: Extract<RegulatorFact, { kind: "quarantined" }>,
-  { titleOf, payloadKeyOf }: FactContext,
+  { titleOf, payloadKeyOf, isoOf }: FactContext,
 ): FactOutcome {
   const reason = quarantineReasonOf(fact.reason);
   const cause = diagnosisOf(fact.evidence)?.cause;
@@ -174,13 +174,14 @@ function quarantined(
     severity: "warning",
     requestId: fact.requestId,
     operation: nameText(fact.operation),
-    title: sentenceText(titleOf(fact.operation, fact.payload)),
+    title: sentenceText(titleOf(fact.operation)),
     client: nameText(fact.clientId),
     host: nameText(fact.host),
     reason,
     check: nameText(fact.check),
     ...(payloadKeyOf && { payloadKey: payloadKeyOf(fact.operation, fact.payload) }),
     ...(cause && { cause }),
+    ...(fact.heldUntil !== undefined && { heldUntil: isoOf(fact.heldUntil) }),
   };
   if (reason === "rule") return { events: [event] };
   // An administrator's own act needs no alert.

@@ -33,3 +33,18 @@ export interface Sanction {
 
 /** A pause is a block of this name, so it is listed and lifted like any other. */
 export const pausedName = (principal: string, operation: string): string => `${principal}@${operation}`;
+
+/** What a quarantined request turned out to be. */
+export const findings = [
+  /** Its input is the cause, or it repeats an input that was. */
+  "attack",
+  "bug",
+  "poisoned-data",
+  /** A screening rule held it before it ran. */
+  "rule",
+  /** It failed on several servers, and the cause is unknown. */
+  "unproved",
+  /** It was cancelled, could not be tested, or was withheld by the circuit breaker. */
+  "blameless",
+] as const;
+export type Finding = (typeof findings)[number];

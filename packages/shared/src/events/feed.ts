@@ -172,6 +172,8 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     payloadKey: hash.optional(),
     /** What dry runs showed the failure to depend on. */
     cause: z.enum(failureCauses).optional(),
+    /** A held request is rejected at this time unless it is reviewed. */
+    heldUntil: z.iso.datetime().optional(),
   }),
   event("quarantine.changed", {
     requestId: hash,

@@ -1,16 +1,16 @@
 /** `redoubt quarantine`: review quarantined requests. */
 import { checkTitle } from "@redoubt/shared";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { registerJobs } from "./quarantine-jobs.ts";
 import { registerReplay } from "./quarantine-replay.ts";
+import { registerTwoPersonRule } from "./quarantine-two-person.ts";
 
 export function registerQuarantine(program: Command): void {
-  const quarantine = program
-    .command("quarantine")
-    .description("review requests that were quarantined as attacks (log L1)");
+  const quarantine = program.command("quarantine").description("review quarantined requests (log L1)");
   registerList(quarantine);
   registerShow(quarantine);
   registerGroups(quarantine);
@@ -22,6 +22,8 @@ export function registerQuarantine(program: Command): void {
   );
   registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
   registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
+  registerJobs(quarantine);
+  registerTwoPersonRule(quarantine);
 }
 
 function registerList(quarantine: Command): void {
@@ -70,7 +72,7 @@ function registerShow(quarantine: Command): void {
       );
       if (options.json) return printJson(item);
       print(
-        `${item.verdict.sentence}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.at}, ${item.state}`,
+        `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.at}, ${item.state}`,
       );
       if (item.heldUntil !== null)
         print(`held until ${item.heldUntil}: it runs once if released before then, and is rejected otherwise`);
@@ -79,25 +81,29 @@ function registerShow(quarantine: Command): void {
   );
 }
 
+const GROUPINGS = ["payload", "signature", "cause"] as const;
+
 function registerGroups(quarantine: Command): void {
   withCommonOptions(
     quarantine
       .command("groups")
-      .description("list requests awaiting review, grouped by payload")
+      .description("list requests awaiting review, in groups")
+      .addOption(new Option("--by <what>", "what a group has in common").choices(GROUPINGS).default("payload"))
       .option("--limit <n>", "maximum number of groups", wholeNumber(1, 500), 100),
-  ).action(async (options: CommonOptions & { limit: number }) => {
+  ).action(async (options: CommonOptions & { limit: number; by: (typeof GROUPINGS)[number] }) => {
     const { groups } = await administer(options.data, (administration) =>
-      administration.quarantine.groups.query({ limit: options.limit, states: [...UNDECIDED] }),
+      administration.quarantine.groups.query({ limit: options.limit, by: options.by, states: [...UNDECIDED] }),
     );
     if (options.json) return printJson(groups);
     printTable(
-      ["first request", "operation", "requests", "clients", "signature", "last"],
-      groups.map(({ first, total, clients, signatureId, lastAt }) => [
+      ["first request", "operation", "verdict", "requests", "clients", "signature", "last"],
+      groups.map(({ first, findings, total, clients, signatureId, lastAt }) => [
         shortened(first.requestId),
         first.operation,
+        findings.join(", "),
         total,
         clients.slice(0, 4).join(", ") + (clients.length > 4 ? ` and ${clients.length - 4} more` : ""),
-        signatureId ?? "",
+        signatureId ?? first.signature ?? "",
         lastAt,
       ]),
     );
@@ -140,7 +146,8 @@ function registerDecision(parent: Command, decision: Decision, description: stri
       }
       if (given.length > 1 || samePayload) {
         const done = await quarantine.decide.mutate({ decision, requestIds, rerun, reason });
-        return json ? printJson(done) : printEffects(done.requestIds, done.state, done.sentences);
+        const follow = done.runs.length > 0 ? [`Results: redoubt quarantine job ${done.jobId} --wait`] : [];
+        return json ? printJson(done) : printEffects(done.requestIds, done.state, [...done.sentences, ...follow]);
       }
       const order = { requestId: requestIds.join(), reason };
       const done = await (decision === "release"

@@ -22,6 +22,8 @@ export const permissions = {
   "quarantine.approve": ["approver"],
   "quarantine.confirm": reviewers,
   "quarantine.reopen": reviewers,
+  /** Turn the two-person rule on or off. */
+  "quarantine.configure": admin,
   /** Run a request without effects. Its result follows the rules for payloads. */
   "quarantine.replay": reviewers,
   "host.unblock": ["approver", "admin"],

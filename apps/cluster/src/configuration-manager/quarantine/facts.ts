@@ -19,6 +19,7 @@ import {
 import {
   type Diagnosis,
   type NumberedFact,
+  type QuarantineReason,
   quarantineStateSchema,
   type RegulatorFact,
   type ServerName,
@@ -27,6 +28,7 @@ import { z } from "zod";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
+import { classify } from "./finding.ts";
 
 /** A sequence number that is still missing after this long was dropped by the regulator. */
 const GAP_TIMEOUT_MS = 2_000;
@@ -53,8 +55,9 @@ export interface FactsParts extends BaseParts<"database" | "feed"> {
   readonly incidents: Incidents;
   readonly regulator: Pick<RegulatorLink, "acknowledge" | "noteFact">;
   readonly nodeOf: (server: ServerName) => string;
-  readonly titleOf: (operation: string, payload: string) => string;
-  readonly severityOf: (reason: string) => "low" | "high";
+  /** With values of the payload, if that is given. */
+  readonly titleOf: (operation: string, payload?: string) => string;
+  readonly severityOf: (reason: QuarantineReason) => "low" | "high";
   readonly writersOf: (objects: Diagnosis["objects"]) => Promise<WrittenVersion[]>;
   /** Fences a process immediately and kills it. Idempotent. */
   readonly discard: (server: ServerName, incarnation: string, because: string) => void;
@@ -208,8 +211,10 @@ export class FactIntake {
         return;
       case "signatureLearned":
         await addSignature(store, fact, at);
+        await store.quarantine.noteSignature(fact.requestId, fact.signature);
         return;
       case "signatureChanged":
+        if (fact.change === "learned") await store.quarantine.noteSignature(fact.requestId, fact.signature);
         // Only exact signatures have rows.
         if (fact.change === "removed") await store.screening.revokeSignatures([fact.signature], at);
         return;
@@ -226,18 +231,21 @@ export class FactIntake {
   #quarantineRow(fact: FactOf<"quarantined">, at: Date) {
     const { titleOf, severityOf } = this.#parts;
     const { requestId, attempt, operation, clientId, host, check, detail, executionServer, payload, evidence } = fact;
+    const reason = quarantineReasonOf(fact.reason);
+    const stored = { detail, executionServer, evidence, reason: fact.reason };
     return {
+      ...classify({ reason, check, detail: stored }),
       requestId,
       attempt,
       operation,
       title: titleOf(operation, payload),
       client: clientId === "" ? null : clientId,
       host,
-      reason: quarantineReasonOf(fact.reason),
+      reason,
       check,
       class: "malformed" as const,
-      severity: severityOf(fact.reason),
-      detail: { detail, executionServer, evidence, reason: fact.reason },
+      severity: severityOf(reason),
+      detail: stored,
       payload: Buffer.from(payload).subarray(0, PAYLOAD_BYTES_MAX),
       payloadKey: payloadKeyOf(operation, payload),
       at,

@@ -1,5 +1,11 @@
 /** Quarantined requests: list, evidence, payload (a read with its own permission and audit entry), replay, claim, preview, decisions. */
-import { quarantineReasonSchema, quarantineStateSchema, type RequestId, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
+import {
+  findings,
+  quarantineReasonSchema,
+  quarantineStateSchema,
+  type RequestId,
+  REVIEW_REQUESTS_MAX,
+} from "@redoubt/shared";
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
 import { hashInput, identifierInput, limitInput, nameInput, reasonInput, requestIdInput } from "../api/inputs.ts";
@@ -14,6 +20,7 @@ import type { BulkDecision, QuarantineDecision } from "./types.ts";
 const listInput = z.object({
   states: z.array(quarantineStateSchema).max(10).optional(),
   reasons: z.array(quarantineReasonSchema).max(20).optional(),
+  finding: z.enum(findings).optional(),
   operation: nameInput.optional(),
   client: nameInput.optional(),
   host: nameInput.optional(),
@@ -44,6 +51,8 @@ const decisionInput = z.object({
   rerun: z.boolean().default(false),
 });
 
+const twoPersonInput = z.object({ reasons: z.array(quarantineReasonSchema).max(20), reason: reasonInput });
+
 const decisionOf = ({ decision: kind, requestIds, rerun }: z.infer<typeof decisionInput>): RequestDecision =>
   kind === "release" ? { kind, requestIds, rerun } : { kind, requestIds };
 
@@ -73,13 +82,44 @@ function answerOf(
   done: BulkDecision,
 ): QuarantineDecision {
   summarise(summaryOf(decision, done));
-  return { requestId, state: done.state, rerunRequestId: done.runs[0]?.runsAs ?? null, effects: done.sentences };
+  const { state, runs, sentences, jobId } = done;
+  return { requestId, state, rerunRequestId: runs[0]?.runsAs ?? null, effects: sentences, jobId };
 }
 
+const jobAndRuleProcedures = (quarantine: Quarantine) => ({
+  jobs: read("metadata.read")
+    .input(z.object({ limit: z.int().min(1).max(50).default(10) }))
+    .query(({ input }) => quarantine.jobs.list(input.limit)),
+  job: read("metadata.read")
+    .input(z.object({ jobId: identifierInput }))
+    .query(async ({ ctx, input }) => {
+      const job = await quarantine.jobs.get(input.jobId);
+      const results = job.results.map((each) => ({ ...each, request: quarantine.shownTo(ctx.actor, each.request) }));
+      return { ...job, results };
+    }),
+  twoPersonRule: read("metadata.read").query(() => ({ reasons: quarantine.twoPersonRule.reasons })),
+  setTwoPersonRule: change("quarantine.configure", twoPersonInput, ({ reasons, reason }) => ({
+    subject: "two-person rule",
+    reason,
+    summary:
+      reasons.length === 0 ? "Turn the two-person rule off" : `Require two people to release: ${reasons.join(", ")}`,
+  })).mutation(async ({ ctx, input }) => {
+    await quarantine.twoPersonRule.set(input.reasons, ctx.actor.name);
+    return { reasons: quarantine.twoPersonRule.reasons };
+  }),
+});
+
 export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) => ({
+  ...jobAndRuleProcedures(quarantine),
   groups: read("metadata.read")
-    .input(listInput.omit({ before: true }))
-    .query(({ input }) => quarantine.groups(input)),
+    .input(
+      listInput.omit({ before: true }).extend({ by: z.enum(["payload", "signature", "cause"]).default("payload") }),
+    )
+    .query(async ({ ctx, input: { by, ...filter } }) => {
+      const page = await quarantine.groups(filter, by);
+      const groups = page.groups.map((group) => ({ ...group, first: quarantine.shownTo(ctx.actor, group.first) }));
+      return { ...page, groups };
+    }),
   preview: read("metadata.read")
     .input(decisionInput)
     .mutation(({ ctx, input }) => quarantine.preview(decisionOf(input), ctx.actor)),
@@ -97,10 +137,16 @@ export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) =
   }),
   list: read("metadata.read")
     .input(listInput)
-    .query(({ input }) => quarantine.list(input)),
+    .query(async ({ ctx, input }) => {
+      const page = await quarantine.list(input);
+      return { ...page, items: page.items.map((item) => quarantine.shownTo(ctx.actor, item)) };
+    }),
   item: read("metadata.read")
     .input(itemInput)
-    .query(({ input }) => quarantine.item(input.requestId)),
+    .query(async ({ ctx, input }) => {
+      const item = quarantine.shownTo(ctx.actor, await quarantine.item(input.requestId));
+      return { ...item, samePayload: item.samePayload.map((other) => quarantine.shownTo(ctx.actor, other)) };
+    }),
   payload: change("payload.unmask", payloadInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
     ({ ctx, input }) => {
       const unmask = input.unmask || !isAllowed(ctx.actor.role, "payload.read");

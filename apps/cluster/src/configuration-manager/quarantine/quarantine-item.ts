@@ -1,17 +1,12 @@
 /** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
 import { type ContractJson, evaluateAccess, operationOf } from "@redoubt/application";
 import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
-import { causeSentence, diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
-import {
-  checkTitle,
-  type Diagnosis,
-  type QuarantineState,
-  type RequestHop,
-  type RequestTraceSeen,
-} from "@redoubt/shared";
+import { quarantineReasonOf } from "@redoubt/protocol";
+import { checkTitle, findings, type QuarantineState, type RequestHop } from "@redoubt/shared";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { StateLink } from "../links/state-link.ts";
-import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "./types.ts";
+import { conclusionOf, type Evidence, evidenceOf, failedOn } from "./finding.ts";
+import type { QuarantineItem, QuarantineSummary, ReviewOutcome, SimilarRequest } from "./types.ts";
 
 const SIMILAR_MAX = 20;
 
@@ -31,6 +26,8 @@ export function toSummary(row: QuarantineBrief): QuarantineSummary {
     onQuarantine: row.held ? "hold" : "reject",
     heldUntil: heldUntil(row),
     payloadKey: row.payloadKey ?? row.requestId,
+    finding: findings.find((finding) => finding === row.finding) ?? "unproved",
+    signature: row.signatureGroup,
   };
 }
 
@@ -41,26 +38,6 @@ const heldUntil = ({ held, expiresAt, state }: QuarantineBrief): string | null =
 
 const claimOf = (row: QuarantineBrief): string | null =>
   row.claimedUntil !== null && row.claimedUntil.getTime() > Date.now() ? row.reviewer : null;
-
-interface Evidence {
-  readonly detail: string;
-  readonly executionServer: string;
-  readonly blamed: boolean;
-  readonly diagnosis: Diagnosis | undefined;
-  /** The hops that the regulator recorded; empty if a signature blocked the request at admission. */
-  readonly hops: readonly RequestHop[];
-}
-
-function evidenceOf(row: QuarantineRow): Evidence {
-  const { detail, executionServer, evidence } = (row.detail ?? {}) as Record<string, unknown>;
-  return {
-    detail: typeof detail === "string" ? detail : "",
-    executionServer: typeof executionServer === "string" ? executionServer : "",
-    blamed: (evidence as { blamed?: unknown } | undefined)?.blamed !== false,
-    diagnosis: diagnosisOf(evidence),
-    hops: (evidence as { trace?: RequestTraceSeen } | undefined)?.trace?.hops ?? [],
-  };
-}
 
 export interface ItemParts extends BaseParts<"cluster" | "database" | "registry" | "state"> {
   readonly contract: ContractJson;
@@ -75,9 +52,12 @@ export async function quarantineItem(
   const payload = await parts.database.answering((store) => store.quarantine.payload(row.requestId));
   const text = payload ? Buffer.from(payload).toString("utf8") : "";
   const operation = operationOf(contract, row.operation);
+  const run = await parts.database.answering((store) => store.reviewJobs.runOf(row.requestId));
   return {
     ...toSummary(row),
     asOf: new Date().toISOString(),
+    conclusion: conclusionOf(row),
+    run: run && { runsAs: run.runsAs, outcome: run.outcome as ReviewOutcome, replyStatus: run.replyStatus },
     verdict: {
       sentence: verdictSentence(row, evidence),
       at: row.at.toISOString(),
@@ -85,7 +65,7 @@ export async function quarantineItem(
       testers: failingTesters(evidence),
     },
     request: {
-      method: "POST",
+      method: operation?.route?.method ?? "POST",
       route: operation?.route?.path ?? `/v1/operations/${row.operation}`,
       principal: row.client ?? "unknown",
       host: row.host,
@@ -102,7 +82,7 @@ export async function quarantineItem(
       objects: await objectsOf(parts, row, text, evidence.executionServer !== ""),
       reply: { status: null, released: false, leakFindings: row.reason === "leak" ? [evidence.detail] : [] },
     },
-    confidence: await confidenceOf(parts, evidence),
+    confidence: await confidenceOf(parts, row, evidence),
     history: await historyOf(parts, row),
     replay: replayOf(row, evidence),
     who: whoOf(row),
@@ -197,6 +177,7 @@ export function versionsOfRequest(
 
 async function confidenceOf(
   { database, registry }: ItemParts,
+  row: QuarantineRow,
   { executionServer, hops, diagnosis }: Evidence,
 ): Promise<QuarantineItem["confidence"]> {
   const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
@@ -205,20 +186,15 @@ async function confidenceOf(
   ).length;
   const view = registry.server(executionServer);
   const { acceptedElsewhere, sentence } = coincidence(hops, executionServer, failures);
+  const { title, proof } = conclusionOf(row);
   return {
     executionServerFailures: failures,
     executionServerState: view?.state ?? "unknown",
     overloaded: null,
     intrusionAlerts: null,
     acceptedElsewhere,
-    sentence: diagnosis && diagnosis.cause !== "untested" ? diagnosisText(diagnosis) : sentence,
+    sentence: diagnosis ? [title, ...proof].join(" ") : sentence,
   };
-}
-
-function diagnosisText(diagnosis: Diagnosis): string {
-  const names = diagnosis.objects.map(({ object, number }) => `${object} (version ${number})`);
-  const objects = names.length === 0 ? "" : ` It read ${names.join(", ")}.`;
-  return `It failed on other servers too. ${causeSentence(diagnosis)}${objects}`;
 }
 
 /** Evidence on whether the failure was a coincidence: where the request failed and whether it ever passed. Pure. */
@@ -228,34 +204,34 @@ export function coincidence(
   failures: number,
 ): { readonly acceptedElsewhere: boolean | null; readonly sentence: string } {
   const judged = hops.flatMap((hop) => (hop.kind === "shadowEnded" ? [hop.judgement] : []));
-  const failedOn = new Set(
-    hops.flatMap((hop) =>
-      hop.kind === "failed" || (hop.kind === "shadowEnded" && hop.judgement === "malformed") ? [hop.server] : [],
-    ),
-  );
+  const servers = failedOn(hops);
   const passed = judged.includes("innocent");
   const acceptedElsewhere = passed ? true : judged.includes("malformed") ? false : null;
   if (passed) return { acceptedElsewhere, sentence: "It passed in a shadow run: look at the servers it failed on." };
+  if (servers.length > 1)
+    return {
+      acceptedElsewhere,
+      sentence: `It failed on ${servers.length} different servers (${servers.join(", ")}): the request is at fault.`,
+    };
+  if (acceptedElsewhere === false)
+    return { acceptedElsewhere, sentence: "It failed again in a fresh process: the request is at fault." };
   if (failures > 1)
     return {
       acceptedElsewhere,
       sentence: `${executionServer} was discarded ${failures} times: the server may be at fault.`,
     };
-  if (failedOn.size > 1)
-    return {
-      acceptedElsewhere,
-      sentence: `It failed on ${failedOn.size} different servers (${[...failedOn].sort().join(", ")}): the request is at fault.`,
-    };
-  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission and never executed." };
+  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission." };
   return { acceptedElsewhere, sentence: `It failed on ${executionServer}; there is no result from another server.` };
 }
 
 async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
-  const [byHost, byClient, byOperation] = await database.answering((store) =>
+  const { signatureGroup, payloadKey } = row;
+  const alike = signatureGroup === null ? { payloadKey: payloadKey ?? row.requestId } : { signatureGroup };
+  const [byHost, byClient, bySignature] = await database.answering((store) =>
     Promise.all([
       store.quarantine.list({ host: row.host, limit: SIMILAR_MAX }),
       store.quarantine.list({ ...(row.client === null ? {} : { client: row.client }), limit: SIMILAR_MAX }),
-      store.quarantine.list({ operation: row.operation, limit: SIMILAR_MAX }),
+      store.quarantine.list({ ...alike, limit: SIMILAR_MAX }),
     ]),
   );
   const similar = new Map<string, SimilarRequest>();
@@ -266,14 +242,11 @@ async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<Q
       similar.set(requestId, { requestId, operation, at: at.toISOString(), log: "L1", relation, outcome: state });
     }
   };
-  const sameSignature = byOperation.items.filter(
-    ({ signatureId }) => signatureId !== null && signatureId === row.signatureId,
-  );
-  note(sameSignature, "same signature");
+  note(bySignature.items, signatureGroup === null ? "same payload" : "same signature");
   note(byHost.items, "same host");
   if (row.client !== null) note(byClient.items, "same client");
   return {
-    sameSignature: sameSignature.filter(({ requestId }) => requestId !== row.requestId).length,
+    sameSignature: signatureGroup === null ? 0 : Math.max(0, bySignature.total - 1),
     sameHost: Math.max(0, byHost.total - 1),
     sameClient: row.client === null ? 0 : Math.max(0, byClient.total - 1),
     similar: [...similar.values()].slice(0, SIMILAR_MAX),

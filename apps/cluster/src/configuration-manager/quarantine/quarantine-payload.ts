@@ -29,6 +29,12 @@ export function maskPayload(
   };
 }
 
+/** Undefined if the payload is not JSON. */
+export function maskedInput(contracts: readonly ContractJson[], text: string): unknown {
+  const shown = maskText(text, confidentialNames(contracts), new Set());
+  return shown === MASK ? undefined : JSON.parse(shown);
+}
+
 /** Field names that any object of any version declares confidential. Input fields with these names are treated the same way. */
 export const confidentialNames = (contracts: readonly ContractJson[]): ReadonlySet<string> =>
   new Set(

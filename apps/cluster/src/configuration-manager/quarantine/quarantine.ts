@@ -2,17 +2,35 @@
  * Reviews of quarantined requests. It is the regulator's log that keeps a request from running. The regulator previews
  * and applies each decision; the rows here are updated when its events arrive.
  */
-import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoubt/database";
-import { type QuarantineState, quarantineStates, type RequestId, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
+import { operationTitle, requestTitle } from "@redoubt/application";
+import type {
+  ManagerOpening,
+  ManagerStore,
+  QuarantineBrief,
+  QuarantineGrouping,
+  QuarantineGroupRows,
+} from "@redoubt/database";
+import {
+  type Finding,
+  findings,
+  type QuarantineState,
+  quarantineStates,
+  type RequestId,
+  REVIEW_REQUESTS_MAX,
+} from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../api/actor.ts";
+import { isAllowed } from "../api/permissions.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
+import { classify } from "./finding.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
-import { confidentialNames, maskPayload } from "./quarantine-payload.ts";
+import { confidentialNames, maskedInput, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
 import { decideRelease } from "./release-policy.ts";
+import { ReviewJobs } from "./review-jobs.ts";
 import { describeEffects, type RequestDecision } from "./review-sentences.ts";
+import { TwoPersonRule } from "./two-person-rule.ts";
 import type {
   BulkDecision,
   DecisionPreview,
@@ -23,6 +41,7 @@ import type {
   QuarantineItem,
   QuarantinePage,
   QuarantinePayload,
+  QuarantineSummary,
 } from "./types.ts";
 
 const CLAIM_MS = 30 * 60_000;
@@ -46,29 +65,57 @@ interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts {
 }
 
 export class Quarantine {
+  readonly jobs: ReviewJobs;
+  readonly twoPersonRule: TwoPersonRule;
   readonly #parts: QuarantineParts;
   /** Requests with a decision in progress. */
   readonly #deciding = new Set<string>();
 
   constructor(parts: QuarantineParts) {
     this.#parts = parts;
+    this.jobs = new ReviewJobs(parts);
+    this.twoPersonRule = new TwoPersonRule(parts.database);
+  }
+
+  open(opening: Pick<ManagerOpening, "settings">): void {
+    this.twoPersonRule.open(opening);
+    this.jobs.open();
+    void this.#parts.database.persistently(classifyOlderRows);
+  }
+
+  close(): void {
+    this.jobs.close();
+  }
+
+  /** With a payload, the title quotes its values that are not confidential. */
+  titleOf(operation: string, payload?: string): string {
+    const { contract, applications } = this.#parts;
+    if (payload === undefined) return operationTitle(contract, operation);
+    return requestTitle(contract, operation, maskedInput(applications.contracts, payload));
+  }
+
+  /** A title quotes the payload. */
+  shownTo<Summary extends QuarantineSummary>({ role }: Actor, summary: Summary): Summary {
+    if (isAllowed(role, "payload.unmask")) return summary;
+    return { ...summary, title: this.titleOf(summary.operation) };
   }
 
   async list(filter: QuarantineFilter): Promise<QuarantinePage> {
     return this.#parts.database.answering(async (store) => {
       const before = filter.before === undefined ? undefined : (await store.quarantine.get(filter.before))?.at;
-      const [{ items, total }, counts] = await Promise.all([
+      const [{ items, total }, counts, undecided] = await Promise.all([
         store.quarantine.list({ ...filter, before }),
         countsOf(store),
+        undecidedOf(store),
       ]);
-      return { asOf: new Date().toISOString(), items: items.map(toSummary), total, counts };
+      return { asOf: new Date().toISOString(), items: items.map(toSummary), total, undecided, counts };
     });
   }
 
   /** `limit` counts groups. */
-  async groups(filter: Omit<QuarantineFilter, "before">): Promise<QuarantineGroups> {
+  async groups(filter: Omit<QuarantineFilter, "before">, by: QuarantineGrouping): Promise<QuarantineGroups> {
     const [{ groups, total, hasMore }, counts] = await this.#parts.database.answering((store) =>
-      Promise.all([store.quarantine.groups(filter, REVIEW_REQUESTS_MAX), countsOf(store)]),
+      Promise.all([store.quarantine.groups(filter, REVIEW_REQUESTS_MAX, by), countsOf(store)]),
     );
     return { asOf: new Date().toISOString(), groups: groups.flatMap(toGroup), total, hasMore, counts };
   }
@@ -179,9 +226,12 @@ export class Quarantine {
       const waiting = needingSecond(decision, await this.#decidable(decision), actor);
       if (waiting.length > 0) return await this.#requestReleases(decision, waiting, reason, actor);
       const effects = await this.#parts.regulator.decide(decision, actor.name, previewId);
-      await this.#addNote(effects.requestIds, actor, `${NOTE_VERBS[kind]}: ${reason}`);
       if (effects.requestIds.length === 0) throw new AdministrationError("conflict", ALREADY_RUN);
-      return { ...describeEffects(decision, effects), state: STATE_AFTER[kind] };
+      // The decision is in force now, so a slow database must not turn it into an error.
+      const note = { at: new Date(), by: actor.name, text: `${NOTE_VERBS[kind]}: ${reason}` };
+      const jobId = await this.jobs.start(kind, actor.name, effects);
+      await this.#parts.database.persistently((store) => store.quarantine.addNote(effects.requestIds, note));
+      return { ...describeEffects(decision, effects), state: STATE_AFTER[kind], jobId };
     } finally {
       for (const requestId of requestIds) this.#deciding.delete(requestId);
     }
@@ -196,7 +246,7 @@ export class Quarantine {
     const effects = await this.#parts.regulator.preview(decision);
     for (const requestId of requestIds) await this.requestRelease({ requestId, reason }, actor);
     const none = { senders: [], moreSenders: 0, signatures: [], runs: [] };
-    return { ...effects, ...none, requestIds, sentences: [WAITS_FOR_SECOND], state: "waiting-second" };
+    return { ...effects, ...none, requestIds, sentences: [WAITS_FOR_SECOND], state: "waiting-second", jobId: null };
   }
 
   release(order: OfOne & { readonly rerun: boolean }, actor: Actor): Promise<BulkDecision> {
@@ -288,18 +338,38 @@ async function countsOf(store: ManagerStore): Promise<Record<QuarantineState, nu
   >;
 }
 
-function toGroup({ rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {
+async function undecidedOf(store: ManagerStore): Promise<Record<Finding, number>> {
+  const counts = Object.fromEntries(findings.map((finding) => [finding, 0])) as Record<Finding, number>;
+  for (const { finding, count } of await store.quarantine.findings(UNDECIDED))
+    counts[(finding as Finding | null) ?? "unproved"] += count;
+  return counts;
+}
+
+const CLASSIFIED_AT_ONCE = 200;
+
+async function classifyOlderRows({ quarantine }: ManagerStore): Promise<void> {
+  for (let count = CLASSIFIED_AT_ONCE; count === CLASSIFIED_AT_ONCE; ) {
+    const rows = await quarantine.unclassified(CLASSIFIED_AT_ONCE);
+    for (const row of rows) await quarantine.classify(row.requestId, classify(row));
+    count = rows.length;
+  }
+}
+
+function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {
   if (!rows[0]) return [];
   const first = toSummary(rows[0]);
   const states: QuarantineGroup["states"] = {};
   for (const row of rows) states[row.state as QuarantineState] = (states[row.state as QuarantineState] ?? 0) + 1;
   return [
     {
+      key,
       payloadKey: first.payloadKey,
       first,
       total,
       requestIds: rows.map(({ requestId }) => requestId),
       undecidedIds: rows.filter(isUndecided).map(({ requestId }) => requestId),
+      rejected: rows.filter((row) => isUndecided(row) && !row.held).length,
+      findings: [...new Set(rows.map((row) => toSummary(row).finding))],
       clients: [...new Set(rows.map(({ client }) => client ?? "unknown"))],
       hosts: [...new Set(rows.map(({ host }) => host))],
       states,

@@ -6,6 +6,13 @@ const HOUR_MS = 3_600_000;
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
+/** The answer's `senders` and `signatures` have them all. */
+const NAMES_SHOWN_MAX = 10;
+const SIGNATURES_SHOWN_MAX = 2;
+
+const listed = (all: readonly string[], max: number): string =>
+  all.slice(0, max).join(", ") + (all.length > max ? ` and ${all.length - max} more` : "");
+
 function durationText(ms: number): string {
   if (ms === 0) return "until it is lifted";
   if (ms % (24 * HOUR_MS) === 0) return `for ${counted(ms / (24 * HOUR_MS), "day")}`;
@@ -35,7 +42,7 @@ function senderSentences({ senders, moreSenders }: ReviewEffects): string[] {
     const heading = headingOf(sender);
     byHeading.set(heading, [...(byHeading.get(heading) ?? []), `${sender.kind} ${sender.name}`]);
   }
-  const sentences = [...byHeading].map(([heading, names]) => `${heading}: ${names.join(", ")}.`);
+  const sentences = [...byHeading].map(([heading, names]) => `${heading}: ${listed(names, NAMES_SHOWN_MAX)}.`);
   return moreSenders === 0 ? sentences : [...sentences, `${moreSenders} more clients and addresses are affected.`];
 }
 
@@ -45,6 +52,25 @@ function signatureSentence({ signature, operation, wasActive, isActive }: Signat
   return wasActive
     ? `Removes signature ${signature}: this payload is no longer rejected on arrival.`
     : `No signature matches this payload of ${operation}.`;
+}
+
+/** Many signatures with the same change are one sentence. */
+function signatureSentences({ signatures, withdrawn = [] }: ReviewEffects): string[] {
+  const summaries: [boolean, boolean, (count: number) => string][] = [
+    [false, true, (count) => `Adds ${count} signatures: whoever sends one of these payloads is rejected and blocked.`],
+    [true, true, (count) => `Keeps ${count} signatures.`],
+    [true, false, (count) => `Removes ${count} signatures: these payloads are no longer rejected on arrival.`],
+    [false, false, (count) => `No signature matches ${count} of the payloads.`],
+  ];
+  return [
+    ...summaries.flatMap(([wasActive, isActive, summary]) => {
+      const alike = signatures.filter((each) => each.wasActive === wasActive && each.isActive === isActive);
+      return alike.length > SIGNATURES_SHOWN_MAX ? [summary(alike.length)] : alike.map(signatureSentence);
+    }),
+    ...(withdrawn.length > SIGNATURES_SHOWN_MAX
+      ? [`Removes ${withdrawn.length} signatures that were learned from these requests.`]
+      : withdrawn.map((id) => `Removes signature ${id}, which was learned from it.`)),
+  ];
 }
 
 function requestSentences(decision: ReviewDecision, effects: ReviewEffects): string[] {
@@ -59,6 +85,10 @@ function requestSentences(decision: ReviewDecision, effects: ReviewEffects): str
       (requests) => `Runs ${requests} on hold once more; the client gets the reply if the acceptance test passes.`,
     ],
     [reruns, (requests) => `Runs ${requests} again under a new ID, at most once and with the acceptance test.`],
+    [
+      runs.length > 1 ? runs.length : 0,
+      (requests) => `The ${requests} run one after another, in their order of arrival.`,
+    ],
     [rejected.length, (requests) => `Permanently rejects ${requests} on hold.`],
     [unchanged, (requests) => `Leaves ${requests} rejected${noRerun}.`],
     [skipped.length, (requests) => `Skips ${requests} that already left the quarantine and ran.`],
@@ -70,8 +100,7 @@ function requestSentences(decision: ReviewDecision, effects: ReviewEffects): str
 export function describeEffects(decision: ReviewDecision, effects: ReviewEffects): DecisionPreview {
   const sentences = [
     ...senderSentences(effects),
-    ...effects.signatures.map(signatureSentence),
-    ...(effects.withdrawn ?? []).map((id) => `Removes signature ${id}, which was learned from it.`),
+    ...signatureSentences(effects),
     ...requestSentences(decision, effects),
   ];
   return { ...effects, sentences };
@@ -81,13 +110,11 @@ export function describeEffects(decision: ReviewDecision, effects: ReviewEffects
 export function changesText({ senders, signatures, runs }: ReviewEffects): string {
   const names = (isBlocked: boolean): string[] =>
     senders.filter((each) => each.isBlocked === isBlocked && each.wasBlocked !== isBlocked).map(({ name }) => name);
-  const listed = (all: string[]): string =>
-    all.slice(0, 20).join(", ") + (all.length > 20 ? ` and ${all.length - 20} more` : "");
   const changed = (isActive: boolean): number =>
     signatures.filter((each) => each.isActive === isActive && each.wasActive !== isActive).length;
   return [
-    names(true).length > 0 && `blocked ${listed(names(true))}`,
-    names(false).length > 0 && `unblocked ${listed(names(false))}`,
+    names(true).length > 0 && `blocked ${listed(names(true), 20)}`,
+    names(false).length > 0 && `unblocked ${listed(names(false), 20)}`,
     changed(true) > 0 && `added ${counted(changed(true), "signature")}`,
     changed(false) > 0 && `removed ${counted(changed(false), "signature")}`,
     runs.length > 0 && `started ${counted(runs.length, "rerun")}`,

@@ -1,10 +1,10 @@
 /** Plain data about quarantined requests (L1): the list and the eight evidence blocks an administrator decides on. */
-import type { QuarantineReason, QuarantineState, ReviewEffects } from "@redoubt/shared";
+import type { Finding, QuarantineReason, QuarantineState, ReviewEffects } from "@redoubt/shared";
 
 export interface QuarantineSummary {
   requestId: string;
   operation: string;
-  /** The operation's display title, filled in from the input without its confidential parts. */
+  /** The operation's display title, filled in from the input for the roles that may read payloads. */
   title: string;
   client: string;
   host: string;
@@ -21,10 +21,16 @@ export interface QuarantineSummary {
   heldUntil: string | null;
   /** The same for all requests with this operation and payload. */
   payloadKey: string;
+  finding: Finding;
+  /** The signature that it matched, or that was learned from it. */
+  signature: string | null;
 }
 
-/** The requests with one operation and one payload, which is also what one signature matches. */
+/** The requests with one payload, one signature or one cause. */
 export interface QuarantineGroup {
+  /** Unique within one list. */
+  key: string;
+  /** That of the first request. */
   payloadKey: string;
   /** The oldest of them, usually the one that was executed. */
   first: QuarantineSummary;
@@ -32,6 +38,9 @@ export interface QuarantineGroup {
   total: number;
   requestIds: string[];
   undecidedIds: string[];
+  /** How many of the undecided ones are not held, and so run only on request. */
+  rejected: number;
+  findings: Finding[];
   clients: string[];
   hosts: string[];
   states: Partial<Record<QuarantineState, number>>;
@@ -58,9 +67,47 @@ export interface DecisionPreview extends ReviewEffects {
 
 export interface BulkDecision extends DecisionPreview {
   state: QuarantineState;
+  /** Null if the release was only requested. */
+  jobId: string | null;
+}
+
+/**
+ * `decided`: it does not run. `skipped`: it had run before. `failed`: it is in quarantine again. `unknown`: it ran, and the
+ * regulator no longer has its reply.
+ */
+export type ReviewOutcome = "decided" | "skipped" | "waiting" | "replied" | "failed" | "unknown";
+
+export interface ReviewRun {
+  runsAs: string | null;
+  outcome: ReviewOutcome;
+  replyStatus: number | null;
+}
+
+export interface ReviewJobSummary {
+  jobId: string;
+  decision: "release" | "confirm" | "reopen";
+  by: string;
+  at: string;
+  total: number;
+  waiting: number;
+  /** Runs that failed, were refused by the application, or whose reply is unknown. */
+  unsuccessful: number;
+}
+
+export interface ReviewJob extends ReviewJobSummary {
+  /** In the order of arrival, which is also the order of the runs. */
+  results: (ReviewRun & { request: QuarantineSummary })[];
+}
+
+export interface Conclusion {
+  finding: Finding;
+  title: string;
+  proof: string[];
+  advice: string;
 }
 
 export interface QuarantineFilter {
+  finding?: Finding | undefined;
   states?: QuarantineState[] | undefined;
   reasons?: QuarantineReason[] | undefined;
   operation?: string | undefined;
@@ -78,6 +125,8 @@ export interface QuarantinePage {
   items: QuarantineSummary[];
   /** The total number that match the filter. */
   total: number;
+  /** All requests that await a decision, whatever the filter. */
+  undecided: Record<Finding, number>;
   counts: Record<QuarantineState, number>;
 }
 
@@ -99,7 +148,7 @@ export interface SimilarRequest {
   operation: string;
   at: string;
   log: "L1" | "L2";
-  relation: "same signature" | "same host" | "same client" | "near duplicate";
+  relation: "same signature" | "same payload" | "same host" | "same client" | "near duplicate";
   outcome: string;
 }
 
@@ -122,6 +171,9 @@ export interface ShadowRun {
 
 export interface QuarantineItem extends QuarantineSummary {
   asOf: string;
+  conclusion: Conclusion;
+  /** What happened when it ran after a release. */
+  run: ReviewRun | null;
   /** Block 1: one sentence that says what failed and where it came from. */
   verdict: {
     sentence: string;
@@ -140,8 +192,9 @@ export interface QuarantineItem extends QuarantineSummary {
     receivedAt: string;
     sizeBytes: number;
     contentType: string;
+    /** @deprecated Always null. */
     idempotencyKey: string | null;
-    /** How many requests this principal had sent before, when known. */
+    /** @deprecated Always null. */
     sequence: number | null;
   };
   /** Block 3: what the execution did. */
@@ -155,7 +208,9 @@ export interface QuarantineItem extends QuarantineSummary {
   confidence: {
     executionServerFailures: number;
     executionServerState: string;
+    /** @deprecated Always null. */
     overloaded: boolean | null;
+    /** @deprecated Always null. */
     intrusionAlerts: number | null;
     acceptedElsewhere: boolean | null;
     sentence: string;
@@ -229,4 +284,5 @@ export interface QuarantineDecision {
   rerunRequestId: string | null;
   /** A description of the effects, for the reviewer. */
   effects: string[];
+  jobId?: string | null;
 }

@@ -1,5 +1,5 @@
 "use client";
-/** Open incidents and unreviewed attacks, at the top of the Overview. */
+/** Open incidents and requests that await a review, at the top of the Overview. */
 import Link from "next/link";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
@@ -10,11 +10,13 @@ import type { OpenItems } from "../shell/use-open-counts";
 const incidentsShown = 3;
 const link = "underline underline-offset-2";
 
-export const needsAttention = ({ incidents, attacks, isUnknown }: OpenItems): boolean =>
-  incidents.length + attacks > 0 || isUnknown;
+export const needsAttention = ({ incidents, undecided, isUnknown }: OpenItems): boolean =>
+  incidents.length + undecided > 0 || isUnknown;
 
 export function Attention({ open }: { open: OpenItems }) {
-  const { incidents, attacks, isUnknown } = open;
+  const { incidents, undecided, findings, isUnknown } = open;
+  const { attack: attacks = 0, rule: held = 0 } = findings;
+  const others = undecided - attacks - held;
   if (!needsAttention(open)) return null;
   const critical = incidents.filter(({ severity }) => severity === "critical");
   const counts = [
@@ -22,7 +24,9 @@ export function Attention({ open }: { open: OpenItems }) {
       `${plural(incidents.length, "open incident")}${incidents.length < openIncidentsInput.limit ? "" : " or more"}`,
     critical.length > 0 && `${critical.length} critical`,
     attacks > 0 && plural(attacks, "unreviewed attack"),
-    isUnknown && "Incidents and attacks cannot be loaded now",
+    held > 0 && `${plural(held, "request")} stopped by a rule`,
+    others > 0 && `${plural(others, "failed request")} to review`,
+    isUnknown && "Incidents and quarantined requests cannot be loaded now",
   ];
   return (
     <Banner
@@ -36,9 +40,9 @@ export function Attention({ open }: { open: OpenItems }) {
               View incidents
             </Link>
           )}
-          {attacks > 0 && (
+          {undecided > 0 && (
             <Link href="/quarantine" className={link}>
-              Review attacks
+              {attacks === undecided ? "Review attacks" : "Review requests"}
             </Link>
           )}
         </span>

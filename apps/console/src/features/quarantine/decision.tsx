@@ -12,18 +12,18 @@ import { CheckField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
-import { type Reason, ReasonField, useReason } from "../shell/reason-field";
+import { type Reason, ReasonField } from "../shell/reason-field";
 import { useOwnName, usePermission } from "../shell/use-permission";
 import { type Deciding, DecisionDialog } from "./decision-dialog";
 import { Effects, type Question, Sentences, useDecide, usePreview } from "./preview";
-import { hasRun, isDecided, listed, stateTitles, stateTones } from "./words";
+import { reviewReasonId } from "./review-reason";
+import { confirmWords, hasRun, isDecided, listed, stateTitles, stateTones } from "./words";
 
 type Open = (decision: Question["decision"], rerun?: boolean) => void;
 
-export function Decision({ item }: { item: QuarantineItem }) {
+export function Decision({ item, reason }: { item: QuarantineItem; reason: Reason }) {
   const mayDecide = usePermission("quarantine.confirm");
   const ownName = useOwnName();
-  const reason = useReason();
   const [isForAll, setForAll] = useState(true);
   const [deciding, setDeciding] = useState<Deciding | null>(null);
   const decided = isDecided(item.state);
@@ -35,7 +35,9 @@ export function Decision({ item }: { item: QuarantineItem }) {
   const mayRerun = selected.some(({ onQuarantine }) => onQuarantine === "reject");
   const mayRelease = item.who.releaseRequestedBy === null || item.who.releaseRequestedBy !== ownName;
   const about = `${inert(item.title)}, from ${listed([...new Set(selected.map(({ client }) => client))])}`;
-  const open: Open = (decision, rerun = false) => setDeciding({ decision, requestIds, rerun, about, mayRerun });
+  const findings = selected.map(({ finding }) => finding);
+  const open: Open = (decision, rerun = false) =>
+    setDeciding({ decision, requestIds, rerun, about, mayRerun, findings });
   const canAct = mayDecide && !hasRun(item);
   return (
     <>
@@ -46,6 +48,11 @@ export function Decision({ item }: { item: QuarantineItem }) {
         </div>
         <Who item={item} />
         {!mayDecide && <p className="text-ink-soft">Your role may review requests, but not decide.</p>}
+        {mayDecide && (
+          <div id={reviewReasonId}>
+            <ReasonField reason={reason} />
+          </div>
+        )}
         {canAct && alike.length > 1 && (
           <CheckField
             label={`Apply to all ${alike.length} ${decided ? item.state : "undecided"} requests with this payload`}
@@ -70,14 +77,24 @@ export function Decision({ item }: { item: QuarantineItem }) {
         )}
         {!decided && <Commands requestId={item.requestId} isForAll={selected.length > 1} />}
       </aside>
-      {canAct && <ActionBar decided={decided} mayRelease={mayRelease} open={open} />}
+      {canAct && <ActionBar confirm={confirmWords(findings)} decided={decided} mayRelease={mayRelease} open={open} />}
       {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={() => setDeciding(null)} />}
     </>
   );
 }
 
 /** On a narrow screen the panel comes after the evidence, so its buttons also stay at the bottom edge. */
-function ActionBar({ decided, mayRelease, open }: { decided: boolean; mayRelease: boolean; open: Open }) {
+function ActionBar({
+  confirm,
+  decided,
+  mayRelease,
+  open,
+}: {
+  confirm: string;
+  decided: boolean;
+  mayRelease: boolean;
+  open: Open;
+}) {
   const wide = "h-11! flex-1";
   return (
     <section
@@ -96,7 +113,7 @@ function ActionBar({ decided, mayRelease, open }: { decided: boolean; mayRelease
       )}
       {!decided && (
         <Button look="danger" className={wide} onClick={() => open("confirm")}>
-          Confirm attack…
+          {confirm}…
         </Button>
       )}
     </section>
@@ -118,7 +135,9 @@ function Who({ item }: { item: QuarantineItem }) {
   const { who } = item;
   return (
     <div className="flex flex-col gap-1 text-ink-soft empty:hidden">
-      {item.severity === "high" && <p>High severity: a release needs a second approver.</p>}
+      {item.severity === "high" && (
+        <p>Two-person rule: a second person with the approver role must agree to a release.</p>
+      )}
       {who.claimedBy !== null && <p>Claimed by {inert(who.claimedBy)}.</p>}
       {who.releaseRequestedBy !== null && (
         <p>Release requested by {inert(who.releaseRequestedBy)}; another person must approve.</p>
@@ -171,6 +190,8 @@ function Choice({ item, requestIds, reason, mayRelease, mayRerun, open }: Choice
   const busy = decide.isPending || claim.isPending;
   const failure = decide.error ?? claim.error;
   const confirm = () => {
+    // The dialog warns that an honest sender would be blocked.
+    if (item.finding === "bug" || item.finding === "poisoned-data") return open("confirm");
     if (!reason.isGiven() || confirmation.data === undefined) return;
     decide.mutate(
       { ...confirming, reason: reason.text, previewId: confirmation.data.previewId },
@@ -189,7 +210,6 @@ function Choice({ item, requestIds, reason, mayRelease, mayRerun, open }: Choice
           Claim
         </Button>
       )}
-      <ReasonField reason={reason} />
       {failure !== null && <Banner tone="bad" title={problemOf(failure).sentence} urgent />}
       {mayRelease && (
         <Option title="If you release">
@@ -202,10 +222,10 @@ function Choice({ item, requestIds, reason, mayRelease, mayRerun, open }: Choice
           </Button>
         </Option>
       )}
-      <Option title="If you confirm the attack">
+      <Option title={item.finding === "rule" ? "If you reject it" : "If you confirm the attack"}>
         <Effects preview={confirmation} />
         <Button look="danger" disabled={busy || !confirmation.isSuccess} onClick={confirm}>
-          Confirm attack
+          {confirmWords([item.finding])}
         </Button>
       </Option>
       <Option title="If you do nothing">

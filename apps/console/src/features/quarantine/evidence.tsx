@@ -1,5 +1,5 @@
 "use client";
-/** Evidence blocks 2 to 6 of a quarantined request, in the order in which a reviewer needs them. */
+/** The evidence on a quarantined request, in the order in which a reviewer needs them. */
 import Link from "next/link";
 import type { QuarantineItem } from "@/live/types";
 import { formatBytes, formatCount, plural } from "@/text/format";
@@ -10,6 +10,8 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
+import { RunResult } from "./run-result";
+import { hasRun } from "./words";
 
 export function RequestFacts({ item }: { item: QuarantineItem }) {
   const { request } = item;
@@ -34,8 +36,6 @@ export function RequestFacts({ item }: { item: QuarantineItem }) {
               {inert(request.host)}
             </span>,
           ],
-          ["Idempotency key", request.idempotencyKey === null ? "none given" : inert(request.idempotencyKey)],
-          ["In its session", request.sequence === null ? "not known" : `request ${formatCount(request.sequence)}`],
         ]}
       />
       {request.hostNote !== null && (
@@ -55,13 +55,21 @@ const versionTones: Record<"pending" | "verified" | "invalid", Tone> = {
 
 export function WhatItDid({ item }: { item: QuarantineItem }) {
   const { did } = item;
-  if (did.executionServer === null) return <p className="text-ink-soft">It was never executed.</p>;
+  if (did.executionServer === null) {
+    const before =
+      item.replay === null ? "It was stopped before it ran." : "It ran only in shadow runs, which have no effect.";
+    return (
+      <>
+        <p className="text-ink-soft">{before}</p>
+        <AfterRelease item={item} />
+      </>
+    );
+  }
   return (
     <>
       <p className="mb-2">
-        Executed by {did.executionServer}, {plural(did.attempts, "attempt")}. Its reply
-        {did.reply.status === null ? "" : ` (${did.reply.status})`} was{" "}
-        <strong className="font-medium">{did.reply.released ? "released" : "withheld"}</strong>.
+        Executed by {did.executionServer}, {plural(did.attempts, "attempt")}. Its reply was{" "}
+        <strong className="font-medium">withheld</strong>.
       </p>
       {did.reply.leakFindings.map((finding) => (
         <Status key={finding} tone="bad" className="mb-2" wrap>
@@ -69,7 +77,21 @@ export function WhatItDid({ item }: { item: QuarantineItem }) {
         </Status>
       ))}
       {did.objects.length > 0 && <ObjectsTable item={item} />}
+      <AfterRelease item={item} />
     </>
+  );
+}
+
+function AfterRelease({ item }: { item: QuarantineItem }) {
+  const { run } = item;
+  if (run === null && !hasRun(item)) return null;
+  return (
+    <p className="mt-2 flex flex-wrap items-center gap-x-3">
+      After its release: {run === null ? "it ran." : <RunResult run={run} />}
+      <Link href={`/requests/${run?.runsAs ?? item.requestId}`} className="text-accent underline underline-offset-2">
+        Trace of that run
+      </Link>
+    </p>
   );
 }
 
@@ -116,28 +138,6 @@ function ObjectsTable({ item }: { item: QuarantineItem }) {
   );
 }
 
-export function Confidence({ item }: { item: QuarantineItem }) {
-  const { confidence } = item;
-  const yesNo = (value: boolean | null) => (value === null ? "not known" : value ? "yes" : "no");
-  return (
-    <>
-      <p className="mb-2">{inert(confidence.sentence)}</p>
-      <Facts
-        wide
-        facts={[
-          ["Other failures of its server", plural(confidence.executionServerFailures, "failure")],
-          ["Cluster overloaded then", yesNo(confidence.overloaded)],
-          ["Accepted elsewhere", yesNo(confidence.acceptedElsewhere)],
-          [
-            "Intrusion alerts ±5 min",
-            confidence.intrusionAlerts === null ? "not known" : formatCount(confidence.intrusionAlerts),
-          ],
-        ]}
-      />
-    </>
-  );
-}
-
 const countOf = (count: number): string => (count === 0 ? "none" : formatCount(count));
 
 export function History({ item }: { item: QuarantineItem }) {
@@ -145,30 +145,22 @@ export function History({ item }: { item: QuarantineItem }) {
   return (
     <>
       <p className="mb-2">
-        In 30 days: {plural(history.sameSignature, "request")} with the same signature, {countOf(history.sameHost)} from
-        the same host, {countOf(history.sameClient)} of the same client.
+        Other quarantined requests:{" "}
+        {item.signature !== null && `${countOf(history.sameSignature)} with its signature, `}
+        {countOf(item.samePayload.length - 1)} with its payload, {countOf(history.sameHost)} from its address,{" "}
+        {countOf(history.sameClient)} from its client.
       </p>
       {history.similar.length > 0 && (
         <ul className="flex flex-col gap-1">
           {history.similar.map((similar) => (
             <li key={similar.requestId} className="flex flex-wrap items-center gap-x-3">
-              <Status tone={similar.log === "L2" ? "good" : "bad"}>{similar.log}</Status>
+              <Link
+                href={`/quarantine/${similar.requestId}`}
+                className="text-accent underline-offset-2 hover:underline"
+              >
+                <Hash value={similar.requestId} />
+              </Link>
               <span>{similar.relation}</span>
-              {similar.log === "L1" ? (
-                <Link
-                  href={`/quarantine/${similar.requestId}`}
-                  className="text-accent underline-offset-2 hover:underline"
-                >
-                  <Hash value={similar.requestId} />
-                </Link>
-              ) : (
-                <Link
-                  href={`/requests/${similar.requestId}`}
-                  className="text-accent underline-offset-2 hover:underline"
-                >
-                  <Hash value={similar.requestId} />
-                </Link>
-              )}
               <span className="text-ink-soft">{inert(similar.outcome)}</span>
               <Time iso={similar.at} className="text-ink-faint text-xs" />
             </li>

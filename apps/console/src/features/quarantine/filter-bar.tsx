@@ -1,10 +1,11 @@
 "use client";
-import { quarantineReasons, quarantineStates } from "@redoubt/shared";
+import { findings, quarantineReasons, quarantineStates } from "@redoubt/shared";
+import { titleOf } from "@/text/format";
 import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
 import { TypedFilter } from "@/ui/typed-filter";
-import { type Filters, noFilters, writeFilters } from "./filters";
-import { reasonTitles, stateTitles } from "./words";
+import { type Filters, groupings, noFilters, writeFilters } from "./filters";
+import { findingTitles, reasonTitles, stateTitles } from "./words";
 
 export interface FilterBarProps {
   filters: Filters;
@@ -13,7 +14,21 @@ export interface FilterBarProps {
 
 export function FilterBar({ filters, onChange }: FilterBarProps) {
   return (
-    <search className="grid grid-cols-2 items-end gap-3 sm:grid-cols-3 lg:grid-cols-[repeat(5,minmax(0,170px))_auto]">
+    <search className="grid grid-cols-2 items-end gap-3 sm:grid-cols-4 xl:grid-cols-[repeat(7,minmax(0,150px))_auto]">
+      <SelectField
+        label="Group by"
+        value={filters.by}
+        onChange={(event) => onChange({ ...filters, by: event.target.value as Filters["by"] })}
+        options={groupings.map((by) => ({ value: by, label: titleOf(by) }))}
+      />
+      <SelectField
+        label="Verdict"
+        value={filters.finding ?? ""}
+        onChange={(event) =>
+          onChange({ ...filters, finding: findings.find((each) => each === event.target.value) ?? null })
+        }
+        options={[{ value: "", label: "Any" }, ...findings.map((value) => ({ value, label: findingTitles[value] }))]}
+      />
       <SelectField
         label="State"
         value={filters.state}
@@ -25,7 +40,7 @@ export function FilterBar({ filters, onChange }: FilterBarProps) {
         ]}
       />
       <SelectField
-        label="Reason"
+        label="Stopped by"
         value={filters.reason ?? ""}
         onChange={(event) =>
           onChange({ ...filters, reason: quarantineReasons.find((each) => each === event.target.value) ?? null })

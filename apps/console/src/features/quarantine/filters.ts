@@ -1,8 +1,19 @@
 /** The list's filters, kept in the URL so that a link shows what its sender saw. Unknown values are dropped, never an error. Pure. */
-import { type QuarantineReason, type QuarantineState, quarantineReasons, quarantineStates } from "@redoubt/shared";
+import {
+  type Finding,
+  findings,
+  type QuarantineReason,
+  type QuarantineState,
+  quarantineReasons,
+  quarantineStates,
+} from "@redoubt/shared";
 import { undecidedStates } from "./words.ts";
 
+export const groupings = ["payload", "signature", "cause"] as const;
+
 export interface Filters {
+  by: (typeof groupings)[number];
+  finding: Finding | null;
   /** "open" stands for everything undecided and is the default. */
   state: "open" | "all" | QuarantineState;
   reason: QuarantineReason | null;
@@ -11,16 +22,27 @@ export interface Filters {
   host: string;
 }
 
-export const noFilters: Filters = { state: "open", reason: null, operation: "", client: "", host: "" };
+export const noFilters: Filters = {
+  by: "payload",
+  finding: null,
+  state: "open",
+  reason: null,
+  operation: "",
+  client: "",
+  host: "",
+};
 
 const textLengthMax = 200;
-const pageSize = 200;
+/** More than can be held, so that one selection covers them all. */
+const pageSize = 300;
 
 export function readFilters(query: URLSearchParams): Filters {
   const state = query.get("state");
   const reason = query.get("reason");
   const text = (name: string) => (query.get(name) ?? "").trim().slice(0, textLengthMax);
   return {
+    by: groupings.find((each) => each === query.get("by")) ?? "payload",
+    finding: findings.find((each) => each === query.get("finding")) ?? null,
     state: quarantineStates.find((each) => each === state) ?? (state === "all" ? "all" : "open"),
     reason: quarantineReasons.find((each) => each === reason) ?? null,
     operation: text("operation"),
@@ -32,6 +54,8 @@ export function readFilters(query: URLSearchParams): Filters {
 /** The query part for these filters; defaults are left out, so the plain page has a plain address. */
 export function writeFilters(filters: Filters): string {
   const query = new URLSearchParams();
+  if (filters.by !== "payload") query.set("by", filters.by);
+  if (filters.finding !== null) query.set("finding", filters.finding);
   if (filters.state !== "open") query.set("state", filters.state);
   if (filters.reason !== null) query.set("reason", filters.reason);
   for (const name of ["operation", "client", "host"] as const) {
@@ -42,9 +66,11 @@ export function writeFilters(filters: Filters): string {
 }
 
 export function listInput(filters: Filters) {
-  const { state, reason, operation, client, host } = filters;
+  const { by, finding, state, reason, operation, client, host } = filters;
   return {
     limit: pageSize,
+    by,
+    ...(finding === null ? {} : { finding }),
     ...(state === "all" ? {} : { states: state === "open" ? [...undecidedStates] : [state] }),
     ...(reason === null ? {} : { reasons: [reason] }),
     ...(operation === "" ? {} : { operation }),

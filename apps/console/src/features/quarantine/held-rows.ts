@@ -8,15 +8,15 @@ export interface Held<Row> {
 }
 
 /** `frozen` is what was shown when the pointer entered; null while it is outside. Row contents are always current. */
-export function holdRows<Row extends { payloadKey: string }>(
+export function holdRows<Row extends { key: string }>(
   frozen: readonly Row[] | null,
   latest: readonly Row[],
 ): Held<Row> {
   if (frozen === null) return { rows: [...latest], waiting: 0 };
-  const current = new Map(latest.map((row) => [row.payloadKey, row]));
-  const shown = new Set(frozen.map(({ payloadKey }) => payloadKey));
+  const current = new Map(latest.map((row) => [row.key, row]));
+  const shown = new Set(frozen.map(({ key }) => key));
   return {
-    rows: frozen.map((row) => current.get(row.payloadKey) ?? row),
-    waiting: latest.filter(({ payloadKey }) => !shown.has(payloadKey)).length,
+    rows: frozen.map((row) => current.get(row.key) ?? row),
+    waiting: latest.filter(({ key }) => !shown.has(key)).length,
   };
 }

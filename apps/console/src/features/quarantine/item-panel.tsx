@@ -7,17 +7,20 @@ import { PageHeader, Section } from "@/ui/page";
 import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { useReason } from "../shell/reason-field";
 import { Decision } from "./decision";
-import { Confidence, History, RequestFacts, WhatItDid } from "./evidence";
+import { History, RequestFacts, WhatItDid } from "./evidence";
 import { PayloadViewer } from "./payload-viewer";
+import { Sentences } from "./preview";
 import { Replay } from "./replay";
 import { SamePayload } from "./same-payload";
 import { ShadowRun } from "./shadow-run";
-import { reasonTitles } from "./words";
+import { findingTitles, findingTones, isDecided, reasonTitles } from "./words";
 
 export function ItemPanel({ requestId }: { requestId: string }) {
   const trpc = useTRPC();
   const { data: item, error } = useQuery(trpc.quarantine.item.queryOptions({ requestId }));
+  const reason = useReason();
   const back = (
     <Link href="/quarantine" className="text-ink-faint text-xs underline-offset-2 hover:underline">
       Quarantine
@@ -38,8 +41,8 @@ export function ItemPanel({ requestId }: { requestId: string }) {
         <div className="flex min-w-0 flex-col gap-6 [&>*+*]:border-line [&>*+*]:border-t [&>*+*]:pt-5">
           <section aria-label="Verdict">
             <div className="mb-2 flex flex-wrap items-center gap-2">
-              <Badge tone="bad">{reasonTitles[item.reason]}</Badge>
-              {item.severity === "high" && <Badge tone="bad">High severity</Badge>}
+              <Badge tone={findingTones[item.conclusion.finding]}>{findingTitles[item.conclusion.finding]}</Badge>
+              <Badge tone="idle">{reasonTitles[item.reason]}</Badge>
               <span className="text-ink-faint text-xs">
                 <Time iso={item.verdict.at} />
                 {item.verdict.testers.length > 0 && ` · found by ${item.verdict.testers.join(", ")}`}
@@ -51,7 +54,9 @@ export function ItemPanel({ requestId }: { requestId: string }) {
                 Request trace
               </Link>
             </div>
-            <p className="max-w-3xl text-lg leading-7">{inert(item.verdict.sentence)}</p>
+            <p className="mb-2 font-semibold text-lg leading-7">{item.conclusion.title}</p>
+            <Sentences sentences={[item.verdict.sentence, ...item.conclusion.proof]} />
+            {!isDecided(item.state) && <p className="mt-2 max-w-3xl">{item.conclusion.advice}</p>}
           </section>
           {item.samePayload.length > 1 && (
             <Section id="same-payload" title="Requests with this payload">
@@ -61,26 +66,25 @@ export function ItemPanel({ requestId }: { requestId: string }) {
           <Section id="request" title="Request">
             <RequestFacts item={item} />
             <div className="mt-4">
-              <PayloadViewer key={requestId} item={item} />
+              <PayloadViewer key={requestId} item={item} reason={reason} />
             </div>
           </Section>
           <Section id="did" title="Execution">
             <WhatItDid item={item} />
           </Section>
-          <Section id="confidence" title="Fault attribution">
-            <Confidence item={item} />
-          </Section>
           <Section id="history" title="History">
             <History item={item} />
           </Section>
-          <Section id="shadow-run" title="Shadow run">
-            <ShadowRun run={item.replay} />
-          </Section>
+          {item.replay !== null && (
+            <Section id="shadow-run" title="Shadow run">
+              <ShadowRun run={item.replay} />
+            </Section>
+          )}
           <Section id="replay" title="Replay" aside="runs on today's state, without any effect">
-            <Replay key={requestId} requestId={requestId} />
+            <Replay key={requestId} requestId={requestId} reason={reason} />
           </Section>
         </div>
-        <Decision key={requestId} item={item} />
+        <Decision key={requestId} item={item} reason={reason} />
       </div>
     </>
   );

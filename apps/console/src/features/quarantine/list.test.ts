@@ -4,7 +4,14 @@ import { holdRows } from "./held-rows.ts";
 
 describe("filters in the URL", () => {
   it("survive a round trip", () => {
-    const filters = { ...noFilters, state: "confirmed", reason: "leak", client: "a&b=c" } as const;
+    const filters = {
+      ...noFilters,
+      by: "cause",
+      finding: "bug",
+      state: "confirmed",
+      reason: "leak",
+      client: "a&b=c",
+    } as const;
     expect(readFilters(new URLSearchParams(writeFilters(filters)))).toEqual(filters);
     expect(writeFilters(noFilters)).toBe("");
   });
@@ -18,7 +25,7 @@ describe("filters in the URL", () => {
 });
 
 describe("holdRows", () => {
-  const row = (payloadKey: string, state = "new") => ({ payloadKey, state });
+  const row = (key: string, state = "new") => ({ key, state });
   it("lets new rows appear when nobody is in the table", () => {
     expect(holdRows(null, [row("b"), row("a")])).toEqual({ rows: [row("b"), row("a")], waiting: 0 });
   });

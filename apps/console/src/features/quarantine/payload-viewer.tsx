@@ -1,77 +1,62 @@
 "use client";
 import { useMutation } from "@tanstack/react-query";
-import { useMemo, useState } from "react";
+import { useMemo } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { QuarantineItem, QuarantinePayload } from "@/live/types";
 import { formatBytes, formatCount } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
-import { TextField } from "@/ui/field";
 import { Tabs } from "@/ui/tabs";
+import type { Reason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 import { Frame, Marked } from "./frame";
 import { bytesOf, decoded, hexLines, shownBytesMax, textSegments } from "./payload";
 import { ReducedAttack } from "./reduced-attack";
+import { requireReason } from "./review-reason";
 
 /** Fetches the bytes only on request: reading them needs a separate permission and is audited. */
-export function PayloadViewer({ item: { requestId, samePayload } }: { item: QuarantineItem }) {
+export function PayloadViewer({ item: { requestId, samePayload }, reason }: { item: QuarantineItem; reason: Reason }) {
   const trpc = useTRPC();
+  const mayReadMasked = usePermission("payload.read");
+  const mayUnmask = usePermission("payload.unmask");
   const payload = useMutation(trpc.quarantine.payload.mutationOptions());
-  const show = (reason: string | undefined) =>
-    payload.mutate(reason === undefined ? { requestId } : { requestId, reason, unmask: true });
+  const show = (unmask: boolean) => {
+    if (!unmask) payload.mutate({ requestId });
+    else if (requireReason(reason)) payload.mutate({ requestId, reason: reason.text, unmask });
+  };
   return (
     <>
-      {payload.data === undefined ? (
-        <PayloadForm onShow={show} isPending={payload.isPending} error={payload.error} />
-      ) : (
-        <Bytes payload={payload.data} />
+      {!mayUnmask && (
+        <p className="text-ink-soft">Your role sees what is known about the request, but not its payload.</p>
+      )}
+      {mayUnmask && payload.data === undefined && (
+        <p className="flex flex-wrap items-center gap-3">
+          <Button disabled={payload.isPending} onClick={() => show(!mayReadMasked)}>
+            Show payload
+          </Button>
+          <span className="text-ink-faint text-xs">
+            {mayReadMasked
+              ? "Confidential fields stay masked."
+              : "Recorded in the audit log, with this review's reason."}
+          </span>
+        </p>
+      )}
+      {payload.error !== null && (
+        <Banner tone="bad" title={problemOf(payload.error).sentence} urgent className="mt-2" />
+      )}
+      {payload.data !== undefined && <Bytes payload={payload.data} />}
+      {payload.data !== undefined && payload.data.maskedFields.length > 0 && (
+        <Button size="sm" className="mt-2" onClick={() => show(true)}>
+          Show confidential values
+        </Button>
       )}
       <ReducedAttack
         requestId={samePayload[0]?.requestId ?? requestId}
         reduced={payload.data?.reduced}
-        onRefresh={() => show(payload.variables?.reason)}
+        onRefresh={() => payload.mutate(payload.variables ?? { requestId })}
       />
     </>
-  );
-}
-
-interface PayloadFormProps {
-  onShow: (reason: string | undefined) => void;
-  isPending: boolean;
-  error: unknown;
-}
-
-function PayloadForm({ onShow, isPending, error }: PayloadFormProps) {
-  const mayReadMasked = usePermission("payload.read");
-  const mayUnmask = usePermission("payload.unmask");
-  const [reason, setReason] = useState("");
-  if (!mayReadMasked && !mayUnmask) {
-    return <p className="text-ink-soft">Your role sees what is known about the request, but not its payload.</p>;
-  }
-  return (
-    <form
-      className="flex flex-wrap items-end gap-2"
-      onSubmit={(event) => {
-        event.preventDefault();
-        onShow(reason.trim() || undefined);
-      }}
-    >
-      <TextField
-        className="min-w-64 flex-1"
-        label="Why you need to read the payload"
-        hint={mayReadMasked ? "Without a reason, confidential fields stay masked." : "Recorded in the audit log."}
-        value={reason}
-        onChange={(event) => setReason(event.target.value)}
-        required={!mayReadMasked}
-        minLength={3}
-        maxLength={500}
-      />
-      <Button type="submit" disabled={isPending} className="mb-[21px]">
-        Show payload
-      </Button>
-      {error !== null && <Banner tone="bad" title={problemOf(error).sentence} urgent className="w-full" />}
-    </form>
   );
 }
 

@@ -11,7 +11,9 @@ import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { FilterBar } from "./filter-bar";
 import { type Filters, listInput, readFilters, writeFilters } from "./filters";
+import { RecentJobs } from "./jobs";
 import { QuarantineTable } from "./quarantine-table";
+import { TwoPersonRule } from "./two-person-rule";
 
 export function QuarantinePanel() {
   const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
@@ -29,7 +31,7 @@ export function QuarantinePanel() {
     <>
       <PageHeader
         title="Quarantine"
-        sentence="Requests that failed a check or matched a signature, one row per payload. Nothing is released automatically."
+        sentence="Requests that failed a check, or matched a signature or a rule. Nothing is released automatically."
         actions={<span className="text-ink-faint text-xs">{data !== undefined && <AsOf iso={data.asOf} />}</span>}
       />
       <FilterBar filters={filters} onChange={change} />
@@ -38,19 +40,26 @@ export function QuarantinePanel() {
       ) : (
         <>
           {data.groups.length === 0 ? (
-            <Nothing filtered={writeFilters(filters) !== ""} decided={data.counts.confirmed + data.counts.released} />
+            <Nothing
+              filtered={writeFilters({ ...filters, by: "payload" }) !== ""}
+              decided={data.counts.confirmed + data.counts.released}
+            />
           ) : (
-            <QuarantineTable groups={data.groups} />
+            <QuarantineTable key={filters.by} groups={data.groups} />
           )}
           <p className="mt-2 text-ink-faint text-xs">
             {plural(data.total, "request matches", "requests match")}
             {data.hasMore
-              ? `; the newest ${formatCount(data.groups.length)} payloads are shown`
-              : `, with ${plural(data.groups.length, "payload")}`}
+              ? `; the newest ${formatCount(data.groups.length)} groups are shown`
+              : `, in ${plural(data.groups.length, "group")}`}
             .
           </p>
         </>
       )}
+      <div className="mt-8 grid items-start gap-8 lg:grid-cols-2">
+        <RecentJobs />
+        <TwoPersonRule />
+      </div>
       <div className="mt-6 max-w-md">
         <CommandLine command="npx redoubt quarantine groups" />
       </div>

@@ -1,6 +1,7 @@
 "use client";
 import { quarantineStates, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
 import Link from "next/link";
+import { useRouter } from "next/navigation";
 import { useState } from "react";
 import type { QuarantineGroup } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
@@ -12,16 +13,16 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
 import { useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { type Deciding, DecisionDialog } from "./decision-dialog";
+import { type Decided, type Deciding, DecisionDialog } from "./decision-dialog";
 import { holdRows } from "./held-rows";
-import { checkWords, listed, reasonTitles, stateTitles, stateTones } from "./words";
+import { checkWords, confirmWords, findingTitles, listed, reasonTitles, stateTitles, stateTones } from "./words";
 
 const note = "block font-normal text-2xs text-ink-faint leading-[14px]";
 
 export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[] }) {
   const mayDecide = usePermission("quarantine.confirm");
   const [frozen, setFrozen] = useState<readonly QuarantineGroup[] | null>(null);
-  const [firstSeen] = useState(() => new Set(groups.map(({ payloadKey }) => payloadKey)));
+  const [firstSeen] = useState(() => new Set(groups.map(({ key }) => key)));
   const [selected, setSelected] = useState<readonly string[]>([]);
   const { rows, waiting } = holdRows(frozen, groups);
   const undecided = groups.filter(({ undecidedIds }) => undecidedIds.length > 0);
@@ -40,15 +41,15 @@ export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[]
         </div>
       </div>
       <Table label="Quarantine" stacks onPresence={(present) => setFrozen(present ? groups : null)}>
-        <Head titles={["Payload", { figures: "Requests" }, "Clients", "Cause", "Last seen", "State"]} />
+        <Head titles={["First request", { figures: "Requests" }, "Clients", "Verdict", "Last seen", "State"]} />
         <tbody>
           {rows.map((group) => (
             <GroupRow
-              key={group.payloadKey}
+              key={group.key}
               group={group}
-              arrived={!firstSeen.has(group.payloadKey)}
-              isSelected={selected.includes(group.payloadKey)}
-              onToggle={mayDecide ? () => toggle(group.payloadKey) : undefined}
+              arrived={!firstSeen.has(group.key)}
+              isSelected={selected.includes(group.key)}
+              onToggle={mayDecide ? () => toggle(group.key) : undefined}
             />
           ))}
         </tbody>
@@ -60,32 +61,37 @@ export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[]
 interface BulkActionsProps {
   undecided: readonly QuarantineGroup[];
   selected: readonly string[];
-  onSelect: (payloadKeys: readonly string[]) => void;
+  onSelect: (keys: readonly string[]) => void;
 }
 
 function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
   const reason = useReason();
+  const router = useRouter();
   const [deciding, setDeciding] = useState<Deciding | null>(null);
-  const chosen = undecided.filter(({ payloadKey }) => selected.includes(payloadKey));
+  const chosen = undecided.filter(({ key }) => selected.includes(key));
+  const count = chosen.reduce((sum, { undecidedIds }) => sum + undecidedIds.length, 0);
+  const findings = chosen.flatMap((group) => group.findings);
   const isAll = chosen.length > 0 && chosen.length === undecided.length;
   const open = (decision: Deciding["decision"]) => {
     const all = chosen.flatMap(({ undecidedIds }) => undecidedIds);
     const isCut = all.length > REVIEW_REQUESTS_MAX || chosen.some(({ total }) => total > REVIEW_REQUESTS_MAX);
     const clients = listed([...new Set(chosen.flatMap((group) => group.clients))]);
     const rest = isCut ? ` One decision covers at most ${REVIEW_REQUESTS_MAX} requests; repeat it for the rest.` : "";
-    const about = `${plural(chosen.length, "payload")} from ${clients}.${rest}`;
-    setDeciding({ decision, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), rerun: false, about, mayRerun: true });
+    const about = `${plural(chosen.length, "group")} from ${clients}.${rest}`;
+    const mayRerun = chosen.some(({ rejected }) => rejected > 0);
+    setDeciding({ decision, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), rerun: false, about, mayRerun, findings });
   };
-  const close = (isDecided: boolean) => {
+  const close = (done?: Decided) => {
     setDeciding(null);
-    if (isDecided) onSelect([]);
+    if (done) onSelect([]);
+    if (done?.jobId && done.runs.length > 0) router.push(`/quarantine/jobs/${done.jobId}`);
   };
   return (
     <section aria-label="Bulk decision" className="flex flex-wrap items-center gap-2">
       <Button
         size="sm"
         disabled={undecided.length === 0}
-        onClick={() => onSelect(isAll ? [] : undecided.map(({ payloadKey }) => payloadKey))}
+        onClick={() => onSelect(isAll ? [] : undecided.map(({ key }) => key))}
       >
         {isAll ? "Select none" : "Select all"}
       </Button>
@@ -93,9 +99,9 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
         Release…
       </Button>
       <Button size="sm" look="danger" disabled={chosen.length === 0} onClick={() => open("confirm")}>
-        Confirm attack…
+        {chosen.length === 0 ? "Confirm attack" : confirmWords(findings)}…
       </Button>
-      {chosen.length > 0 && <span className="text-ink-soft text-xs">{plural(chosen.length, "payload")} selected</span>}
+      {chosen.length > 0 && <span className="text-ink-soft text-xs">{plural(count, "request")} selected</span>}
       {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={close} />}
     </section>
   );
@@ -132,7 +138,7 @@ function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
               {inert(first.title)}
             </Link>
             <span className={classes(note, "font-mono")}>
-              {inert(first.operation)} · {inert(group.signatureId ?? first.requestId.slice(0, 10))}
+              {inert(first.operation)} · {inert(group.signatureId ?? first.signature ?? first.requestId.slice(0, 10))}
             </span>
           </span>
         </span>
@@ -146,11 +152,11 @@ function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
       </Cell>
       <Cell className="min-w-44">
         <span className="flex items-center gap-2">
-          {reasonTitles[first.reason]}
+          {group.findings.map((finding) => findingTitles[finding]).join(", ")}
           {first.severity === "high" && <Badge tone="bad">needs approval</Badge>}
         </span>
-        <span className={note} title={inert(first.check)}>
-          {inert(checkWords(first))}
+        <span className={note}>
+          {reasonTitles[first.reason]}: <span title={inert(first.check)}>{inert(checkWords(first))}</span>
         </span>
       </Cell>
       <Cell className="whitespace-nowrap text-ink-soft">

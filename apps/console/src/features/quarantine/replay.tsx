@@ -8,23 +8,24 @@ import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
-import { CheckField, SelectField, TextField } from "@/ui/field";
+import { CheckField, SelectField } from "@/ui/field";
 import { Unavailable } from "@/ui/unavailable";
+import type { Reason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
 import { ReplayResult } from "./replay-result";
+import { requireReason } from "./review-reason";
 
-export function Replay({ requestId }: { requestId: string }) {
+export function Replay({ requestId, reason }: { requestId: string; reason: Reason }) {
   const mayReplay = usePermission("quarantine.replay");
   if (!mayReplay) return <p className="text-ink-soft">Reviewers, approvers and administrators can replay it.</p>;
-  return <ReplayForm requestId={requestId} />;
+  return <ReplayForm requestId={requestId} reason={reason} />;
 }
 
-function ReplayForm({ requestId }: { requestId: string }) {
+function ReplayForm({ requestId, reason }: { requestId: string; reason: Reason }) {
   const trpc = useTRPC();
   const queries = useQueryClient();
   const mayReadMasked = usePermission("payload.read");
   const [chosen, setChosen] = useState("");
-  const [reason, setReason] = useState("");
   const [unmask, setUnmask] = useState(false);
   const versions = useQuery({ ...trpc.quarantine.replayVersions.queryOptions(), refetchInterval: beatMs });
   // The verdict is added to the request's notes.
@@ -37,14 +38,14 @@ function ReplayForm({ requestId }: { requestId: string }) {
     label: `Version ${number}, ${role} (${hash.slice(0, 8)})`,
   }));
   const needsReason = unmask || !mayReadMasked;
-  const given = reason.trim();
   return (
     <div className="flex flex-col gap-3">
       <form
         className="flex flex-col gap-2"
         onSubmit={(event) => {
           event.preventDefault();
-          replay.mutate({ requestId, version, unmask, ...(given === "" ? {} : { reason: given }) });
+          if (needsReason && !requireReason(reason)) return;
+          replay.mutate({ requestId, version, unmask, ...(reason.isEnough && { reason: reason.text }) });
         }}
       >
         <div className="flex flex-wrap items-end gap-2">
@@ -53,15 +54,6 @@ function ReplayForm({ requestId }: { requestId: string }) {
             options={options}
             value={version}
             onChange={(event) => setChosen(event.target.value)}
-          />
-          <TextField
-            className="min-w-52 flex-1"
-            label={needsReason ? "Why you replay it" : "Why you replay it (optional)"}
-            value={reason}
-            onChange={(event) => setReason(event.target.value)}
-            required={needsReason}
-            minLength={3}
-            maxLength={500}
           />
           <Button type="submit" disabled={replay.isPending}>
             {replay.isPending ? "Replaying…" : "Replay"}

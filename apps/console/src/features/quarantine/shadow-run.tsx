@@ -14,8 +14,7 @@ const outcomeTones: Record<Run["outcome"], Tone> = {
 };
 
 /** The last shadow run that fault attribution made before the request was quarantined. */
-export function ShadowRun({ run }: { run: Run | null }) {
-  if (run === null) return <p className="text-ink-soft">No shadow run was made for it.</p>;
+export function ShadowRun({ run }: { run: Run }) {
   return (
     <Status tone={outcomeTones[run.outcome]} wrap>
       <span className="font-medium">{run.outcome.charAt(0).toUpperCase() + run.outcome.slice(1)}.</span>{" "}

@@ -1,5 +1,5 @@
 /** Labels and status colours for the reasons and states of quarantined requests. */
-import { checkTitle, type QuarantineReason, type QuarantineState } from "@redoubt/shared";
+import { checkTitle, type Finding, type QuarantineReason, type QuarantineState } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";
 
@@ -15,6 +15,28 @@ export const reasonTitles: Record<QuarantineReason, string> = {
   "replica-flood": "Replica flood",
   "intrusion-detection": "Intrusion detection",
 };
+
+export const findingTitles: Record<Finding, string> = {
+  attack: "Attack",
+  bug: "Bug",
+  "poisoned-data": "Poisoned data",
+  rule: "Stopped by a rule",
+  unproved: "Cause not proved",
+  blameless: "No blame",
+};
+
+export const findingTones: Record<Finding, Tone> = {
+  attack: "bad",
+  bug: "warn",
+  "poisoned-data": "warn",
+  rule: "accent",
+  unproved: "warn",
+  blameless: "idle",
+};
+
+/** Confirming blocks the sender. For a request that no check has faulted, that is a rejection and not an attack's proof. */
+export const confirmWords = (findings: readonly Finding[]): string =>
+  findings.every((finding) => finding === "rule") ? "Reject and block" : "Confirm attack";
 
 /** Describes the failed check; a signature or rule is shown by its own name. */
 export function checkWords({ reason, check }: { reason: QuarantineReason; check: string }): string {

@@ -9,6 +9,7 @@ const lengthMax = 500;
 export interface Reason {
   readonly text: string;
   readonly typed: string;
+  readonly isEnough: boolean;
   readonly isMissing: boolean;
   /** Call on submit: shows an error at the field if it is empty. */
   readonly isGiven: () => boolean;
@@ -30,7 +31,7 @@ export function useReason(): Reason {
     type("");
     setAsked(false);
   };
-  return { text, typed, isMissing: asked && !isEnough, isGiven, type, clear };
+  return { text, typed, isEnough, isMissing: asked && !isEnough, isGiven, type, clear };
 }
 
 export function ReasonField({ reason }: { reason: Reason }) {

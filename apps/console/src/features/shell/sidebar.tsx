@@ -20,8 +20,8 @@ export function Sidebar({ navigation }: { navigation: Navigation }) {
   const pathname = usePathname();
   const trpc = useTRPC();
   const { data: status } = useQuery(trpc.cluster.status.queryOptions());
-  const { incidents, attacks } = useOpenItems();
-  const counts: Record<string, number> = { "/quarantine": attacks, "/incidents": incidents.length };
+  const { incidents, undecided } = useOpenItems();
+  const counts: Record<string, number> = { "/quarantine": undecided, "/incidents": incidents.length };
   const pages = useRef<HTMLElement>(null);
   // On a phone the links form one row that is wider than the screen.
   useEffect(() => {

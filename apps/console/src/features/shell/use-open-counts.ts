@@ -1,4 +1,5 @@
 "use client";
+import type { Finding } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
 import type { IncidentGroup } from "@/live/types";
@@ -7,7 +8,8 @@ import { openIncidentsInput, undecidedInput } from "./open-counts";
 export interface OpenItems {
   incidents: readonly IncidentGroup[];
   /** Quarantined requests that have no decision yet. */
-  attacks: number;
+  undecided: number;
+  findings: Partial<Record<Finding, number>>;
   /** The last query failed, so there may be more. */
   isUnknown: boolean;
 }
@@ -20,7 +22,8 @@ export function useOpenItems(): OpenItems {
   const incidents = useQuery({ ...trpc.incidents.groups.queryOptions(openIncidentsInput), refetchInterval: 10_000 });
   return {
     incidents: incidents.data ?? [],
-    attacks: quarantine.data?.total ?? 0,
+    undecided: quarantine.data?.total ?? 0,
+    findings: quarantine.data?.undecided ?? {},
     isUnknown: quarantine.isError || incidents.isError,
   };
 }

@@ -148,17 +148,23 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       threads: [`${OPERATION_FAULT}:${operation}`, thread],
       text: `request from ${client} rejected: ${plain(event.title)} ${failure}`,
     };
+  const isByRule = event.reason === "rule";
+  const state = isByRule ? "Held for review" : "Quarantined";
+  const expiry = event.heldUntil === undefined ? "" : ` Without a decision it is rejected at ${event.heldUntil}.`;
   return {
-    // Several requests of one client at once are one attack.
-    threads: event.payloadKey === undefined ? [thread] : [thread, `payload:${event.payloadKey}`],
-    briefThreads: [`client:${client}`],
-    text: `request from ${client} at ${host} quarantined: ${plain(event.title)} ${failure}`,
+    // Several requests of one client at once are one attack, and all that one rule holds are one review.
+    threads: [
+      thread,
+      ...(isByRule ? [`rule:${event.check}`] : event.payloadKey === undefined ? [] : [`payload:${event.payloadKey}`]),
+    ],
+    briefThreads: isByRule ? [] : [`client:${client}`],
+    text: `request from ${client} at ${host} ${state.toLowerCase()}: ${plain(event.title)} ${failure}`,
     headline: {
       weight: 4,
-      title: `Quarantined: ${operation} from ${client} at ${host} ${failure}.`,
-      summary: `Quarantined: ${operation} from ${client}`,
+      title: `${state}: ${operation} from ${client} at ${host} ${failure}.`,
+      summary: `${state}: ${operation} from ${client}`,
       did: "",
-      asks: "Review the request: release it or confirm the attack.",
+      asks: `Review the request: release it or ${isByRule ? "reject it" : "confirm the attack"}.${expiry}`,
       path: `/quarantine/${requestId}`,
     },
     severity,

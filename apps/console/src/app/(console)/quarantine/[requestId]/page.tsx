@@ -13,7 +13,7 @@ export default async function QuarantineItemPage({ params }: PageProps<"/quarant
   await queryClient.prefetchQuery(trpc.quarantine.item.queryOptions({ requestId }));
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
-      <ItemPanel requestId={requestId} />
+      <ItemPanel key={requestId} requestId={requestId} />
     </HydrationBoundary>
   );
 }

@@ -1,10 +1,10 @@
-import { call } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
-import type { BrowserRun } from "../support/run.ts";
-import { expect, expectAccessible, test } from "../support/test.ts";
-import { ask } from "../torture/administration.mjs";
+import { call } from "../../cluster/http.mjs";
+import { redoubtJson } from "../../cluster/place.mjs";
+import { attack, reworded } from "../../support/attack.mjs";
+import { waitUntilLive } from "../../support/log-in.mjs";
+import type { BrowserRun } from "../../support/run.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
+import { ask } from "../../torture/administration.mjs";
 
 const statusesFrom = (run: BrowserRun, addresses: string[]) =>
   Promise.all(

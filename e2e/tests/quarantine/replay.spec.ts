@@ -1,13 +1,13 @@
 import type { Page } from "@playwright/test";
-import { ApplicationFolders, SAFE_MERGE } from "../cluster/application-folders.mjs";
-import { balance } from "../cluster/bank.mjs";
-import { call } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
-import type { BrowserRun } from "../support/run.ts";
-import { expect, expectAccessible, test } from "../support/test.ts";
-import { ask } from "../torture/administration.mjs";
+import { ApplicationFolders, SAFE_MERGE } from "../../cluster/application-folders.mjs";
+import { balance } from "../../cluster/bank.mjs";
+import { call } from "../../cluster/http.mjs";
+import { redoubtJson } from "../../cluster/place.mjs";
+import { attack, reworded } from "../../support/attack.mjs";
+import { waitUntilLive } from "../../support/log-in.mjs";
+import type { BrowserRun } from "../../support/run.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
+import { ask } from "../../torture/administration.mjs";
 
 const customer = 431;
 const client = "oscar";
@@ -40,7 +40,7 @@ async function replayOn(page: Page, role: "current" | "candidate"): Promise<void
   const section = page.getByRole("region", { name: "Replay", exact: true });
   const label = await section.getByRole("option", { name: role }).textContent();
   await section.getByLabel("Application version").selectOption({ label: label ?? "" });
-  await section.getByLabel("Why you replay it").fill(`a try on the ${role} version`);
+  await page.getByRole("complementary", { name: "Decision" }).getByLabel("Reason").fill(`a try on the ${role} version`);
   await section.getByRole("button", { name: "Replay" }).click();
   await expect(section.getByRole("status")).toContainText(`(${role}, `);
 }

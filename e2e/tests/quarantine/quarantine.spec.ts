@@ -1,11 +1,11 @@
 import type { Page } from "@playwright/test";
-import { ApplicationFolders, HELD_STATEMENTS } from "../cluster/application-folders.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { attack, endTrialOfImports, reworded } from "../support/attack.mjs";
-import { tabTo } from "../support/keyboard.ts";
-import { waitUntilLive } from "../support/log-in.mjs";
-import type { BrowserRun } from "../support/run.ts";
-import { expect, test } from "../support/test.ts";
+import { ApplicationFolders, HELD_STATEMENTS } from "../../cluster/application-folders.mjs";
+import { redoubtJson } from "../../cluster/place.mjs";
+import { attack, endTrialOfImports, reworded } from "../../support/attack.mjs";
+import { tabTo } from "../../support/keyboard.ts";
+import { waitUntilLive } from "../../support/log-in.mjs";
+import type { BrowserRun } from "../../support/run.ts";
+import { expect, test } from "../../support/test.ts";
 
 const shownLimitMs = 2_000;
 const deployLimitMs = 60_000;
@@ -76,8 +76,10 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   });
 
   await test.step("every block of evidence is there", async () => {
-    await expect(page.getByRole("region", { name: "Verdict" })).toContainText(/Quarantined because .+ failed/);
-    for (const name of ["Request", "Execution", "Fault attribution", "History", "Shadow run"]) {
+    await expect(page.getByRole("region", { name: "Verdict" })).toContainText(
+      /An attack: the request is at fault\.Quarantined because .+ failed.*It failed on 3 different servers/,
+    );
+    for (const name of ["Request", "Execution", "History", "Shadow run"]) {
       await expect(page.getByRole("region", { name, exact: true })).toContainText(/\w{3}/);
     }
     for (const consequence of ["If you release", "If you confirm", "If you do nothing"]) {
@@ -101,7 +103,9 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   });
 
   await test.step("the payload is shown inert in all three forms", async () => {
-    await page.getByLabel("Why you need to read the payload").fill("looking for the crafted field");
+    await page.getByRole("button", { name: "Show payload" }).click();
+    await expect(decision.getByLabel("Reason"), "one reason serves the whole review").toBeFocused();
+    await decision.getByLabel("Reason").fill("looking for the crafted field");
     await page.getByRole("button", { name: "Show payload" }).click();
     const payload = page.getByRole("region", { name: "Request", exact: true });
     for (const form of ["Text", "Decoded"]) {
@@ -123,6 +127,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   await list.goto("/quarantine?state=all");
   await waitUntilLive(list);
   await test.step("a confirmation shows on the other page without a reload", async () => {
+    await decision.getByLabel("Reason").clear();
     await decision.getByRole("button", { name: "Confirm attack" }).click();
     await expect(page.getByText("Expected a reason of at least 3 characters.")).toBeVisible();
     await decision.getByLabel("Reason").fill("a real attack");

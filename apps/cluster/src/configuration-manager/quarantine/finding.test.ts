@@ -1,0 +1,79 @@
+import type { RequestHop } from "@redoubt/shared";
+import { describe, expect, test } from "vitest";
+import { classify, conclusionOf } from "./finding.ts";
+import { coincidence } from "./quarantine-item.ts";
+
+const failed = (server: string): RequestHop => ({
+  kind: "failed",
+  ms: 1,
+  attempt: 1,
+  server,
+  detector: "acceptance-test",
+  check: "conserves",
+  detail: "",
+});
+const run = (server: string, judgement: "innocent" | "malformed"): RequestHop => ({
+  kind: "shadowEnded",
+  ms: 2,
+  attempt: 2,
+  server,
+  judgement,
+  detail: "",
+});
+
+const trace = { hops: [failed("s1"), run("s2", "malformed"), run("s3", "malformed")] };
+const caseOf = (evidence: object, reason = "acceptance-test") => ({ reason, check: "conserves", detail: { evidence } });
+const because = (cause: string) => ({ blamed: true, spared: true, diagnosis: { cause, objects: [] }, trace });
+
+test.each([
+  ["attack", caseOf(because("input"))],
+  ["attack", caseOf({ blamed: true, trace })],
+  ["attack", caseOf({ blamed: true, signature: "exact-1" }, "signature")],
+  ["attack", caseOf({ blamed: true, spared: true, lane: "learned-1" })],
+  ["bug", caseOf(because("operation"))],
+  ["bug", caseOf({ blamed: false, failure: "thrown" }, "crash")],
+  ["poisoned-data", caseOf({ ...because("data"), lane: "learned-1" })],
+  ["rule", caseOf({ blamed: false }, "rule")],
+  ["unproved", caseOf(because("inconclusive"))],
+  ["unproved", caseOf({ blamed: false, trace })],
+  ["blameless", caseOf({ blamed: false })],
+])("the finding is %s for case %#", (finding, row) => {
+  expect(classify(row).finding).toBe(finding);
+});
+
+test("a conclusion has its proof", () => {
+  const diagnosis = { cause: "data", objects: [{ object: "article/1", number: 4 }] };
+  expect(conclusionOf(caseOf({ trace, diagnosis }))).toMatchObject({
+    title: "Poisoned data: the sender is not at fault.",
+    proof: [
+      "It failed on 3 different servers: s1, s2, s3.",
+      "Stored data is the cause, not its input.",
+      "It read article/1 (version 4).",
+    ],
+  });
+});
+
+describe("coincidence", () => {
+  test("a request that failed on several servers and passed on none is at fault, however often its server was discarded", () => {
+    expect(coincidence([failed("s1"), run("s2", "malformed"), run("s3", "malformed")], "s1", 4)).toEqual({
+      acceptedElsewhere: false,
+      sentence: "It failed on 3 different servers (s1, s2, s3): the request is at fault.",
+    });
+  });
+
+  test("a pass elsewhere, or other failures on the server, point to the server", () => {
+    expect(coincidence([failed("s1"), run("s2", "innocent")], "s1", 1).acceptedElsewhere).toBe(true);
+    expect(coincidence([failed("s1")], "s1", 4)).toMatchObject({
+      acceptedElsewhere: null,
+      sentence: expect.stringContaining("discarded 4 times"),
+    });
+  });
+
+  test("a request that never ran or has no records gets no explanation", () => {
+    expect(coincidence([], "", 0).sentence).toContain("stopped at admission");
+    expect(coincidence([], "s1", 1)).toMatchObject({
+      acceptedElsewhere: null,
+      sentence: expect.stringContaining("no result from another server"),
+    });
+  });
+});

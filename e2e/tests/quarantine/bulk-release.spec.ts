@@ -1,0 +1,104 @@
+import { call, callUntilAnswered } from "../../cluster/http.mjs";
+import { redoubtJson } from "../../cluster/place.mjs";
+import { waitUntilLive } from "../../support/log-in.mjs";
+import type { BrowserRun } from "../../support/run.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
+import { ask, order } from "../../torture/administration.mjs";
+
+const count = 200;
+const heldPerClient = 16;
+const first = 300;
+/** More than any account has, so each transfer needs the one before it. */
+const amount = 1_000_000;
+const name = "hold-the-chain";
+
+/** The last transfer repeats the first, whose money is gone by then. */
+async function holdChain(run: BrowserRun): Promise<void> {
+  const expression = `operation == "transfer" && input.amount == ${amount}`;
+  const rule = { name, expression, action: "hold", mode: "enforce" };
+  await order(run, "rules.save", { rule, skipBacktest: true, reason: "review the chain" });
+  await callUntilAnswered(run.client, "deposit", { customer: first, account: "checking", amount });
+  for (let sent = 0; sent < count; sent += heldPerClient) {
+    const { key } = await order(run, "clients.add", { client: `payroll-${sent}` });
+    const caller = { ...run.client, key, localAddress: "127.9.8.1" };
+    await expect.poll(async () => (await call(caller, "balance", { customer: first })).status).toBe(200);
+    for (let index = sent; index < Math.min(count, sent + heldPerClient); index++) {
+      const from = first + (index % (count - 1));
+      expect((await call(caller, "transfer", { from, to: from + 1, amount })).status).toBe(202);
+    }
+  }
+}
+
+test("@long 200 held requests are released in their order, each with its result", async ({ page, run }) => {
+  test.setTimeout(600_000);
+  const dialog = page.getByRole("dialog");
+  await holdChain(run);
+  await order(run, "rules.remove", { name, reason: "all are held" });
+  await expect.poll(async () => (await ask(run, "quarantine.list", { finding: "rule" })).undecided.rule).toBe(count);
+  await page.goto("/");
+  await expect(page.getByText(`${count} requests stopped by a rule`)).toBeVisible();
+
+  await page.goto("/quarantine?finding=rule");
+  await waitUntilLive(page);
+  await page.getByLabel("Group by").selectOption("Cause");
+  const rows = page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: "payroll" });
+  await expect(rows).toHaveText([/200.*Stopped by a rule.*held until/]);
+  await page.getByRole("button", { name: "Select all" }).click();
+  await page.getByRole("button", { name: "Release…" }).click();
+  await expect(dialog).toContainText("The 200 requests run one after another");
+  await expect(dialog.getByRole("listitem")).toHaveCount(4);
+  await dialog.getByLabel("Reason").fill("the payroll is honest");
+  await dialog.getByRole("button", { name: "Release" }).click();
+
+  await expect(page.getByRole("heading", { name: "Release of 200 requests" })).toBeVisible({ timeout: 60_000 });
+  await expect(page.getByText("Finished, 1 without success")).toBeVisible({ timeout: 480_000 });
+  const results = page.getByRole("table", { name: "Results" }).locator("tbody tr");
+  await expect(results).toHaveText([
+    ...Array.from({ length: count - 1 }, (_, index) => new RegExp(`${first + index} .*Succeeded \\(200\\)`)),
+    /Refused by the application \(422\)/,
+  ]);
+  await expectAccessible(page, "the results of a release");
+  const { value: entries } = await redoubtJson(run, ["audit", "list", "--text", "the payroll is honest"]);
+  expect(entries).toMatchObject([{ outcome: "succeeded" }]);
+
+  await results.last().getByRole("link").click();
+  await expect(page.getByRole("region", { name: "Execution" })).toContainText("Refused by the application (422)");
+  const { value: viewer } = await redoubtJson(run, ["token", "create", "no-titles"]);
+  const input = encodeURIComponent(JSON.stringify({ json: { finding: "rule", limit: 1 } }));
+  const seen = await fetch(`http://127.0.0.1:${run.portBase + 2}/trpc/quarantine.list?input=${input}`, {
+    headers: { authorization: `Bearer ${viewer.token}` },
+  });
+  expect((await seen.json()).result.data.json.items[0].title).toMatch(/^Transfer \D+$/);
+});
+
+test("@long with the two-person rule turned on in the console, a release waits for an approver", async ({
+  page,
+  run,
+}) => {
+  const dialog = page.getByRole("dialog");
+  const section = page.getByRole("region", { name: "Two-person rule" });
+  const rule = {
+    name: "hold-one",
+    expression: 'operation == "deposit" && input.amount == 4321',
+    action: "hold",
+    mode: "enforce",
+  };
+  await order(run, "rules.save", { rule, skipBacktest: true, reason: "review one deposit" });
+  const held = await call(run.client, "deposit", { customer: first, account: "checking", amount: 4321 });
+  await order(run, "rules.remove", { name: rule.name, reason: "it is held" });
+  try {
+    await page.goto("/quarantine");
+    await waitUntilLive(page);
+    await section.getByRole("button", { name: "Change…" }).click();
+    await dialog.getByLabel("Screening rule").check();
+    await dialog.getByLabel("Reason").fill("four eyes on money");
+    await expectAccessible(page, "the two-person rule");
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(section).toContainText("On: a second person");
+    const { value } = await redoubtJson(run, ["quarantine", "release", String(held.headers["redoubt-request-id"])]);
+    expect(value.state).toBe("waiting-second");
+  } finally {
+    await redoubtJson(run, ["quarantine", "two-person", "off"]);
+    await redoubtJson(run, ["quarantine", "release", String(held.headers["redoubt-request-id"])]);
+  }
+});
