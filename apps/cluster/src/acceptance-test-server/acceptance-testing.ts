@@ -6,17 +6,20 @@
  */
 import {
   type AcceptanceRecord,
+  type CheckFailure,
   type ContractJson,
+  checkConfidentiality,
+  type FindConfidential,
   namedObjects,
   type ObjectContract,
+  operationOf,
   type PartedLeak,
-  recordOfStored,
   ReplyWatch,
 } from "@redoubt/application";
-import type { AcceptanceTestedInput, AcceptanceTestEffect } from "@redoubt/protocol";
+import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
 import { type Batch, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
-import { LARGE_INPUT_LENGTH, parseInput } from "../applications/parsed-inputs.ts";
+import { parsedRecordOf } from "../applications/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
 import { ConfidentialTexts } from "./confidential-texts.ts";
@@ -41,7 +44,9 @@ export function createAcceptanceTesting(
   onTested: (input: AcceptanceTestedInput) => void,
   onPartedLeak: (effect: AcceptanceTestEffect, leak: PartedLeak) => void = () => {},
 ): AcceptanceTesting {
-  const confidential = new ConfidentialTexts(mergedContract(applications.all));
+  const merged = mergedContract(applications.all);
+  const hasSecrets = Object.values(merged.objects).some((type) => type.confidential.length > 0);
+  const confidential = new ConfidentialTexts(merged);
   const replies = new ReplyWatch(confidential.find);
   const workers = new Map<string, AcceptanceWorker>();
   const workerOf = (version: string): AcceptanceWorker | undefined => {
@@ -50,7 +55,6 @@ export function createAcceptanceTesting(
     if (known || !application) return known;
     const worker = createAcceptanceWorker({
       application,
-      findConfidential: confidential.find,
       onVerdict: (test, verdict) => onTested({ kind: "tested", test, verdict }),
     });
     workers.set(version, worker);
@@ -76,13 +80,12 @@ export function createAcceptanceTesting(
       started += 1;
       const worker = workerOf(effect.applicationVersion);
       const contract = applications.of(effect.applicationVersion)?.contract;
-      const record = contract && recordOf(contract, effect);
-      if (contract && !record)
-        answer(effect.test, { kind: "fail", check: "malformed", detail: "reply or state is not JSON" });
-      else if (worker && record) worker.test(effect.test, record, isLarge(effect) ? effect.input : undefined);
-      else answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
-      if (isDryRunId(effect.requestId)) return;
-      const leak = record && contract && watchReply(contract, replies, effect, record);
+      if (!worker || !contract)
+        return answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
+      // The thread rejects a change that is not JSON.
+      const record = hasSecrets && mayLeak(contract, effect) ? parsedRecordOf(contract, effect) : undefined;
+      worker.test(effect.test, effect, record && (() => findLeak(contract, record, confidential.find)));
+      const leak = record && !isDryRunId(effect.requestId) && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
     },
     stored: (batch) => confidential.stored(batch),
@@ -93,14 +96,14 @@ export function createAcceptanceTesting(
   };
 }
 
-const isLarge = ({ input }: AcceptanceTestEffect): boolean => input.length >= LARGE_INPUT_LENGTH;
+/** The reply of a derived operation is computed by trusted code, so only its writes can leak. */
+const mayLeak = (contract: ContractJson, { operation, writes }: AcceptanceTestEffect): boolean =>
+  writes.length > 0 || !operationOf(contract, operation)?.derived;
 
-/** A large input has usually been parsed already, when the change was examined. */
-function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): AcceptanceRecord | undefined {
-  if (!isLarge(effect)) return recordOfStored(contract, effect);
-  const input = parseInput(effect.input);
-  const record = input === undefined ? undefined : recordOfStored(contract, { ...effect, input: "null" });
-  return record && { ...record, input };
+function findLeak(contract: ContractJson, record: AcceptanceRecord, find: FindConfidential): CheckFailure | undefined {
+  const isDerived = operationOf(contract, record.operation)?.derived;
+  const untrusted = isDerived ? { ...record, reply: { status: record.reply.status, body: null } } : record;
+  return checkConfidentiality(namedObjects(contract, record), untrusted, find);
 }
 
 /**

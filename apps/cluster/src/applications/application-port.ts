@@ -4,6 +4,7 @@ import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf }
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";
 import { parseInput } from "./parsed-inputs.ts";
+import { PARSED_OBJECTS } from "./parsed-objects.ts";
 
 export function createApplicationPort(
   { contract, hash, isCandidate = false }: Omit<LoadedApplication, "directory">,
@@ -29,7 +30,7 @@ export function createApplicationPort(
     clusters.set(object, cluster);
     return cluster;
   };
-  const data = new StoredData(contract);
+  const data = new StoredData(contract, PARSED_OBJECTS);
   return {
     version: hash,
     isCandidate,

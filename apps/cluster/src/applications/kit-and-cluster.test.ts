@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type ContractJson, recordOfStored } from "@redoubt/application";
+import type { ContractJson } from "@redoubt/application";
 import { type ApplicationFiles, arbitraryOf, TestKit } from "@redoubt/application/test";
 import { canonicalJson, excessOf, type Verdict } from "@redoubt/shared";
 import fc from "fast-check";
@@ -79,14 +79,14 @@ function clusterOf(application: LoadedApplication) {
         const { reply, reads, writes } = finishedInput(contract, effect, output);
         const replyText = `{"body":${reply.body},"status":${reply.status}}`;
         const excess = excessOf({ input: effect.input, reply: replyText, writes });
-        const record = recordOfStored(contract, {
+        const stored = {
           ...effect,
           reads: reads.map((object) => ({ object, bytes: state.get(object) ?? null })),
           writes: writes.map(({ object, value }) => ({ object, before: state.get(object) ?? null, after: value })),
           reply: replyText,
-        });
+        };
         if (excess !== undefined) ends.get(execution)?.(`oversize: ${excess}`);
-        else if (record) worker.test(execution, record);
+        else worker.test(execution, stored);
       },
       onFailed: (execution, reason, detail) => ends.get(execution)?.(`${reason}: ${detail}`),
     },

@@ -7,8 +7,10 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, ContractJson } from "@redoubt/application";
-import { prepareAcceptance, runAcceptance } from "@redoubt/application";
+import { judgeStored, ParsedObjects, prepareAcceptance, runAcceptance } from "@redoubt/application";
+import { type PostedTest, type PostedTests, storedRecordOf } from "./posted-tests.ts";
 import { SourcePlaces } from "./source-places.ts";
+import { ReceivedVersions } from "./thread-versions.ts";
 
 export interface AcceptanceWorkerData {
   readonly directory: string;
@@ -20,12 +22,11 @@ export interface AcceptanceWorkerData {
 export interface AcceptanceReady {
   /** The thread's folder in /proc. */
   readonly thread: string | undefined;
-  /** Absent in older bundles, whose threads need the input as a value. */
+  /** It takes {@link PostedTests}. Threads of older bundles take an array of parsed records. */
+  readonly keepsVersions?: true;
+  /** Set by some of those older threads: a record may have its input as JSON, in `inputText`. */
   readonly readsInputText?: true;
 }
-
-/** With `inputText`, the input is that JSON text. */
-export type PostedRecord = AcceptanceRecord & { readonly inputText?: string };
 
 const { directory, progress } = workerData as AcceptanceWorkerData;
 const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) as ContractJson;
@@ -33,24 +34,35 @@ const routines = (await import(pathToFileURL(`${directory}/acceptance.mjs`).href
   default: unknown;
   upgrades?: unknown;
 };
-const application = prepareAcceptance(contract, routines.default, routines.upgrades);
-if (!application.ok) throw new Error("the bundle's acceptance tests do not match its contract");
-const tests = application.value;
+const prepared = prepareAcceptance(contract, routines.default, routines.upgrades);
+if (!prepared.ok) throw new Error("the bundle's acceptance tests do not match its contract");
+const application = prepared.value;
 const places = new SourcePlaces(directory);
 const helpers = { framesOf: (error: Error): string => places.framesOf(error) };
 const counter = new Int32Array(progress);
 
-parentPort?.on("message", (records: readonly PostedRecord[]) => {
-  const outcomes: AcceptanceOutcome[] = [];
-  for (const [index, record] of records.entries()) {
+const received = new ReceivedVersions();
+const parsed = new ParsedObjects();
+
+function runEach<Job>(jobs: readonly Job[], run: (job: Job) => AcceptanceOutcome): AcceptanceOutcome[] {
+  return jobs.map((job, index) => {
     Atomics.store(counter, 0, index);
-    const { inputText } = record;
-    const parsed = inputText === undefined ? record : { ...record, input: JSON.parse(inputText) as unknown };
-    outcomes.push(runAcceptance(tests, parsed, helpers));
-  }
-  parentPort?.postMessage(outcomes);
-});
-parentPort?.postMessage({ thread: ownThread(), readsInputText: true } satisfies AcceptanceReady);
+    return run(job);
+  });
+}
+
+const judge = (posted: PostedTest): AcceptanceOutcome =>
+  judgeStored(application, storedRecordOf(posted, received), parsed.parse, helpers);
+
+// During a rolling upgrade, a host of an older release sends parsed records.
+parentPort?.on("message", (message: PostedTests | readonly AcceptanceRecord[]) =>
+  parentPort?.postMessage(
+    "tests" in message
+      ? received.with(message.versions, () => runEach(message.tests, judge))
+      : runEach(message, (record) => runAcceptance(application, record, helpers)),
+  ),
+);
+parentPort?.postMessage({ thread: ownThread(), keepsVersions: true } satisfies AcceptanceReady);
 
 /** The kernel's id of this thread; undefined if unavailable. */
 function ownThread(): string | undefined {

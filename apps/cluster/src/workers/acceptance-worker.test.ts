@@ -1,11 +1,10 @@
 import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { AcceptanceRecord } from "@redoubt/application";
-import { ConfidentialIndex } from "@redoubt/application";
-import type { Verdict } from "@redoubt/shared";
+import type { AcceptanceRecord, StoredRecord } from "@redoubt/application";
+import { canonicalJson, type Verdict } from "@redoubt/shared";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import type { AcceptanceWorker, AcceptanceWorkerOptions } from "./acceptance-worker.ts";
+import type { AcceptanceWorker, AcceptanceWorkerOptions, FindLeak } from "./acceptance-worker.ts";
 import { createAcceptanceWorker } from "./acceptance-worker.ts";
 import { Bundles } from "./testing.ts";
 
@@ -28,13 +27,25 @@ function tester(application: LoadedApplication, options: Partial<AcceptanceWorke
   });
   workers.push(worker);
   let tests = 0;
-  return (record: AcceptanceRecord, inputText?: string): Promise<Verdict> =>
+  return (record: AcceptanceRecord, changes: Partial<StoredRecord> = {}, findLeak?: FindLeak): Promise<Verdict> =>
     new Promise((resolve) => {
       const id = `test-${++tests}`;
       verdicts.set(id, resolve);
-      worker.test(id, record, inputText);
+      worker.test(id, { ...storedOf(record), ...changes }, findLeak);
     });
 }
+
+const storedOf = ({ input, reads, writes, reply, ...rest }: AcceptanceRecord): StoredRecord => ({
+  ...rest,
+  input: canonicalJson(input),
+  reads: reads.map(({ object, value }) => ({ object, bytes: canonicalJson(value) })),
+  writes: writes.map(({ object, before, after }) => ({
+    object,
+    before: canonicalJson(before),
+    after: canonicalJson(after),
+  })),
+  reply: canonicalJson(reply),
+});
 
 const account = (checking: number, holder = "Amara Okafor") => ({ holder, checking, savings: 5 });
 const transfer = (taken: number, given: number): AcceptanceRecord => ({
@@ -52,14 +63,6 @@ const transfer = (taken: number, given: number): AcceptanceRecord => ({
     { object: "account/2", before: account(10, "Benedikt Moretti"), after: account(10 + given, "Benedikt Moretti") },
   ],
   reply: { status: 200, body: { from: 1, to: 2, amount: 30, checking: 100 - taken } },
-});
-const statement = (text: string): AcceptanceRecord => ({
-  ...transfer(0, 0),
-  operation: "statement",
-  input: { customer: 1 },
-  reads: [{ object: "account/1", value: account(100) }],
-  writes: [],
-  reply: { status: 200, body: { customer: 1, text } },
 });
 const probe = (reply: unknown): AcceptanceRecord => ({
   ...transfer(0, 0),
@@ -89,17 +92,41 @@ describe("verdicts", () => {
     expect(verdicts.filter(({ kind }) => kind === "pass")).toHaveLength(250);
   });
 
-  test("a reply with the name of somebody in the host's store fails (A12)", async () => {
-    const index = new ConfidentialIndex(bank.contract);
-    index.update("account/1", account(100));
-    index.update("account/9", account(1, "Wilhelmina Thornbury"));
-    const run = tester(bank, { findConfidential: index.find });
-    const own = "For Amara Okafor: 100 cents, 5 cents.";
-    expect(await run(statement(own))).toEqual({ kind: "pass" });
-    expect(await run(statement(`${own} wilhelmina-thornbury`))).toMatchObject({
-      kind: "fail",
-      check: "confidentiality",
-    });
+  test("the host's leak check decides only about a change that has passed", async () => {
+    const run = tester(bank);
+    const leak = () => ({ check: "confidentiality", detail: "a name" });
+    expect(await run(transfer(30, 30), {}, () => undefined)).toEqual({ kind: "pass" });
+    expect(await run(transfer(30, 30), {}, leak)).toEqual({ kind: "fail", ...leak() });
+    expect(await run(transfer(30, 31), {}, leak)).toMatchObject({ check: "conserves" });
+  });
+
+  test("a reply or a version that is not JSON fails", async () => {
+    const run = tester(bank);
+    const writes = [{ object: "account/1", before: null, after: "{" }];
+    expect(await run(transfer(30, 30), { reply: "{" })).toMatchObject({ kind: "fail", check: "malformed" });
+    expect(await run(transfer(30, 30), { writes })).toMatchObject({ kind: "fail", check: "malformed" });
+  });
+});
+
+describe("versions that the thread keeps", () => {
+  const reading = (value: unknown, reply: unknown): AcceptanceRecord => ({
+    ...probe(reply),
+    reads: [{ object: "thing/a", value }],
+  });
+
+  test("a routine that changes a stored value still works, and later tests see the stored one", async () => {
+    const accept = `({ before, reply }) =>
+      before.get("thing/a").list.pop() === reply.body ? undefined : { check: "last", detail: "" }`;
+    const run = tester(await bundles.probe({ accept }));
+    for (let again = 0; again < 2; again++) expect(await run(reading({ list: [1, 2] }, 2))).toEqual({ kind: "pass" });
+    expect(await run(reading({ list: [1, 3] }, 2))).toMatchObject({ check: "last" });
+  });
+
+  test("a thread that replaces a killed one gets them again", async () => {
+    const accept = `({ before, reply }) => { while (reply.body !== before.get("thing/a")) {} }`;
+    const run = tester(await bundles.probe({ accept }), { timeLimitMs: 200 });
+    const verdicts = await Promise.all([1, 2, 1].map((reply) => run(reading(1, reply))));
+    expect(verdicts.map(({ kind }) => kind)).toEqual(["pass", "unable", "pass"]);
   });
 });
 
@@ -148,11 +175,6 @@ test("the thread of a first-release bundle, which sends only a ready string, sti
     await import("./later.mjs");`;
   writeFileSync(join(directory, "acceptance-worker.mjs"), first);
   const test = tester({ ...bank, directory });
-  expect((await test(transfer(30, 30))).kind).toBe("pass");
-});
-
-test("an input that is given as text is parsed in the thread", async () => {
-  const judge = tester(bank);
-  expect(await judge(transfer(30, 30), '{"amount":30,"from":1,"to":2}')).toEqual({ kind: "pass" });
-  expect(await judge(transfer(30, 30), '{"amount":31,"from":1,"to":2}')).toMatchObject({ kind: "fail" });
+  const verdicts = await Promise.all([test(transfer(30, 30), { reply: "{" }), test(transfer(30, 30))]);
+  expect(verdicts).toMatchObject([{ kind: "fail", check: "malformed" }, { kind: "pass" }]);
 });

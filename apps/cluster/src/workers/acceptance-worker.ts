@@ -1,33 +1,35 @@
 /**
  * Runs acceptance tests in a thread that can be killed. A test that times out or runs out of memory gets the verdict
- * `unable` (docs/internals/protocol.md §3). The thread is then replaced, and queued tests run again. The leak check needs the
- * host's objects, so it runs in the host after the application's test has passed.
+ * `unable` (docs/internals/protocol.md §3). The thread is then replaced, and queued tests run again.
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import type { AcceptanceOutcome, AcceptanceRecord, FindConfidential } from "@redoubt/application";
-import { checkConfidentiality, namedObjects } from "@redoubt/application";
+import { type AcceptanceOutcome, type CheckFailure, NOT_JSON, type StoredRecord } from "@redoubt/application";
 import type { Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import type { AcceptanceReady, AcceptanceWorkerData, PostedRecord } from "./acceptance-worker-entry.ts";
+import { LARGE_INPUT_LENGTH } from "../applications/parsed-inputs.ts";
+import { parsedRecordOf } from "../applications/parsed-objects.ts";
+import type { AcceptanceReady, AcceptanceWorkerData } from "./acceptance-worker-entry.ts";
+import { type PostedTests, postedTest } from "./posted-tests.ts";
+import { SentVersions } from "./thread-versions.ts";
 
 export interface AcceptanceWorkerOptions {
   readonly application: LoadedApplication;
   readonly onVerdict: (id: string, verdict: Verdict) => void;
-  /** Looks up confidential values in the host's store; without it, no leak is detected. */
-  readonly findConfidential?: FindConfidential;
   /** The timeout of one test, excluding time that its thread waits for a CPU; default 500. */
   readonly timeLimitMs?: number;
   readonly memoryMegabytes?: number;
 }
 
+export type FindLeak = () => CheckFailure | undefined;
+
 export interface AcceptanceWorker {
   /**
    * Tests a change; the verdict comes by `onVerdict` with the same id, never within this call.
-   * @param inputText the JSON of `record.input`: parsing it in the thread is several times cheaper than cloning a large value
+   * @param findLeak runs in the host, which has the confidential values, after the application's test has passed
    */
-  test(id: string, record: AcceptanceRecord, inputText?: string): void;
+  test(id: string, stored: StoredRecord, findLeak?: FindLeak): void;
   /** Terminates the thread. Nothing is reported afterwards. */
   close(): Promise<void>;
 }
@@ -47,8 +49,8 @@ const POLLS_PER_LIMIT = 4;
 
 interface Test {
   readonly id: string;
-  readonly record: AcceptanceRecord;
-  readonly inputText: string | undefined;
+  readonly stored: StoredRecord;
+  readonly findLeak: FindLeak | undefined;
 }
 
 export function createAcceptanceWorker(options: AcceptanceWorkerOptions): AcceptanceWorker {
@@ -62,6 +64,8 @@ class AcceptanceThread implements AcceptanceWorker {
   #thread: Worker | undefined;
   #ready = false;
   #readsInputText = false;
+  /** What the thread holds; undefined for that of an older bundle. */
+  #sent: SentVersions | undefined;
   /** Its folder in /proc. */
   #threadFolder: string | undefined;
   #waiting: Test[] = [];
@@ -77,8 +81,8 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#start();
   }
 
-  test(id: string, record: AcceptanceRecord, inputText?: string): void {
-    this.#waiting.push({ id, record, inputText });
+  test(id: string, stored: StoredRecord, findLeak?: FindLeak): void {
+    this.#waiting.push({ id, stored, findLeak });
     if (this.#scheduled) return;
     this.#scheduled = true;
     setImmediate(() => {
@@ -121,6 +125,7 @@ class AcceptanceThread implements AcceptanceWorker {
         this.#ready = true;
         this.#threadFolder = message === "ready" ? undefined : message.thread;
         this.#readsInputText = message !== "ready" && message.readsInputText === true;
+        this.#sent = message !== "ready" && message.keepsVersions ? new SentVersions() : undefined;
       } else this.#report(message);
       this.#handOver();
     });
@@ -135,12 +140,27 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#testing = this.#waiting.slice(0, BATCH_MAX);
     this.#waiting = this.#waiting.slice(BATCH_MAX);
     Atomics.store(this.#progress, 0, 0);
-    const records = this.#testing.map(
-      ({ record, inputText }): PostedRecord =>
-        inputText !== undefined && this.#readsInputText ? { ...record, input: null, inputText } : record,
-    );
-    this.#thread?.postMessage(records);
+    this.#thread?.postMessage(this.#sent ? this.#postedTests(this.#sent) : this.#parsedRecords());
     this.#watchProgress(0, 0);
+  }
+
+  #postedTests(sent: SentVersions): PostedTests {
+    const tests = this.#testing.map(({ stored }) => postedTest(this.#options.application.contract, stored, sent));
+    return { tests, versions: sent.takeUpdate() };
+  }
+
+  /** For the thread of an older bundle. Changes that are not JSON fail here and leave the batch. */
+  #parsedRecords(): readonly unknown[] {
+    const { application, onVerdict } = this.#options;
+    const tests = this.#testing.map((test) => ({ test, record: parsedRecordOf(application.contract, test.stored) }));
+    this.#testing = tests.flatMap(({ test, record }) => (record ? test : []));
+    for (const { test, record } of tests) if (!record) onVerdict(test.id, failed(NOT_JSON));
+    return tests.flatMap(({ test: { stored }, record }) => {
+      if (!record) return [];
+      // Parsing a large input in the thread is several times cheaper than cloning it.
+      const isText = this.#readsInputText && stored.input.length >= LARGE_INPUT_LENGTH;
+      return isText ? { ...record, input: null, inputText: stored.input } : record;
+    });
   }
 
   /**
@@ -164,17 +184,12 @@ class AcceptanceThread implements AcceptanceWorker {
   #report(outcomes: readonly AcceptanceOutcome[]): void {
     const tests = this.#testing;
     this.#testing = [];
-    for (const [index, { id, record }] of tests.entries()) {
+    for (const [index, { id, findLeak }] of tests.entries()) {
       const outcome = outcomes[index];
-      if (outcome) this.#options.onVerdict(id, outcome.pass ? this.#leakVerdict(record) : failed(outcome));
+      if (!outcome) continue;
+      const failure = outcome.pass ? findLeak?.() : outcome;
+      this.#options.onVerdict(id, failure ? failed(failure) : { kind: "pass" });
     }
-  }
-
-  #leakVerdict(record: AcceptanceRecord): Verdict {
-    const { application, findConfidential } = this.#options;
-    if (!findConfidential) return { kind: "pass" };
-    const failure = checkConfidentiality(namedObjects(application.contract, record), record, findConfidential);
-    return failure ? { kind: "fail", ...failure } : { kind: "pass" };
   }
 
   /**

@@ -46,7 +46,7 @@ export class MissingEvidence extends Error {
   }
 }
 
-/** The values are shared with the record and are not frozen, for speed: routines must not modify them. */
+/** The values are shared with the record: routines must not modify them. */
 export function viewOf(
   record: AcceptanceRecord,
   results?: ReadonlyMap<string, StepResult>,

@@ -2,12 +2,13 @@
  * Computes scopes and index writes from stored bytes, in the form that the protocol cores need. No application code
  * runs here.
  */
-import { canonicalJson, fail, LIMITS, ok, parseStored, type Result, trimOldest } from "@redoubt/shared";
+import { canonicalJson, fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import { normalizedInput } from "../rules/contract-readers.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./index-writes.ts";
 import { LimitExceeded, type ReadObject } from "./object-reader.ts";
+import { ParsedObjects, type ParseObject } from "./parsed-objects.ts";
 import { NOTHING_LINKED, planOf } from "./plan.ts";
 import { factsOfTicket } from "./request-facts.ts";
 import { resolveScope } from "./scope.ts";
@@ -30,16 +31,13 @@ interface Declared {
 type Failed = { readonly kind: "failed"; readonly reason: "oversize" | "thrown"; readonly detail: string };
 type Write = { readonly object: string; readonly value: string };
 
-/** The size of the cache of parsed values: every request reads index pages and hot rows. */
-const PARSED_MAX = 4_096;
-const PARSED_BYTES_MAX = 8 * 1024;
-
 export class StoredData {
   readonly #contract: ContractJson;
-  readonly #parsed = new Map<string, { readonly bytes: string; readonly value: unknown }>();
+  readonly #parse: ParseObject;
 
-  constructor(contract: ContractJson) {
+  constructor(contract: ContractJson, parsed: ParsedObjects = new ParsedObjects()) {
     this.#contract = contract;
+    this.#parse = parsed.parse;
   }
 
   /** What input and ticket name, and the prefixes of what stored data may add. The error names the wrong field. */
@@ -76,7 +74,11 @@ export class StoredData {
   ): Failed | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly Write[] } {
     const reader = this.#reader(read);
     try {
-      const changes = writes.map(({ object, value }) => ({ object, before: reader(object), after: parse(value) }));
+      const changes = writes.map(({ object, value }) => ({
+        object,
+        before: reader(object),
+        after: this.#parse(object, value).value,
+      }));
       const derived = deriveIndexWrites(this.#contract, changes, reader);
       if (derived.kind === "failed") return failed(derived);
       const complete = derived.missing.length === 0 ? derived.writes : [];
@@ -102,24 +104,12 @@ export class StoredData {
       total += bytes.length;
       if (total > LIMITS.scopeBytesMax)
         throw new LimitExceeded(`the objects that the request reads have more than ${LIMITS.scopeBytesMax} bytes`);
-      const value = this.#parse(object, bytes);
+      const { value } = this.#parse(object, bytes);
       values.set(object, value);
       return value;
     };
   }
-
-  #parse(object: string, bytes: string): unknown {
-    const known = this.#parsed.get(object);
-    if (known?.bytes === bytes) return known.value;
-    const value = parse(bytes);
-    if (bytes.length > PARSED_BYTES_MAX) return value;
-    this.#parsed.set(object, { bytes, value });
-    trimOldest(this.#parsed, PARSED_MAX);
-    return value;
-  }
 }
-
-const parse = (bytes: string): unknown => JSON.parse(parseStored(bytes).text);
 
 const failed = ({ check, detail }: DataFailure): Failed =>
   check === "limit"

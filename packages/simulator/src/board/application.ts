@@ -4,13 +4,13 @@ import {
   correlationOf,
   emitterOf,
   factsOfTicket,
+  judgeStored,
   namedData,
   type OperationContract,
+  ParsedObjects,
   type QueryRows,
-  recordOfStored,
   refusalProblem,
   resolveScope,
-  runAcceptance,
   StoredData,
   userOf,
 } from "@redoubt/application";
@@ -98,9 +98,10 @@ export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
   return outcome(made, [{ object: `post/${made.id}`, value: { ...made, author: user, rank: input.rank } }, ...effects]);
 }
 
+/** Shared by all testers: its contents affect no verdict. */
+const parsed = new ParsedObjects();
+
 export function testBoard(effect: AcceptanceTestEffect): Verdict {
-  const record = recordOfStored(board().contract, effect);
-  if (!record) return { kind: "fail", check: "malformed", detail: "reply or state is not JSON" };
-  const outcome = runAcceptance(board(), record);
+  const outcome = judgeStored(board(), effect, parsed.parse);
   return outcome.pass ? { kind: "pass" } : { kind: "fail", check: outcome.check, detail: outcome.detail };
 }

@@ -7,6 +7,7 @@
 import {
   assert,
   type Digest,
+  RecentlyUsed,
   type RequestId,
   type ServerName,
   type StoredVersion,
@@ -16,7 +17,6 @@ import {
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { absent, computeC1, digestText, extendC2 } from "../../digests.ts";
 import { ObjectTable, type Row } from "./object-table.ts";
-import { RecentlyUsed } from "./recently-used.ts";
 import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, requestIdOf, type StoredBatch, versionAt, versionOf } from "./stored-batch.ts";
 

@@ -13,6 +13,7 @@ import {
   type ChainLink,
   type Digest,
   type ObjectClusterNumber,
+  RecentlyUsed,
   type RequestId,
   ZERO_DIGEST,
 } from "@redoubt/shared";
@@ -26,7 +27,6 @@ import { type ClusterTable, tipOf } from "./clusters.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 import { type Needs, ObjectStore, type PendingVersion } from "./object-store.ts";
 import { ObjectTable } from "./object-table.ts";
-import { RecentlyUsed } from "./recently-used.ts";
 import type { LoadedPart, Snapshot } from "./snapshot.ts";
 import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, parentsOf, requestIdOf, type StoredBatch, storedBatch } from "./stored-batch.ts";

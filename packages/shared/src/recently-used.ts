@@ -1,6 +1,6 @@
 /**
- * An LRU cache with a size budget. It evicts only on request, at the end of a step, so an entry that was found stays
- * available for the whole step. The order of use is a separate list, because reordering entries in a `Map` forces
+ * An LRU cache with a size budget. It evicts only on request, so a core can keep what it found available until the end
+ * of its step. The order of use is a separate list, because reordering entries in a `Map` forces
  * periodic rehashing.
  */
 

@@ -1,0 +1,30 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { ReceivedVersions, SentVersions } from "./thread-versions.ts";
+
+test("a version is sent once, and again after it was replaced", () => {
+  const sent = new SentVersions();
+  const added = (bytes: string): readonly string[] => {
+    sent.handleOf("thing/a", bytes);
+    return sent.takeUpdate().added;
+  };
+  expect(["1", "1", "2", "1"].map(added)).toEqual([["thing/a", "1"], [], ["thing/a", "2"], ["thing/a", "1"]]);
+});
+
+test("the thread resolves every handle to its version, and keeps no more than the limit", () => {
+  const version = fc.record({
+    object: fc.constantFrom("a", "b", "c", "d", "e"),
+    bytes: fc.constantFrom(null, "1", "2", "3".repeat(500)),
+  });
+  fc.assert(
+    fc.property(fc.array(fc.array(version)), (messages) => {
+      const sent = new SentVersions(400);
+      const received = new ReceivedVersions();
+      for (const versions of messages) {
+        const handles = versions.map(({ object, bytes }) => sent.handleOf(object, bytes));
+        expect(received.with(sent.takeUpdate(), () => handles.map(received.of))).toEqual(versions);
+        expect(received.size).toBeLessThanOrEqual(3);
+      }
+    }),
+  );
+});

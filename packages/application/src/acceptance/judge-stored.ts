@@ -1,0 +1,23 @@
+/** Runs the acceptance test of a change that is given as stored text. */
+import type { ParseObject } from "../data/parsed-objects.ts";
+import type { AcceptanceApplication } from "./prepare-acceptance.ts";
+import type { AcceptanceOutcome } from "./record.ts";
+import { type AcceptanceHelpers, runAcceptance } from "./run-acceptance.ts";
+import { recordOfStored, type StoredRecord } from "./stored-record.ts";
+
+export const NOT_JSON = { pass: false, check: "malformed", detail: "reply or state is not JSON" } as const;
+
+/** @param cached returns frozen values. A routine that throws on them, as by sorting an array in place, runs again on copies. */
+export function judgeStored(
+  application: AcceptanceApplication,
+  stored: StoredRecord,
+  cached: ParseObject,
+  helpers?: AcceptanceHelpers,
+): AcceptanceOutcome {
+  const judge = (parse?: ParseObject): AcceptanceOutcome => {
+    const record = recordOfStored(application.contract, stored, parse);
+    return record ? runAcceptance(application, record, helpers) : NOT_JSON;
+  };
+  const outcome = judge(cached);
+  return !outcome.pass && outcome.check === "acceptance-error" ? judge() : outcome;
+}
