@@ -3,7 +3,7 @@
  * against the contract's schema, as any service would, and does nothing else that the cluster's own listener does.
  */
 import { readFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import type { ContractJson } from "@redoubt/application";
 import type { ValidateFunction } from "ajv";
@@ -19,12 +19,11 @@ export interface ServiceReply {
 export type Serve = (operation: string, input: unknown, key: string) => Promise<ServiceReply>;
 
 const PREFIX = "/v1/operations/";
-const KEEP_ALIVE_MS = 65_000;
+export const KEEP_ALIVE_MS = 65_000;
 
 export const contractOf = (bundle: string): ContractJson =>
   JSON.parse(readFileSync(join(bundle, "contract.json"), "utf8")) as ContractJson;
 
-/** Listens on 127.0.0.1, says so in one line of JSON, and ends the process when its standard input does. */
 export function serveOverHttp(contract: ContractJson, port: number, serve: Serve, close: () => Promise<void>): void {
   const ajv = new Ajv2020({ strict: false, validateSchema: false });
   addFormats.default(ajv);
@@ -60,6 +59,11 @@ export function serveOverHttp(contract: ContractJson, port: number, serve: Serve
       );
     });
   });
+  listen(server, port, close);
+}
+
+/** Listens on 127.0.0.1, reports that in one line of JSON, and ends the process when its standard input closes. */
+export function listen(server: Server, port: number, close: () => Promise<void>): void {
   server.listen({ host: "127.0.0.1", port }, () =>
     process.stdout.write(`${JSON.stringify({ url: `http://127.0.0.1:${port}`, pid: process.pid })}\n`),
   );
