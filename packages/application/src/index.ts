@@ -34,9 +34,10 @@ export { defineUpgrades, type Upgrades, upgradeProblems, valueNow } from "./cont
 export { upgradeIndexProblems } from "./data/check-upgrades.ts";
 export type { DataOf, QueryRows } from "./data/data-types.ts";
 export * from "./data/hashes.ts";
+export { useNativeSha256 } from "./data/name-hash.ts";
 export { namedData } from "./data/named-data.ts";
 export { isIndexObject, isReserved, objectName, userOf } from "./data/names.ts";
-export * from "./data/parsed-objects.ts";
+export { type ParsedObject, ParsedObjects, type ParseObject, parseObject } from "./data/parsed-objects.ts";
 export { factsOfTicket, type RequestValues } from "./data/request-facts.ts";
 export { resolveScope } from "./data/scope.ts";
 export { StoredData } from "./data/stored-data.ts";

@@ -49,11 +49,15 @@ export interface DataFailure {
  * object that they name; until then the caller loads what it lacks and asks again.
  */
 export interface DataPort {
-  /** Every object that the request reads, including index pages, and what it may do to each. */
+  /**
+   * Every object that the request reads, including index pages, and what it may do to each.
+   * @param readNew is asked for an object that `read` lacks and whose name contains an id derived from the ticket's seed
+   */
   resolve(
     ticket: TicketFacts & Pick<TicketBody, "operation">,
     inputText: string,
     read: ReadBytes,
+    readNew?: ReadBytes,
   ): DataFailure | { readonly kind: "resolved"; readonly access: readonly DeclaredAccess[] };
   /** The writes to index objects that follow from a handler's writes, and the index objects that they depend on. */
   deriveIndexWrites(

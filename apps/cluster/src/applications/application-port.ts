@@ -1,10 +1,13 @@
 /** The cores' view of an application, built from the contract's JSON. No application code runs here. */
-import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
+import { hash as nodeHash } from "node:crypto";
+import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData, useNativeSha256 } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";
 import { parseInput } from "./parsed-inputs.ts";
 import { PARSED_OBJECTS } from "./parsed-objects.ts";
+
+useNativeSha256((text) => nodeHash("sha256", text, "hex"));
 
 export function createApplicationPort(
   { contract, hash, isCandidate = false }: Omit<LoadedApplication, "directory">,
@@ -36,6 +39,9 @@ export function createApplicationPort(
     isCandidate,
     data,
     evaluateAccess(operation, inputText, ticket) {
+      const known = own(contract, operation);
+      // Without a seed, the regulator asks once for each request.
+      if (known?.scoped && ticket?.seed) return data.declareScoped(known, inputText, ticket);
       const input = parseInput(inputText);
       if (input === undefined) return fail("the input is not JSON");
       if (operation === GENESIS_OPERATION) return genesisAccess(genesis, input);

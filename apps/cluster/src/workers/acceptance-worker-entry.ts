@@ -3,11 +3,12 @@
  * host which record it is testing. This file is bundled with the application (bundle-application.ts), and the tests are
  * a separate bundle that cannot import Node's modules.
  */
+import { hash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, ContractJson } from "@redoubt/application";
-import { judgeStored, ParsedObjects, prepareAcceptance, runAcceptance } from "@redoubt/application";
+import { judgeStored, ParsedObjects, prepareAcceptance, runAcceptance, useNativeSha256 } from "@redoubt/application";
 import { type PostedTest, type PostedTests, storedRecordOf } from "./posted-tests.ts";
 import { SourcePlaces } from "./source-places.ts";
 import { ReceivedVersions } from "./thread-versions.ts";
@@ -28,6 +29,7 @@ export interface AcceptanceReady {
   readonly readsInputText?: true;
 }
 
+useNativeSha256((text) => hash("sha256", text, "hex"));
 const { directory, progress } = workerData as AcceptanceWorkerData;
 const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) as ContractJson;
 const routines = (await import(pathToFileURL(`${directory}/acceptance.mjs`).href)) as {

@@ -1,6 +1,6 @@
 /** Object names: keys built from arbitrary strings, and the reserved names under which indexes are stored. */
 import { canonicalJson } from "@redoubt/shared";
-import { sha256 } from "./hashes.ts";
+import { nameHash } from "./name-hash.ts";
 
 /** A string that is a valid key without escaping. */
 export const PLAIN_KEY = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
@@ -18,7 +18,7 @@ export function escapeKey(part: string | number): string {
     const escaped = encodeURIComponent(text).replace(/^\.|[!'()*]/g, percentEncoded);
     if (escaped.length <= ESCAPED_LENGTH_MAX) return escaped;
   }
-  return `%%${sha256(JSON.stringify(text))}`;
+  return `%%${nameHash(JSON.stringify(text))}`;
 }
 
 const percentEncoded = (character: string): string => `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
@@ -38,14 +38,15 @@ export const isReserved = (name: string): boolean => name.startsWith("$");
 
 /** Index pages, group counts and unique values: written only by index maintenance, never by a handler. */
 export const isIndexObject = (object: string): boolean =>
-  isReserved(object) && INDEX_KINDS.some((kind) => object.startsWith(`${kind}/`));
+  isReserved(object) && INDEX_PREFIXES.some((prefix) => object.startsWith(prefix));
 
 const INDEX_KINDS = ["$index", "$count", "$unique"] as const;
+const INDEX_PREFIXES = INDEX_KINDS.map((kind) => `${kind}/`);
 
 /** The name prefixes of all index objects of a type. */
 export const indexPrefixesOf = (type: string): string[] => INDEX_KINDS.map((kind) => `${kind}/${type}.`);
 
-const digestOf = (values: readonly unknown[]): string => sha256(canonicalJson(values)).slice(0, 40);
+const digestOf = (values: readonly unknown[]): string => nameHash(canonicalJson(values)).slice(0, 40);
 
 /** The name prefix of an index's pages. */
 export const treeName = (type: string, index: string): string => `$index/${type}.${index}/`;

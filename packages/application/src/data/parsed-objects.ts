@@ -52,7 +52,7 @@ function freeze(value: unknown): void {
 }
 
 /** Arrays and objects count separately: `[{},{},…]` takes twenty times its length. */
-const heapBytesOf = (bytes: string): number =>
+export const heapBytesOf = (bytes: string): number =>
   256 + 4 * bytes.length + 64 * (countOf("{", bytes) + countOf("[", bytes));
 
 function countOf(character: string, text: string): number {

@@ -3,7 +3,7 @@
  * independently.
  */
 import { derivedId } from "../execution/derived-id.ts";
-import { sha256 } from "./hashes.ts";
+import { nameHash } from "./name-hash.ts";
 
 export interface RequestFacts {
   /** A client's id, `user:<id>` or `anonymous:<address>`. */
@@ -28,11 +28,25 @@ export interface RequestValues<Data = unknown, Type extends string = string> ext
   nameOf(value: object): `${Type}/${string}`;
 }
 
-export const factsOfTicket = (ticket: { principal: string; now: number; seed?: string }): RequestFacts => ({
-  principal: ticket.principal,
-  now: ticket.now,
-  id: (label) => derivedId(sha256, ticket.seed ?? "", label),
-});
+export interface TicketValues extends RequestFacts {
+  /** Whether an object's name contains an id that was derived from this ticket so far. */
+  hasOwnId(object: string): boolean;
+}
+
+export function factsOfTicket(ticket: { principal: string; now: number; seed?: string }): TicketValues {
+  const ids = new Map<string, string>();
+  const id = (label: string): string => {
+    const derived = ids.get(label) ?? derivedId(nameHash, ticket.seed ?? "", label);
+    ids.set(label, derived);
+    return derived;
+  };
+  const hasOwnId = (object: string): boolean => {
+    for (const [label, derived] of ids)
+      if (object.includes(label === "$newNumber" ? String(newNumberOf({ id })) : derived)) return true;
+    return false;
+  };
+  return { principal: ticket.principal, now: ticket.now, id, hasOwnId };
+}
 
 /** The value of `{$new}`. */
 export const newIdOf = (facts: Pick<RequestFacts, "id">): string => facts.id("$new");

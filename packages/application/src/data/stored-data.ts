@@ -4,23 +4,18 @@
  */
 import { canonicalJson, fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
-import { type ContractJson, objectContractOf, operationOf } from "../contract/contract-json.ts";
-import { normalizedInput } from "../rules/contract-readers.ts";
+import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
+import type { FieldProblem } from "../contract/template.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./index-writes.ts";
+import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
 import { LimitExceeded, type ReadObject } from "./object-reader.ts";
 import { ParsedObjects, type ParseObject } from "./parsed-objects.ts";
 import { NOTHING_LINKED, planOf } from "./plan.ts";
 import { factsOfTicket } from "./request-facts.ts";
-import { resolveScope } from "./scope.ts";
+import { resolveScope, staticScope } from "./scope.ts";
 
 /** Null: the object does not exist. Undefined: the caller does not have it. */
 type ReadBytes = (object: string) => string | null | undefined;
-
-interface TicketFacts {
-  readonly principal: string;
-  readonly now: number;
-  readonly seed: string;
-}
 
 interface Declared {
   readonly object: string;
@@ -28,40 +23,67 @@ interface Declared {
   readonly prefix?: "query" | "index";
 }
 
+type Declaration = Result<readonly Declared[], string>;
 type Failed = { readonly kind: "failed"; readonly reason: "oversize" | "thrown"; readonly detail: string };
 type Write = { readonly object: string; readonly value: string };
 
 export class StoredData {
   readonly #contract: ContractJson;
   readonly #parse: ParseObject;
+  readonly #requests: KnownRequests<Declaration>;
 
   constructor(contract: ContractJson, parsed: ParsedObjects = new ParsedObjects()) {
     this.#contract = contract;
     this.#parse = parsed.parse;
+    this.#requests = new KnownRequests(contract);
   }
 
   /** What input and ticket name, and the prefixes of what stored data may add. The error names the wrong field. */
-  declare(name: string, input: unknown, ticket: TicketFacts | undefined): Result<readonly Declared[], string> {
+  declare(name: string, input: unknown, ticket: TicketFacts | undefined): Declaration {
     const operation = operationOf(this.#contract, name);
     const facts = operation?.scoped && ticket ? factsOfTicket(ticket) : undefined;
     const access = evaluateAccess(this.#contract, name, input, facts);
-    if (!access.ok) return fail(`${access.error.field}: ${access.error.expected} expected`);
-    if (!operation?.scoped) return access;
-    const declared = [...access.value.map((each) => this.#forCores(each)), ...planOf(this.#contract, operation).reach];
-    return ok(declared.length > 0 ? declared : [NOTHING_LINKED]);
+    if (!access.ok) return problemOf(access.error);
+    return operation?.scoped ? ok(this.#withReach(operation, access.value)) : access;
   }
 
-  /** Every object that the request reads, as far as it can be determined with `read`. */
+  /** Like {@link declare}, for a scoped operation under a ticket. Asking again costs nothing. */
+  declareScoped(operation: OperationContract, inputText: string, ticket: TicketFacts): Declaration {
+    let request: KnownRequest<Declaration>;
+    try {
+      request = this.#requests.of(operation, inputText, ticket);
+    } catch {
+      return fail("the input is not JSON");
+    }
+    if (request.declared) return request.declared;
+    const scope = staticScope(request, request.facts);
+    request.declared = scope.ok ? ok(this.#withReach(operation, scope.value)) : problemOf(scope.error);
+    return request.declared;
+  }
+
+  #withReach(operation: OperationContract, named: readonly Declared[]): readonly Declared[] {
+    const declared = [...named.map((each) => this.#forCores(each)), ...planOf(this.#contract, operation).reach];
+    return declared.length > 0 ? declared : [NOTHING_LINKED];
+  }
+
+  /**
+   * Every object that the request reads, as far as it can be determined with `read`.
+   * @param readNew is asked for an object that `read` lacks and whose name contains an id of this request
+   */
   resolve(
     ticket: TicketFacts & { readonly operation: string },
     inputText: string,
     read: ReadBytes,
+    readNew?: ReadBytes,
   ): Failed | { readonly kind: "resolved"; readonly access: readonly Declared[] } {
-    const contract = this.#contract;
-    const operation = operationOf(contract, ticket.operation);
+    const operation = operationOf(this.#contract, ticket.operation);
     if (!operation) return { kind: "failed", reason: "thrown", detail: "the contract has no such operation" };
-    const input = normalizedInput(contract, operation.name, JSON.parse(inputText));
-    const scope = resolveScope({ contract, operation, input }, factsOfTicket(ticket), this.#reader(read));
+    const request = this.#requests.of(operation, inputText, ticket);
+    const readAny: ReadBytes = (object) => {
+      const bytes = read(object);
+      return bytes === undefined && readNew && request.facts.hasOwnId(object) ? readNew(object) : bytes;
+    };
+    const scope = resolveScope(request, request.facts, this.#reader(readAny));
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
     return { kind: "resolved", access };
@@ -110,6 +132,8 @@ export class StoredData {
     };
   }
 }
+
+const problemOf = ({ field, expected }: FieldProblem): Declaration => fail(`${field}: ${expected} expected`);
 
 const failed = ({ check, detail }: DataFailure): Failed =>
   check === "limit"

@@ -20,9 +20,22 @@ const readerOf =
     return version === null ? null : version?.bytes;
   };
 
+/**
+ * Before its first attempt, a request's seed is known only to the regulator. An object that is named after it cannot exist,
+ * and is not fetched. The replicas check its absence like any other read.
+ */
+function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution): ReadBytes | undefined {
+  if (shadow || body.attempt > 1 || cache.epoch !== epochOf(body)) return undefined;
+  return (object) => {
+    cache.put(object, null);
+    return null;
+  };
+}
+
 /** Sets the execution's objects to its scope, as far as that is known. */
 export function resolveScope(engine: Engine, execution: Execution, data: DataPort): DataFailure | undefined {
-  const scope = data.resolve(execution.ticket.body, execution.input, readerOf(engine, execution));
+  const { ticket, input } = execution;
+  const scope = data.resolve(ticket.body, input, readerOf(engine, execution), readerOfNew(engine, execution));
   if (scope.kind === "failed") return scope;
   execution.declared = scope.access;
   execution.objects = scope.access.map(({ object }) => object);

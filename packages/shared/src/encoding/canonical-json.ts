@@ -4,7 +4,7 @@
  */
 export function canonicalJson(value: unknown): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value) ?? "null";
-  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
+  if (Array.isArray(value)) return hasNoKeys(value) ? JSON.stringify(value) : `[${value.map(canonicalJson).join(",")}]`;
   const keys = Object.keys(value);
   if (keys.length === 0) return "{}";
   const fields: string[] = [];
@@ -14,6 +14,12 @@ export function canonicalJson(value: unknown): string {
   }
   return `{${fields.join(",")}}`;
 }
+
+/** True for arrays of scalars, and arrays of those, such as the entries of an index page. */
+const hasNoKeys = (items: readonly unknown[]): boolean =>
+  items.every((item) => isScalar(item) || (Array.isArray(item) && item.every(isScalar)));
+
+const isScalar = (value: unknown): boolean => value === null || typeof value !== "object";
 
 /** The value as a reader of its canonical JSON sees it, with sorted keys. */
 export const inCanonicalOrder = (value: unknown): unknown => JSON.parse(canonicalJson(value)) as unknown;

@@ -1,0 +1,14 @@
+/**
+ * The SHA-256 behind derived ids and the names of index objects. This package cannot import `node:crypto`, which is several
+ * times faster than its own, so the processes that can supply it.
+ */
+import { sha256 } from "./hashes.ts";
+
+let implementation: (text: string) => string = sha256;
+
+/** @param native gives the same results as {@link sha256} */
+export function useNativeSha256(native: (text: string) => string): void {
+  implementation = native;
+}
+
+export const nameHash = (text: string): string => implementation(text);
