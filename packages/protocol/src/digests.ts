@@ -35,7 +35,7 @@ import { digestLegacyChange, encodeLegacySummary } from "./legacy/digests.ts";
 
 /** Digest of any text under a domain of its own (input digest, reply digest, seeds, keys). */
 export function digestText(hasher: Hasher, domain: string, text: string): Digest {
-  return hashWritten(hasher, new ByteWriter(64 + text.length * 3).text(domain).text(text));
+  return hashWritten(hasher, new ByteWriter(64 + text.length * 3, "brief").text(domain).text(text));
 }
 
 export const digestInput = (hasher: Hasher, input: string): Digest => digestText(hasher, "input", input);
@@ -97,7 +97,7 @@ export function computeC1(
   },
   requestId: RequestId,
 ): Digest {
-  const writer = new ByteWriter(256 + version.bytes.length * 3).text("C1").text(version.object);
+  const writer = new ByteWriter(256 + (version.object.length + version.bytes.length) * 3, "brief").text("C1").text(version.object);
   writer.integer(version.number).integer(version.epoch);
   return hashWritten(hasher, writeParent(writer, version.parent).digest(requestId).text(version.bytes));
 }

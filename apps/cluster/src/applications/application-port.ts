@@ -1,6 +1,6 @@
 /** The cores' view of an application, built from the contract's JSON. No application code runs here. */
 import { hash as nodeHash } from "node:crypto";
-import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData, useNativeSha256 } from "@redoubt/application";
+import { type ContractJson, correlationOf, evaluateHome, isReserved, objectContractOf, StoredData, useNativeSha256 } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";
@@ -29,6 +29,8 @@ export function createApplicationPort(
     if (correlation === undefined) return undefined;
     const cluster = correlation === last.correlation ? last.cluster : objectClusterOf(hasher, correlation);
     last = { correlation, cluster };
+    // Remembering the many names of index objects would cost more than it saves.
+    if (isReserved(object)) return cluster;
     if (clusters.size >= CLUSTERS_REMEMBERED_MAX) clusters.clear();
     clusters.set(object, cluster);
     return cluster;

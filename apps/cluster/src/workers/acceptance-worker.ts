@@ -40,8 +40,8 @@ const TIME_LIMIT_MS = 500;
 const START_LIMIT_MS = 60_000;
 /** Heap of an acceptance test worker. @limit Execution */
 const MEMORY_MEGABYTES = 128;
-/** A test allocates only short-lived objects. */
-const YOUNG_MEGABYTES = 3;
+/** Enough for most cached index pages to be replaced before a collection has to copy them. An idle thread uses less. */
+const YOUNG_MEGABYTES = 24;
 /** Tests handed over at once. */
 const BATCH_MAX = 64;
 /** How many times progress is checked within one time limit. */

@@ -58,7 +58,9 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
     const values = [...new Set((Array.isArray(found) ? found : [found]).map(groupValue))];
     // The contract allows one array in an index. A value that breaks its schema must not multiply the entries.
     const used = groups.length > 1 ? values.slice(0, 1) : values;
-    groups = groups.flatMap((group) => used.map((each) => [...group, each]));
+    const longer: Scalar[][] = [];
+    for (const group of groups) for (const each of used) longer.push([...group, each]);
+    groups = longer;
   }
   const order = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
   return groups.map((group) => [...group, ...order, key]);

@@ -91,8 +91,7 @@ export class IndexTree {
   /** The page after the update, not yet saved; the same page when only pages below it changed; undefined when nothing did. */
   #updated(page: Page, entry: Entry, isPresent: boolean): Page | undefined {
     const { entries, children, height = 1 } = page;
-    const following = entries.findIndex((each) => this.#compare(each, entry) > 0);
-    const at = following < 0 ? entries.length : following;
+    const at = this.#positionAfter(entries, entry);
     if (!children) {
       const previous = entries[at - 1];
       if (isPresent === (previous !== undefined && this.#compare(previous, entry) === 0)) return undefined;
@@ -112,6 +111,17 @@ export class IndexTree {
     if (sizeOf(child) < SIZE_MIN && children.length > 1) return this.#merged(page, at, child);
     this.#save(id, child);
     return page;
+  }
+
+  /** The number of entries that do not follow `entry`. */
+  #positionAfter(entries: readonly Entry[], entry: Entry): number {
+    let low = 0;
+    for (let high = entries.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if (this.#compare(entries[middle] as Entry, entry) > 0) high = middle;
+      else low = middle + 1;
+    }
+    return low;
   }
 
   /** Joins a child that became too small with a neighbour, and splits the result evenly if it is too large. */

@@ -2,9 +2,9 @@
  * Index maintenance: the writes to pages, counts and unique values that follow from a change's own writes. The execution
  * server adds them to the change when it commits; each tester derives them again from its own versions and compares.
  */
-import { canonicalJson } from "@redoubt/shared";
+import { jsonEqual } from "../acceptance/json-values.ts";
 import { type ContractJson, type IndexContract, objectContractOf } from "../contract/contract-json.ts";
-import { type Entry, entriesOf, fieldValue, indexComparator, scalarOf } from "./index-entries.ts";
+import { type Entry, entriesOf, fieldValue, indexComparator, orderPath, scalarOf } from "./index-entries.ts";
 import { IndexTree, type PageStore } from "./index-tree.ts";
 import { countName, keyOfObject, treeName, uniqueName } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
@@ -116,10 +116,17 @@ class Overlay implements PageStore {
   }
 }
 
+/** Most updates change no indexed field. */
+function isUnaffected({ by, order }: IndexContract, { before, after }: ObjectChange): boolean {
+  const isSame = (field: string): boolean => jsonEqual(fieldValue(before, field), fieldValue(after, field));
+  return before !== null && after !== null && by.every(isSame) && order.map(orderPath).every(isSame);
+}
+
 function updateIndex(store: Overlay, type: string, name: string, index: IndexContract, change: ObjectChange): void {
+  if (isUnaffected(index, change)) return;
   const key = keyOfObject(change.object);
   const byText = (value: unknown): Map<string, Entry> =>
-    new Map(entriesOf(index, key, value).map((entry) => [canonicalJson(entry), entry]));
+    new Map(entriesOf(index, key, value).map((entry) => [JSON.stringify(entry), entry]));
   const [before, after] = [byText(change.before), byText(change.after)];
   const tree = new IndexTree(store, treeName(type, name), indexComparator(index));
   const update = (entry: Entry, isPresent: boolean): void => {

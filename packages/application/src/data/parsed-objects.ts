@@ -2,7 +2,7 @@
  * A bounded cache of parsed objects, with the version of each that was used last. An entry is used only for equal bytes,
  * so nothing has to be invalidated. Comparing is usually free, because callers pass the same string again.
  */
-import { parseStored, RecentlyUsed } from "@redoubt/shared";
+import { countOpenings, parseStored, RecentlyUsed } from "@redoubt/shared";
 import { isIndexObject } from "./names.ts";
 
 export interface ParsedObject {
@@ -52,11 +52,4 @@ function freeze(value: unknown): void {
 }
 
 /** Arrays and objects count separately: `[{},{},…]` takes twenty times its length. */
-export const heapBytesOf = (bytes: string): number =>
-  256 + 4 * bytes.length + 64 * (countOf("{", bytes) + countOf("[", bytes));
-
-function countOf(character: string, text: string): number {
-  let count = 0;
-  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++;
-  return count;
-}
+export const heapBytesOf = (bytes: string): number => 256 + 4 * bytes.length + 64 * countOpenings(bytes);

@@ -12,9 +12,9 @@ import {
   type TicketBody,
 } from "@redoubt/shared";
 import { summarize } from "../digests.ts";
-import type { CommittedEntry, Engine, OpenBatch, Step } from "./engine.ts";
+import type { CommittedEntry, Engine, Execution, OpenBatch, Step } from "./engine.ts";
 
-/** How long a batch waits for handlers that are still running, so that a slow one delays the others little. */
+/** How long a batch waits for requests that are still running or fetching, so that a slow one delays the others little. */
 const OPEN_MS = 15;
 
 export function addToBatch(engine: Engine, step: Step, entry: CommittedEntry, isAlone: boolean): void {
@@ -49,10 +49,22 @@ const hasCapacityFor = (batch: OpenBatch, body: TicketBody, size: number): boole
 const hasSeen = ({ reads }: CommittedEntry, { written }: OpenBatch): boolean =>
   reads.some(({ object }) => written.has(object));
 
+/** Requests that create linked objects fetch their absence first, and would otherwise each travel in a batch of their own. */
+function isMoreComing({ running, fetching }: Engine): boolean {
+  const [oldest] = fetching.values();
+  return running.size > 0 || (oldest?.data !== undefined && !oldest.shadow);
+}
+
+/** Replicas serve only what their own versions lead to, so they must get the writes that a scope rests on before its fetch. */
+export function closeBeforeFetch(engine: Engine, step: Step, { data, outcome, shadow, objects }: Execution): void {
+  const written = data && !outcome && !shadow ? engine.open.writes?.written : undefined;
+  if (written && objects.some((object) => written.has(object))) closeBatches(engine, step);
+}
+
 /** Call at the end of a step. Age counts only at a tick, so that results which arrived together stay together. */
 export function closeDueBatches(engine: Engine, step: Step, isTick: boolean): void {
   const dueAt = batchesDueAt(engine);
-  if (dueAt !== undefined && (engine.running.size === 0 || (isTick && step.now >= dueAt))) closeBatches(engine, step);
+  if (dueAt !== undefined && (!isMoreComing(engine) || (isTick && step.now >= dueAt))) closeBatches(engine, step);
 }
 
 export function batchesDueAt({ open: { reads, writes } }: Engine): number | undefined {

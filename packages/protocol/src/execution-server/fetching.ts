@@ -5,6 +5,7 @@
 
 import { epochOf, membersOf, type StoredVersion, type VersionReference } from "@redoubt/shared";
 import { put, send } from "../core.ts";
+import { closeBeforeFetch } from "./batching.ts";
 import { referenceOf } from "./commit.ts";
 import type { Engine, Execution, Fetch, Step } from "./engine.ts";
 import { noteRound } from "./fetch-backoff.ts";
@@ -44,6 +45,7 @@ export function shadowNeeds({ objects, shadow, snapshot }: Execution): Needs {
 
 export function fetch(engine: Engine, step: Step, execution: Execution, needs: Needs): void {
   const { body } = execution.ticket;
+  closeBeforeFetch(engine, step, execution);
   if (!execution.fetch) {
     const name = `fetch-${engine.names++}`;
     const tally = new FetchTally(engine.dependencies.hasher, body.faultsTolerated + 1);

@@ -59,6 +59,9 @@ export function withIndexWrites(
     snapshot.set(object, version);
   }
   execution.snapshot = snapshot;
-  const effects = { reply, reads: [...new Set([...reads, ...derived.reads])], writes: [...writes, ...derived.writes] };
-  return { kind: "complete", effects };
+  const allWrites = [...writes, ...derived.writes];
+  const allReads = new Set([...reads, ...derived.reads]);
+  // A write is encoded without its name and parent if the read at the same position names them.
+  const replaced = allWrites.map(({ object }) => object).filter((object) => allReads.has(object));
+  return { kind: "complete", effects: { reply, reads: [...new Set([...replaced, ...allReads])], writes: allWrites } };
 }

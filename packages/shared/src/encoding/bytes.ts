@@ -39,6 +39,16 @@ function blockFor(capacity: number): Block {
   return common;
 }
 
+/** For large writers that are given back at once. A block of their own would cost more than hashing it. */
+const SCRATCH_BYTES = 4 * BLOCK_BYTES;
+let scratch: Block | undefined;
+
+function scratchFor(capacity: number): Block {
+  if (capacity <= SMALL_BYTES_MAX || capacity > SCRATCH_BYTES) return blockFor(capacity);
+  if (!scratch || scratch.used + capacity > SCRATCH_BYTES) scratch = newBlock(SCRATCH_BYTES);
+  return scratch;
+}
+
 export class ByteWriter {
   #block: Block;
   #bytes: Uint8Array;
@@ -48,8 +58,9 @@ export class ByteWriter {
   #at: number;
   #end: number;
 
-  constructor(capacity = 1024) {
-    this.#block = blockFor(capacity);
+  /** @param use `brief` if {@link giveBack} follows within the same call */
+  constructor(capacity = 1024, use: "kept" | "brief" = "kept") {
+    this.#block = use === "brief" ? scratchFor(capacity) : blockFor(capacity);
     this.#bytes = this.#block.bytes;
     this.#view = this.#block.view;
     this.#start = this.#block.used;

@@ -2,7 +2,7 @@
  * The layout of a batch, on the wire and in journals: the terms and the place in the chain once, then the entries. The
  * batch digest covers these bytes, so every batch has exactly one encoding, and the reader refuses any other.
  */
-import type { Batch, ChangeRecord, Ticket, VersionReference, VersionWrite } from "../change.ts";
+import { type Batch, type ChangeRecord, sizeOfEntry, type Ticket, type VersionReference, type VersionWrite } from "../change.ts";
 import { ByteReader, ByteWriter, copyOf } from "../encoding/bytes.ts";
 import type { ServerName } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
@@ -60,7 +60,7 @@ export function encodeBatch(batch: Batch): Uint8Array {
   const known = encoded.get(batch);
   if (known) return known;
   const [first] = batch;
-  const writer = new ByteWriter(256 + 512 * batch.length);
+  const writer = new ByteWriter(batch.reduce((size, record) => size + sizeOfEntry(record), 256) * 2);
   if (isLegacy(first)) writeLegacyRecord(writer.u8(LEGACY_TAG), first);
   else {
     writeTerms(writer.u8(BATCH_TAG), first.ticket.body).integer(first.serial);
