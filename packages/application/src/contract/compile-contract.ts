@@ -103,7 +103,9 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   const genesis = withIndexObjects(contract, first, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
   if (problems.length === 0) reportUnsatisfiable({ ...withUsers, genesis }, reportIn);
-  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, genesis });
+  // The genesis is laid out without it, so that every release compiles the same initial pages.
+  const layout = Object.values(objects).some(({ indexes }) => indexes) ? { compactIndexes: true } : {};
+  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, ...layout, genesis });
 }
 
 /** Only built-in features may define or access what begins with `$`. */

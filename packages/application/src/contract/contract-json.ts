@@ -172,6 +172,8 @@ export interface ContractJson {
   /** By effect name; absent in a contract without effects. */
   readonly effects?: Readonly<Record<string, EffectContract>>;
   readonly genesis: readonly GenesisObject[];
+  /** Index pages split by the length of their entries too (`data/page-layout.ts`). Absent in older bundles. */
+  readonly compactIndexes?: boolean;
   /** By operation name; added by the bundler, which alone sees contract and acceptance tests together. */
   readonly strength?: Readonly<Record<string, OperationStrength>>;
 }

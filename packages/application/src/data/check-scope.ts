@@ -6,9 +6,10 @@
 import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../acceptance/record.ts";
-import { deriveIndexWrites } from "./index-writes.ts";
+import { deriveIndexWrites, type IndexWrites } from "./index-writes.ts";
 import { isIndexObject } from "./names.ts";
 import type { ReadObject } from "./object-reader.ts";
+import { BY_COUNT, type PageLayout } from "./page-layout.ts";
 import { factsOfTicket } from "./request-facts.ts";
 import { MAY, resolveScope, type Scope, type ScopedRequest } from "./scope.ts";
 
@@ -27,7 +28,20 @@ export function checkScope(request: ScopedRequest, record: AcceptanceRecord): Sc
   const own = record.writes.filter(({ object }) => !isIndexObject(object));
   const wrongWrite = checkRights(request, scope, record.writes, own);
   if (wrongWrite) return wrongWrite;
-  const derived = deriveIndexWrites(request.contract, own, read);
+  const failureIn = (layout?: PageLayout): CheckFailure | undefined =>
+    checkIndexes(name, record, scope, own.length, deriveIndexWrites(request.contract, own, read, layout));
+  const failure = failureIn();
+  // During a rolling upgrade, an execution server of an older release splits pages by their count alone.
+  return failure && failureIn(BY_COUNT) ? failure : scope;
+}
+
+function checkIndexes(
+  name: string,
+  record: AcceptanceRecord,
+  scope: Scope,
+  ownWrites: number,
+  derived: IndexWrites,
+): CheckFailure | undefined {
   if (derived.kind === "failed") return { check: derived.check, detail: derived.detail };
   const [unreadPage] = derived.missing;
   if (unreadPage !== undefined) return { check: "index", detail: `${name} must update ${unreadPage}, and did not` };
@@ -39,9 +53,9 @@ export function checkScope(request: ScopedRequest, record: AcceptanceRecord): Sc
     ({ object, value }) => !written.has(object) || !jsonEqual(written.get(object), value),
   );
   if (wrong) return { check: "index", detail: `${wrong.object} does not match the objects that ${name} wrote` };
-  if (written.size !== own.length + derived.writes.length)
+  if (written.size !== ownWrites + derived.writes.length)
     return { check: "index", detail: `${name} wrote index objects that its changes do not call for` };
-  return scope;
+  return undefined;
 }
 
 function checkRights(

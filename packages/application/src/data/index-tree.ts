@@ -4,6 +4,7 @@
  * compare the pages.
  */
 import type { CompareEntries, Entry } from "./index-entries.ts";
+import { INNER_SIZE_MAX, type PageLayout } from "./page-layout.ts";
 
 /** In an inner page, `children[i]` holds the entries from `entries[i - 1]` up to but excluding `entries[i]`. */
 export interface Page {
@@ -14,9 +15,6 @@ export interface Page {
 }
 
 export const ROOT = 0;
-export const LEAF_SIZE_MAX = 32;
-export const INNER_SIZE_MAX = 64;
-const SIZE_MIN = 8;
 const HEIGHT_MAX = 12;
 const EMPTY: Page = { entries: [] };
 
@@ -40,11 +38,7 @@ export interface PageStore {
   set(object: string, value: unknown): void;
 }
 
-const sizeOf = (page: Page): number => (page.children ?? page.entries).length;
-const isOverfull = (page: Page): boolean => sizeOf(page) > (page.children ? INNER_SIZE_MAX : LEAF_SIZE_MAX);
-
-function split({ entries, children, height }: Page): readonly [left: Page, separator: Entry, right: Page] {
-  const middle = entries.length >> 1;
+function split({ entries, children, height }: Page, middle: number): readonly [left: Page, separator: Entry, right: Page] {
   const separator = entries[middle] as Entry;
   if (!children) return [{ entries: entries.slice(0, middle) }, separator, { entries: entries.slice(middle) }];
   return [
@@ -64,8 +58,10 @@ export class IndexTree {
   readonly #store: PageStore;
   readonly #name: string;
   readonly #compare: CompareEntries;
+  readonly #layout: PageLayout;
 
-  constructor(store: PageStore, name: string, compare: CompareEntries) {
+  constructor(store: PageStore, name: string, compare: CompareEntries, layout: PageLayout) {
+    this.#layout = layout;
     this.#store = store;
     this.#name = name;
     this.#compare = compare;
@@ -77,8 +73,8 @@ export class IndexTree {
     const root = this.#updated(before, entry, isPresent);
     if (!root) return false;
     const [onlyChild] = root.children?.length === 1 ? root.children : [];
-    if (isOverfull(root)) {
-      const [left, separator, right] = split(root);
+    if (this.#layout.isOverfull(root)) {
+      const [left, separator, right] = this.#splitNear(root, entry);
       const children = [this.#add(left), this.#add(right)];
       this.#save(ROOT, { entries: [separator], children, height: (root.height ?? 0) + 1 });
     } else if (onlyChild !== undefined) {
@@ -102,15 +98,19 @@ export class IndexTree {
     const child = this.#updated(before, entry, isPresent);
     if (!child) return undefined;
     if (child === before) return page;
-    if (isOverfull(child)) {
-      const [left, separator, right] = split(child);
+    if (this.#layout.isOverfull(child)) {
+      const [left, separator, right] = this.#splitNear(child, entry);
       this.#save(id, left);
       const withRight = children.toSpliced(at + 1, 0, this.#add(right));
       return { entries: entries.toSpliced(at, 0, separator), children: withRight, height };
     }
-    if (sizeOf(child) < SIZE_MIN && children.length > 1) return this.#merged(page, at, child);
+    if (this.#layout.isUnderfull(child) && children.length > 1) return this.#merged(page, at, child);
     this.#save(id, child);
     return page;
+  }
+
+  #splitNear(page: Page, entry: Entry): ReturnType<typeof split> {
+    return split(page, this.#layout.cutOf(page.entries.length, this.#positionAfter(page.entries, entry)));
   }
 
   /** The number of entries that do not follow `entry`. */
@@ -131,12 +131,12 @@ export class IndexTree {
     const left = first === at ? child : this.#load(leftId, height - 1);
     const right = first === at ? this.#load(rightId, height - 1) : child;
     const joined = join(left, entries[first] as Entry, right);
-    if (!isOverfull(joined)) {
+    if (!this.#layout.isOverfull(joined)) {
       this.#save(leftId, joined);
       this.#save(rightId, null);
       return { entries: entries.toSpliced(first, 1), children: children.toSpliced(first + 1, 1), height };
     }
-    const [newLeft, separator, newRight] = split(joined);
+    const [newLeft, separator, newRight] = split(joined, joined.entries.length >> 1);
     this.#save(leftId, newLeft);
     this.#save(rightId, newRight);
     return { entries: entries.with(first, separator), children, height };

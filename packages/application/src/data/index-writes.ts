@@ -8,6 +8,7 @@ import { type Entry, entriesOf, fieldValue, indexComparator, orderPath, scalarOf
 import { IndexTree, type PageStore } from "./index-tree.ts";
 import { countName, keyOfObject, treeName, uniqueName } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
+import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
 
 /** Stored values; null: the object does not exist. */
 export interface ObjectChange {
@@ -46,9 +47,10 @@ export function deriveIndexWrites(
   contract: ContractJson,
   changes: readonly ObjectChange[],
   read: ReadObject,
+  layout: PageLayout = contract.compactIndexes ? COMPACT : BY_COUNT,
 ): IndexWrites {
   const reader = new ObjectReader(read);
-  const store = new Overlay(reader);
+  const store = new Overlay(reader, layout);
   try {
     const typed = changes.flatMap((change) => {
       const type = objectContractOf(contract, change.object);
@@ -71,11 +73,13 @@ export function deriveIndexWrites(
 const MISSING = Symbol("missing");
 
 class Overlay implements PageStore {
+  readonly layout: PageLayout;
   readonly #reader: ObjectReader;
   readonly #written = new Map<string, unknown>();
   readonly #counters = new Map<string, string>();
 
-  constructor(reader: ObjectReader) {
+  constructor(reader: ObjectReader, layout: PageLayout) {
+    this.layout = layout;
     this.#reader = reader;
   }
 
@@ -128,7 +132,7 @@ function updateIndex(store: Overlay, type: string, name: string, index: IndexCon
   const byText = (value: unknown): Map<string, Entry> =>
     new Map(entriesOf(index, key, value).map((entry) => [JSON.stringify(entry), entry]));
   const [before, after] = [byText(change.before), byText(change.after)];
-  const tree = new IndexTree(store, treeName(type, name), indexComparator(index));
+  const tree = new IndexTree(store, treeName(type, name), indexComparator(index), store.layout);
   const update = (entry: Entry, isPresent: boolean): void => {
     store.attempt(() => void tree.update(entry, isPresent));
     store.attempt(() => {

@@ -13,8 +13,9 @@ import {
   orderValue,
   type Scalar,
 } from "./index-entries.ts";
-import { asPage, INNER_SIZE_MAX, LEAF_SIZE_MAX, ROOT } from "./index-tree.ts";
+import { asPage, ROOT } from "./index-tree.ts";
 import type { ObjectReader } from "./object-reader.ts";
+import { INNER_SIZE_MAX, LEAF_SIZE_MAX } from "./page-layout.ts";
 
 /** The rows that match a query. Both methods return undefined when objects are missing. */
 export interface Rows {

@@ -18,9 +18,10 @@ import {
   type Scalar,
   scalarOf,
 } from "./index-entries.ts";
-import { asPage, INNER_SIZE_MAX, LEAF_SIZE_MAX, ROOT } from "./index-tree.ts";
+import { asPage, ROOT } from "./index-tree.ts";
 import { treeName } from "./names.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
+import { INNER_SIZE_MAX, LEAF_SIZE_MAX } from "./page-layout.ts";
 
 /** Sort keys of the order fields and then the object's key, or the first few of these. */
 export type Position = readonly Scalar[];
