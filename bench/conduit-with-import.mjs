@@ -20,7 +20,7 @@ const ADDITIONS = {
       title: "Import articles",
       allow: signedIn,
       input: z.object({ articles: z.array(z.object({ id: z.string().max(64), title, description, body, tagList })).max(${IMPORT_MAX}) }),
-      output: z.object({}),
+      output: z.object({ slugs: z.array(slug) }),
       access: [{ object: "article/{articles[].id}", mode: "create" }, { object: "body/{articles[].id}", mode: "create" }],
       deadlineMs: 10_000,
     },`,
@@ -39,7 +39,7 @@ const ADDITIONS = {
     `import: {
       accept: resultsIn(({ input, user, now }) => Object.fromEntries(input.articles.flatMap(
         ({ id, title, description, body, tagList }) => [[\`body/\${id}\`, body], [\`article/\${id}\`, ${STORED}]]))),
-      reply: () => ({}),
+      reply: ({ input }) => ({ slugs: input.articles.map(({ id, title }) => slugOf(title, id)) }),
     },`,
   ],
 };

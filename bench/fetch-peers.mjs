@@ -1,6 +1,6 @@
 /**
- * Downloads Restate and etcd, which only `--peers` measures, with npm and Debian's package manager into a folder that
- * later runs reuse. Neither is installed on the machine or is a dependency of the project.
+ * Downloads Express, Restate and etcd, which only `--conduit` and `--peers` measure, with npm and Debian's package manager into a folder that
+ * later runs reuse. None is installed on the machine or is a dependency of the project.
  */
 import {
   existsSync,
@@ -24,11 +24,12 @@ import { npmCommand, runToEnd } from "../tooling/setup/child.mjs";
  *
  * @typedef {object} Source
  * @property {string} from where it comes from, for whoever reads what is downloaded
- * @property {string} program path in its folder
+ * @property {string} [program] path in its folder; absent for a library
  * @property {string} folderName
  * @property {(folder: string) => Promise<string>} fetch into an empty folder; answers the version
  */
 
+const EXPRESS = "5.3.0";
 const RESTATE = "1.8.1";
 const RESTATE_SDK = "1.17.2";
 const RESTATE_SERVER = `@restatedev/restate-server-${process.platform}-${process.arch}`;
@@ -37,16 +38,20 @@ const REASON_LENGTH_MAX = 400;
 
 /** @type {Record<string, Source>} */
 const sources = {
+  express: {
+    from: `express ${EXPRESS} from npm`,
+    folderName: `express-${EXPRESS}`,
+    async fetch(folder) {
+      await install(folder, [`express@${EXPRESS}`]);
+      return EXPRESS;
+    },
+  },
   restate: {
     from: `${RESTATE_SERVER} ${RESTATE} and @restatedev/restate-sdk ${RESTATE_SDK} from npm`,
     folderName: `restate-${RESTATE}-${RESTATE_SDK}`,
     program: `node_modules/${RESTATE_SERVER}/bin/restate-server`,
     async fetch(folder) {
-      const [npm, leading] = npmCommand();
-      const packages = [`${RESTATE_SERVER}@${RESTATE}`, `@restatedev/restate-sdk@${RESTATE_SDK}`];
-      const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--no-package-lock", "--save-exact"];
-      writeFileSync(join(folder, "package.json"), '{ "private": true }\n');
-      await run(npm, [...leading, "install", "--prefix", folder, ...flags, ...packages], folder);
+      await install(folder, [`${RESTATE_SERVER}@${RESTATE}`, `@restatedev/restate-sdk@${RESTATE_SDK}`]);
       return RESTATE;
     },
   },
@@ -64,6 +69,14 @@ const sources = {
   },
 };
 
+/** @param {string} folder @param {string[]} packages */
+async function install(folder, packages) {
+  const [npm, leading] = npmCommand();
+  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--no-package-lock", "--save-exact"];
+  writeFileSync(join(folder, "package.json"), '{ "private": true }\n');
+  await run(npm, [...leading, "install", "--prefix", folder, ...flags, ...packages], folder);
+}
+
 /** @param {string} command @param {string[]} args @param {string} cwd */
 async function run(command, args, cwd) {
   const { code, output } = await runToEnd(command, args, { cwd, show: false });
@@ -76,7 +89,7 @@ async function run(command, args, cwd) {
 }
 
 /** @param {Source} source @param {string} cache @param {(line: string) => void} print @returns {Promise<Peer>} */
-async function peerOf({ from, folderName, program, fetch }, cache, print) {
+async function peerOf({ from, folderName, program = "", fetch }, cache, print) {
   const folder = join(cache, folderName);
   const versionFile = "peer-version";
   if (!existsSync(join(folder, versionFile))) {
@@ -85,7 +98,7 @@ async function peerOf({ from, folderName, program, fetch }, cache, print) {
     const fresh = mkdtempSync(join(cache, "download-"));
     try {
       const version = await fetch(fresh);
-      await run(join(fresh, program), ["--version"], fresh);
+      if (program !== "") await run(join(fresh, program), ["--version"], fresh);
       writeFileSync(join(fresh, versionFile), version);
       rmSync(folder, { recursive: true, force: true });
       renameSync(fresh, folder);

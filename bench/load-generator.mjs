@@ -44,7 +44,7 @@ let requestsMade = 0;
 async function run({ url, key, paths, callers, seconds, workload: name, options, retries = false }) {
   const workload = workloads[name]?.(options);
   if (workload === undefined) throw new Error(`no workload "${name}"`);
-  const head = `host: ${new URL(url).host}\r\nauthorization: Bearer ${key}\r\ncontent-type: application/json\r\n`;
+  const { host } = new URL(url);
   /** @type {number[]} */
   const latencies = [];
   /** @type {Record<string, number>} */
@@ -63,8 +63,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
     const { exchange, close } = /** @type {Awaited<ReturnType<typeof open>>} */ (connections[caller]);
     const asked = sentAt < endAt ? workload.next(caller) : undefined;
     if (asked === undefined) return close();
-    const body = JSON.stringify(asked.input);
-    const text = `POST ${pathOf(asked, paths)} HTTP/1.1\r\n${head}idempotency-key: ${RUN}-${++requestsMade}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+    const text = textOf(asked, host, { key, paths });
     let answer;
     for (; ; await pause(RETRY_MS)) {
       answer = await exchange(text);
@@ -76,7 +75,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
       return pause(Math.max(0, Math.min(RETRY_MS, endAt - performance.now() + 1)));
     }
     latencies.push(performance.now() - sentAt);
-    const isRight = answer.status === "200" && workload.isRight(asked, answer.body);
+    const isRight = answer.status.startsWith("2") && workload.isRight(asked, answer.body);
     if (!isRight && wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
   });
   const elapsedMs = performance.now() - startedAt;
@@ -128,6 +127,17 @@ async function open(url) {
       socket.end();
     },
   };
+}
+
+/** @param {import("./workloads.mjs").Request} request @param {string} host @param {Pick<Order, "key" | "paths">} order */
+function textOf(request, host, { key, paths }) {
+  const { route, input } = request;
+  const head = route
+    ? `${route.method} ${route.path} HTTP/1.1\r\nauthorization: Token ${route.token}`
+    : `POST ${pathOf(request, paths)} HTTP/1.1\r\nauthorization: Bearer ${key}\r\nidempotency-key: ${RUN}-${++requestsMade}`;
+  if (input === undefined) return `${head}\r\nhost: ${host}\r\n\r\n`;
+  const body = JSON.stringify(input);
+  return `${head}\r\nhost: ${host}\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 }
 
 /** @param {import("./workloads.mjs").Request} request @param {Order["paths"]} paths */

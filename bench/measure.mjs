@@ -10,7 +10,7 @@ const GENERATOR = fileURLToPath(new URL("load-generator.mjs", import.meta.url));
 
 /**
  * @typedef {object} Point of one system
- * @property {number} requests answered with 200
+ * @property {number} requests answered with 200 or 201
  * @property {number} requestsPerSecond
  * @property {import("./load-generator.mjs").Result["latencyMs"]} latencyMs
  * @property {Record<string, number>} statuses
@@ -58,7 +58,7 @@ export async function measurePoint(generator, systems, name, load) {
   const before = cpuOf(components);
   const result = await generator.run({ url, key, paths, ...load });
   const spent = Object.entries(cpuBetween(before, cpuOf(components)));
-  const answered = result.statuses["200"] ?? 0;
+  const answered = (result.statuses["200"] ?? 0) + (result.statuses["201"] ?? 0);
   if (answered === 0) throw new Error(`${name} answered no request correctly: ${JSON.stringify(result.statuses)}`);
   if (result.wrong.length > 0) process.stderr.write(`${name}, not as expected: ${result.wrong.join("\n  ")}\n`);
   const own = spent.filter(([component]) => component.startsWith(`${name}:`));

@@ -7,6 +7,7 @@ import { programOf } from "./systems.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
+       npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 40] [--json]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -14,14 +15,17 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
   --only       systems to measure. redoubt: a temporary cluster; plain: the same handlers in one unprotected Node process;
                postgres: the same transfer with an idempotency key on Postgres with one synchronous standby;
                bare: the unchecked baseline, the same five processes and three disks without any checks
-  --peers      also measure the same transfer on three etcd nodes, and Conduit's requests. etcd is downloaded from Debian into a cache folder,
+  --conduit    measure Conduit instead of the bank: a list, one article, comment, favorite, publish and a mix. Unless --only is given,
+               also on Express with PostgreSQL. Express is downloaded from npm into a cache folder
+  --peers      also measure the same transfer on three etcd nodes, and Conduit. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
-  --against    also measure transfers on another version of Redoubt: a checkout on which npm run setup has run
+  --against    also measure another version of Redoubt: a checkout on which npm run setup has run
   --reads      also measure reads of a balance, with 100 callers
   --callers    numbers of concurrent clients; each sends one transfer at a time over its own connection
   --work       CPU milliseconds of computation in the handler, measured with --work-callers clients; none skips this
   --seconds    duration of each measurement
+  --warm-up    seconds of load on each cluster before it is measured
   --rounds     how often each system is measured, in turn; medians are shown
   --profile    the cluster's profile: optimized or basic
   --keep       save each component's CPU time per request, at the highest --callers, to a file
@@ -37,6 +41,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
 `;
 const INTEGER = /^\d{1,6}$/;
 const DECIMAL = /^\d{1,6}(\.\d{1,6})?$/;
+export const CONDUIT_CALLERS = [1, 20];
 const SYSTEMS = ["redoubt", "plain", "postgres", "bare"];
 /** @satisfies {Record<string, import("./flags.mjs").Flag>} */
 const FLAGS = {
@@ -44,11 +49,13 @@ const FLAGS = {
   "port-base": { type: "string", default: "" },
   quick: { type: "boolean", default: false },
   only: { type: "string", default: "" },
+  conduit: { type: "boolean", default: false },
+  "warm-up": { type: "string", default: "" },
   peers: { type: "boolean", default: false },
   restate: { type: "boolean", default: false },
   reads: { type: "boolean", default: false },
   against: { type: "string", default: "" },
-  callers: { type: "string", default: "1,10,100" },
+  callers: { type: "string", default: "" },
   work: { type: "string", default: "1,10" },
   "work-callers": { type: "string", default: "10" },
   seconds: { type: "string", default: "" },
@@ -87,7 +94,7 @@ export function readOptions() {
   for (const name of only) if (!SYSTEMS.includes(name)) refuse(`--only: ${SYSTEMS.join(", ")} expected, not "${name}"`);
   if ((flags.keep || flags.compare) && !only.includes("redoubt"))
     refuse("--keep and --compare need the cluster's costs, so --only must include redoubt");
-  const callers = numbers("callers", flags.callers, INTEGER, 1_000).sort((left, right) => left - right);
+  const callers = numbers("callers", flags.callers || (flags.conduit ? CONDUIT_CALLERS.join() : "1,10,100"), INTEGER, 1_000).sort((left, right) => left - right);
   const kept = flags.compare === "" ? undefined : readKept(flags.compare, refuse);
   if (kept !== undefined && (kept.callers !== callers.at(-1) || kept.profile !== flags.profile))
     refuse(
@@ -96,9 +103,11 @@ export function readOptions() {
   const apart = [flags.paper, flags.idle, flags.growth].filter(Boolean).length;
   if (apart > 1) refuse("--paper, --idle and --growth cannot be combined");
   if (apart > 0 && flags.peers) refuse("--peers cannot be combined with --paper, --idle or --growth");
+  if (flags.conduit && (apart > 0 || flags.peers || flags.keep || flags.compare || !only.includes("redoubt")))
+    refuse("--conduit measures redoubt, and cannot be combined with --paper, --idle, --growth, --peers, --keep or --compare");
   const against = flags.against === "" ? undefined : resolve(flags.against);
   if (against !== undefined && (apart > 0 || !only.includes("redoubt")))
-    refuse("--against compares transfers, so --only must include redoubt, without --paper, --idle or --growth");
+    refuse("--against compares clusters, so --only must include redoubt, without --paper, --idle or --growth");
   if (against !== undefined && !existsSync(programOf(against)))
     refuse(`--against: ${against} is not a checkout of Redoubt`);
   if (flags.restate && !flags.peers) refuse("--restate requires --peers");
@@ -108,6 +117,7 @@ export function readOptions() {
   const requests = flags.requests || (flags.growth ? "1000000" : "0");
   if (!/^\d{1,8}$/.test(requests)) refuse(`--requests: a whole number expected, not "${requests}"`);
   return {
+    conduit: flags.conduit,
     idle: flags.idle,
     growth: flags.growth,
     paper: flags.paper,
@@ -120,24 +130,30 @@ export function readOptions() {
     only,
     against,
     reads: flags.reads,
-    peers: flags.peers ? ["etcd", ...(flags.restate ? ["restate"] : [])] : [],
+    peers: peersOf(flags),
     callers,
     works: flags.work === "none" ? [] : numbers("work", flags.work, DECIMAL, 1_000),
     workCallers: number("work-callers", flags["work-callers"], INTEGER, 1_000),
     seconds: number(
       "seconds",
-      flags.seconds || (flags.idle ? "60" : flags.quick || flags.paper ? "1" : "5"),
+      flags.seconds || (flags.idle ? "60" : flags.quick || flags.paper ? "1" : flags.conduit ? "3" : "5"),
       DECIMAL,
       3_600,
     ),
     warmUpSeconds: flags.quick ? 1 : 3,
     // A cluster's processes keep compiling their code during the first 10 000 requests, which cost up to three times as much.
-    clusterWarmUpSeconds: flags.quick ? 1 : 25,
+    clusterWarmUpSeconds: number("warm-up", flags["warm-up"] || (flags.quick ? "1" : flags.conduit ? "40" : "25"), INTEGER, 3_600),
     clusterWarmUpRequests: flags.quick ? 0 : 15_000,
     rounds: number("rounds", flags.rounds, INTEGER, 100),
     keep: flags.keep,
     kept,
   };
+}
+
+/** @param {{ peers: boolean, restate: boolean, conduit: boolean, only: string }} flags @returns {string[]} what is downloaded */
+function peersOf({ peers, restate, conduit, only }) {
+  if (conduit) return only === "" ? ["express"] : [];
+  return peers ? ["express", "etcd", ...(restate ? ["restate"] : [])] : [];
 }
 
 /** @param {string} file @param {(message: string) => never} refuse */

@@ -4,14 +4,14 @@
  */
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { registerAuthor } from "./conduit.mjs";
+import { CONDUIT_LOADS, EVERY_KIND, registerAuthor } from "./conduit.mjs";
 import { IMPORT_MAX, writeConduitWithImport } from "./conduit-with-import.mjs";
 import { readFlags } from "./flags.mjs";
 import { mediansOf, Session } from "./session.mjs";
-import { startRedoubt } from "./systems.mjs";
+import { startRedoubt, withKeptComponents } from "./systems.mjs";
 
 const USAGE = `npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
-Compares two clusters with few and many articles: the CPU time of a page of 20, and the bytes that publishing appends.
+Compares two clusters with few and many articles: the CPU time of pages and of Conduit's other requests, and the bytes that publishing appends.
   --small    articles in the small cluster
   --large    articles in the large cluster
   --seconds  duration of each measurement
@@ -57,7 +57,7 @@ async function start(name, ports) {
       [name]: (application, place) => {
         const folder = join(place.folder, name);
         mkdirSync(folder);
-        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]);
+        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]).then(withKeptComponents);
       },
     },
   );
@@ -69,15 +69,18 @@ async function start(name, ports) {
 /**
  * Adds articles until there are `total`, by each author in turn. A 503 is retried and reported; any other failure ends the run.
  * @param {"publish" | "import"} workload @param {string} name @param {string[]} tokens @param {number} from @param {number} total
+ * @returns {Promise<string[]>} their slugs
  */
 async function add(workload, name, tokens, from, total) {
   const batch = Math.min(BATCH_MAX, Math.ceil((total - from) / AUTHORS));
   const callers = workload === "import" ? IMPORTERS : PUBLISHERS;
+  /** @type {string[]} */
+  const slugs = [];
   const beganAt = performance.now();
   for (let done = from, turn = 0; done < total; turn++) {
     const options = { from: done, articles: Math.min(batch, total - done), perRequest: IMPORT_MAX };
     const key = tokens[turn % AUTHORS];
-    const { statuses, wrong } = await session.load(name, {
+    const { statuses, wrong, outcome } = await session.load(name, {
       key,
       callers,
       seconds: 0,
@@ -87,19 +90,22 @@ async function add(workload, name, tokens, from, total) {
     });
     if (wrong.length > 0) throw new Error(`${name}: ${workload} failed, ${JSON.stringify(statuses)}: ${wrong[0]}`);
     if (statuses[503] !== undefined) session.print(`${name}: ${workload}, ${statuses[503]} retries after a 503`);
+    slugs.push(...outcome);
     done += options.articles;
     const rate = Math.round((1_000 * (done - from)) / (performance.now() - beganAt));
     if (batch === BATCH_MAX || done === total) session.print(`${name}: ${workload}, ${done} articles, ${rate}/s`);
   }
+  return slugs;
 }
 
 /** @param {string} name @param {string[]} tokens @param {number} total */
 async function fill(name, tokens, total) {
-  await add("import", name, tokens, 0, total - PUBLISHED);
-  await add("publish", name, tokens, total - PUBLISHED, total);
+  const imported = await add("import", name, tokens, 0, total - PUBLISHED);
+  const published = await add("publish", name, tokens, total - PUBLISHED, total);
   const answer = await fetch(`${session.system(name).url}/api/articles?limit=1`);
   const { articlesCount } = /** @type {{ articlesCount?: number }} */ (await answer.json());
   if (articlesCount !== total) throw new Error(`${name}: ${total} articles expected, ${articlesCount} found`);
+  return { newest: published, all: [...imported, ...published] };
 }
 
 /** How far the journal of the first replica is written, before any compression. Segments are filled with zeros ahead. @param {string} name */
@@ -124,7 +130,17 @@ async function measure() {
   writeConduitWithImport(conduit);
   const tokens = { small: await start("small", "portBase"), large: await start("large", "peerPortBase") };
   const names = /** @type {const} */ (["large", "small"]);
-  for (const name of names) await fill(name, tokens[name], sizes[name]);
+  const slugs = new Map();
+  for (const name of names) slugs.set(name, await fill(name, tokens[name], sizes[name]));
+  /** @param {object} shares @param {"newest" | "all"} among */
+  const rest = (shares, among = "newest") => (/** @type {string} */ name) => {
+    const site = { tokens: tokens[/** @type {"small" | "large"} */ (name)], slugs: slugs.get(name)[among] };
+    return { callers: READERS, seconds, workload: "conduit", options: { ...site, shares } };
+  };
+  const requests = {
+    ...Object.fromEntries(Object.entries(CONDUIT_LOADS).map(([label, shares]) => [label, rest(shares)])),
+    "one article of any age": rest(CONDUIT_LOADS["one article"], "all"),
+  };
   const page = (/** @type {object} */ options) => ({ callers: READERS, seconds, workload: "articles", options });
   const loads = {
     "newest page": page({ pages: 1 }),
@@ -133,7 +149,8 @@ async function measure() {
   };
   for (const name of names)
     await session.load(name, { ...loads["one of the first 50 pages"], seconds: WARM_UP_SECONDS });
-  const points = mediansOf(await session.measure("queries", loads, rounds));
+  for (const name of names) await session.load(name, { ...rest(EVERY_KIND)(name), seconds: WARM_UP_SECONDS });
+  const points = mediansOf(await session.measure("queries", { ...loads, ...requests }, rounds));
   const cpu = (/** @type {string} */ name, /** @type {string} */ label) =>
     points[name]?.[label]?.cpuMicrosecondsPerRequest.total ?? Number.NaN;
   const appended = { small: 0, large: 0 };
@@ -142,21 +159,22 @@ async function measure() {
     await add("publish", name, tokens[name], sizes[name], sizes[name] + SAMPLE);
     appended[name] = (journalBytes(name) - before) / SAMPLE;
   }
-  const pages = Object.keys(loads).map((label) => [
-    label,
-    compared({ small: cpu("small", label), large: cpu("large", label) }),
-  ]);
+  const cpuOf = (/** @type {object} */ byLabel) =>
+    Object.fromEntries(
+      Object.keys(byLabel).map((label) => [label, compared({ small: cpu("small", label), large: cpu("large", label) })]),
+    );
   return {
     articles: sizes,
-    cpuMicrosecondsPerPage: Object.fromEntries(pages),
+    cpuMicrosecondsPerPage: cpuOf(loads),
+    cpuMicrosecondsPerRequest: cpuOf(requests),
     bytesPerPublishAndReplica: compared(appended),
   };
 }
 
 try {
   const report = await measure();
-  const rows = { ...report.cpuMicrosecondsPerPage, "bytes per publish and replica": report.bytesPerPublishAndReplica };
-  process.stdout.write(`CPU µs per page, and bytes, with ${sizes.small} and with ${sizes.large} articles:\n`);
+  const rows = { ...report.cpuMicrosecondsPerPage, ...report.cpuMicrosecondsPerRequest, "bytes per publish and replica": report.bytesPerPublishAndReplica };
+  process.stdout.write(`CPU µs per request, and bytes, with ${sizes.small} and with ${sizes.large} articles:\n`);
   for (const [label, { small, large, ratio }] of Object.entries(rows))
     process.stdout.write(
       `${label.padEnd(32)}${String(small).padStart(8)}${String(large).padStart(8)}   ratio ${ratio}\n`,

@@ -1,4 +1,5 @@
 /** The figures of `npm run bench` as ratios and as text. */
+import { CONDUIT_CALLERS } from "./options.mjs";
 
 /** @typedef {Record<string, Record<string, import("./measure.mjs").Point>>} Points by system, then by callers or CPU milliseconds */
 
@@ -117,6 +118,43 @@ function costs(points) {
 }
 
 /**
+ * This version's rate as a multiple of each other system's, by the clock and by CPU time, and its median latency likewise.
+ * @param {Points} conduit
+ */
+export function conduitRatiosOf({ redoubt = {}, ...others }) {
+  /** @param {import("./measure.mjs").Point} ours @param {import("./measure.mjs").Point | undefined} theirs */
+  const ratios = (ours, theirs) => ({
+    rate: ratio(ours.requestsPerSecond, theirs?.requestsPerSecond),
+    rateByCpu: ratioByCpu(ours, theirs),
+    p50: ratio(ours.latencyMs.p50, theirs?.latencyMs.p50),
+  });
+  return Object.fromEntries(
+    Object.entries(others).map(([name, theirs]) => [
+      name,
+      Object.fromEntries(Object.entries(redoubt).map(([label, ours]) => [label, ratios(ours, theirs[label])])),
+    ]),
+  );
+}
+
+/** @param {Points} conduit @param {number} callers of the loads whose label names none */
+export function conduitText(conduit, callers) {
+  const rows = [[`Conduit, ${callers} callers`, "system", "requests/s", "p50 ms", "CPU ms", "of which replicas"]];
+  for (const label of Object.keys(conduit.redoubt ?? {}))
+    for (const [system, { [label]: point }] of Object.entries(conduit)) {
+      const { total, "state-replica": replicas } = point?.cpuMicrosecondsPerRequest ?? {};
+      const cpuMs = [total, replicas].map((cpu) => cpu && cpu / 1_000);
+      rows.push([label, system, ...[point?.requestsPerSecond, point?.latencyMs.p50, ...cpuMs].map(short)]);
+    }
+  const compared = Object.entries(conduitRatiosOf(conduit)).map(([name, byLabel]) =>
+    table([
+      [`redoubt as a multiple of ${name}`, "rate", "rate by CPU time", "p50"],
+      ...Object.entries(byLabel).map(([label, { rate, rateByCpu, p50 }]) => [label, ...[rate, rateByCpu, p50].map(short)]),
+    ]),
+  );
+  return [table(rows), ...compared].join("\n");
+}
+
+/**
  * @param {object} report
  * @param {Points} report.transfer
  * @param {Points} [report.reads]
@@ -130,7 +168,7 @@ export function printReport({ transfer, reads, conduit, work, ratios, peers }) {
   if (transfer.redoubt) parts.push(costs(transfer.redoubt));
   if (transfer.other) parts.push(`The other version:\n${costs(transfer.other)}`);
   if (reads) parts.push(speeds("callers that read", reads));
-  if (conduit) parts.push(speeds("Conduit, 10 callers", conduit));
+  if (conduit) parts.push(conduitText(conduit, Math.max(...CONDUIT_CALLERS)));
   if (work) parts.push(speeds("CPU ms of work", work));
   const shown = Object.entries(RATIO_TEXTS).flatMap(([name, text]) =>
     ratios[name] === undefined ? [] : [[text, short(ratios[name]), short(ratios[`${name}ByCpu`])]],

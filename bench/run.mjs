@@ -15,8 +15,8 @@ import { fetchPeers } from "./fetch-peers.mjs";
 import { measureGrowth } from "./growth.mjs";
 import { measureIdle } from "./idle.mjs";
 import { currentCommit, grownComponents, keepCosts } from "./kept-costs.mjs";
-import { readOptions } from "./options.mjs";
-import { growthText, idleText, printReport, ratiosOf } from "./report.mjs";
+import { CONDUIT_CALLERS, readOptions } from "./options.mjs";
+import { conduitRatiosOf, conduitText, growthText, idleText, printReport, ratiosOf } from "./report.mjs";
 import { mediansOf, Session } from "./session.mjs";
 import {
   startBare,
@@ -106,7 +106,7 @@ async function measureTransfers(peers) {
   const { against } = options;
   if (against !== undefined)
     await session.start("transfer", BANK, {
-      other: (_, place) => startOtherVersion(against, place, ["--profile", profile]),
+      other: (_, place) => startOtherVersion(against, "bank", place, ["--profile", profile]),
     });
   await startPeers(peers);
   const load = { workload: "transfer", options: { customers: CUSTOMERS } };
@@ -223,14 +223,23 @@ const reportOfPeers = ({ found, missing }) => ({
   missing,
 });
 
+const fetchWantedPeers = () => fetchPeers((line) => session.print(line), options.peers);
+
+async function reportConduit() {
+  const peers = await fetchWantedPeers();
+  const conduit = mediansOf(await measureConduit(session, options, peers.found.express));
+  const ratios = conduitRatiosOf(conduit);
+  const report = { conduit, ratios, callers: mostCallers, peers: reportOfPeers(peers), commit: currentCommit() };
+  process.stdout.write(`\n${conduitText(conduit, mostCallers)}`);
+  if (options.json) process.stdout.write(`${JSON.stringify({ ...report, seconds, rounds, machine })}\n`);
+}
+
 async function main() {
-  const peers =
-    options.peers.length > 0
-      ? await fetchPeers((line) => session.print(line), options.peers)
-      : { found: {}, missing: {} };
+  const peers = await fetchWantedPeers();
   const { runs: transferRuns, reads: readRuns } = await measureTransfers(peers);
   const hasConduit = options.peers.length > 0 && options.only.includes("redoubt");
-  const conduit = hasConduit ? mediansOf(await measureConduit(session, options)) : undefined;
+  const ofConduit = { ...options, callers: CONDUIT_CALLERS };
+  const conduit = hasConduit ? mediansOf(await measureConduit(session, ofConduit, peers.found.express)) : undefined;
   const reads = readRuns && mediansOf(readRuns);
   const workRuns = await measureWork();
   const transfer = mediansOf(transferRuns);
@@ -260,8 +269,8 @@ async function main() {
 }
 
 try {
-  const { idle, paper, growth } = options;
-  await (idle ? reportIdle() : paper ? reportEvaluation() : growth ? reportGrowth() : main());
+  const { conduit, idle, paper, growth } = options;
+  await (conduit ? reportConduit() : idle ? reportIdle() : paper ? reportEvaluation() : growth ? reportGrowth() : main());
 } catch (error) {
   const message = error instanceof Error ? error.message : String(error);
   process.stderr.write(`bench: ${message}\n`);

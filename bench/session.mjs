@@ -83,7 +83,7 @@ export class Session {
    * Measures every system under every load, round by round. Even rounds take the systems in reverse order, so that none
    * always runs first.
    * @param {string} part
-   * @param {Record<string, Load>} loads by label
+   * @param {Record<string, Load | ((name: string) => Load)>} loads by label; a function gives each system its own
    * @param {number} rounds
    * @returns {Promise<Record<string, Record<string, Point[]>>>} by system and label, a point for each round
    */
@@ -93,7 +93,7 @@ export class Session {
     for (let round = 1; round <= rounds; round++)
       for (const [label, load] of Object.entries(loads))
         for (const [name, byLabel] of round % 2 === 0 ? Object.entries(runs).reverse() : Object.entries(runs)) {
-          const point = await this.point(name, load);
+          const point = await this.point(name, typeof load === "function" ? load(name) : load);
           byLabel[label] = [...(byLabel[label] ?? []), point];
           const { requestsPerSecond, latencyMs, cpuMicrosecondsPerRequest } = point;
           this.print(

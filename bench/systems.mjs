@@ -11,7 +11,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePortBlock } from "../tooling/setup/ports.mjs";
-import { componentsOf, redoubtOn } from "./processes.mjs";
+import { componentsOf, cpuMicroseconds, redoubtOn } from "./processes.mjs";
 
 /**
  * @typedef {object} System
@@ -62,20 +62,35 @@ export async function startRedoubt(application, place, flags, program) {
   }
 }
 
+/**
+ * Asks a cluster for its processes again only after one has exited, because asking takes as long as a short measurement.
+ * @param {System} system @returns {System}
+ */
+export function withKeptComponents(system) {
+  /** @type {import("./processes.mjs").Components | undefined} */
+  let kept;
+  const components = async () => {
+    if (!kept || [...kept.keys()].some((pid) => cpuMicroseconds(pid) === undefined)) kept = await system.components();
+    return kept;
+  };
+  return { ...system, components };
+}
+
 /** @param {string} checkout */
 export const programOf = (checkout) => join(checkout, "apps/cli/bin/redoubt.mjs");
 
 /**
- * A cluster of another version, with that version's own bank.
+ * A cluster of another version, with that version's own example.
  * @param {string} checkout on which `npm run setup` has run
+ * @param {"bank" | "conduit"} example
  * @param {Place} place
  * @param {string[]} flags of `redoubt up`
  * @returns {Promise<System>}
  */
-export async function startOtherVersion(checkout, place, flags) {
+export async function startOtherVersion(checkout, example, place, flags) {
   const own = { ...place, folder: join(place.folder, "other"), portBase: await freePortBlock() };
   mkdirSync(own.folder);
-  return startRedoubt({ folder: join(checkout, "examples/bank"), computes: false }, own, flags, programOf(checkout));
+  return startRedoubt({ folder: join(checkout, "examples", example), computes: false }, own, flags, programOf(checkout));
 }
 
 /** @param {string} folder @param {string} out @returns {string} folder of the bundle */
@@ -148,6 +163,15 @@ export const startRestate =
     ]);
     return { ...system, settle: () => untilIdle(`http://127.0.0.1:${ports[1]}`) };
   };
+
+/** @param {import("./fetch-peers.mjs").Peer} peer @returns {import("./session.mjs").Start} */
+export const startExpress =
+  ({ folder }) =>
+  (_, place) =>
+    startPeer("express-conduit", [
+      ...[folder, join(place.folder, "postgres")],
+      ...[40, 41].map((offset) => String(place.peerPortBase + offset)),
+    ]);
 
 /** Restate answers before the message with the money has arrived. @param {string} administration */
 async function untilIdle(administration) {

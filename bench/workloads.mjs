@@ -2,9 +2,10 @@
  * The load generator's workloads, by name: `next` builds a caller's next request, and `isRight` checks the response.
  */
 import { randomBytes } from "node:crypto";
+import { conduitWorkload } from "./conduit-workload.mjs";
 
 /**
- * @typedef {{ operation: string, input: any }} Request
+ * @typedef {{ operation: string, input: any, route?: { method: string, path: string, token: string } }} Request
  * @typedef {object} Workload
  * @property {(caller: number) => Request | undefined} next undefined: no more
  * @property {(request: Request, body: string) => boolean} isRight
@@ -70,30 +71,50 @@ export const workloads = {
     };
   },
 
-  /** Conduit: articles of equal size with two tags each, numbered from `from`; so many in all. */
-  publish: ({ from, articles }) => ({
-    next: () => (articles-- > 0 ? { operation: "publish", input: { article: articleOf(from++) } } : undefined),
-    isRight: ({ input }, body) => JSON.parse(body).article.title === input.article.title,
-  }),
+  conduit: conduitWorkload,
+
+  /** Conduit: articles of equal size with two tags each, numbered from `from`; so many in all. The outcome is their slugs. */
+  publish({ from, articles }) {
+    /** @type {string[]} */
+    const slugs = [];
+    return {
+      next: () => (articles-- > 0 ? { operation: "publish", input: { article: articleOf(from++) } } : undefined),
+      isRight({ input }, body) {
+        const { slug, title } = JSON.parse(body).article;
+        slugs.push(slug);
+        return title === input.article.title;
+      },
+      outcome: () => slugs,
+    };
+  },
 
   /**
    * Articles with short bodies, `perRequest` at a time (conduit-with-import.mjs). Those of one request share their tags, so
-   * that it rewrites few index pages.
+   * that it rewrites few index pages. The outcome is their slugs.
    */
-  import: ({ from, articles, perRequest }) => ({
-    next() {
-      const length = Math.min(perRequest, articles);
-      articles -= length;
-      const shared = { tagList: articleOf(from).tagList, body: SENTENCE };
-      const rows = Array.from({ length }, () => ({
-        id: randomBytes(16).toString("hex"),
-        ...articleOf(from++),
-        ...shared,
-      }));
-      return length > 0 ? { operation: "import", input: { articles: rows } } : undefined;
-    },
-    isRight: (_, body) => body === "{}",
-  }),
+  import({ from, articles, perRequest }) {
+    /** @type {string[]} */
+    const slugs = [];
+    return {
+      next() {
+        const length = Math.min(perRequest, articles);
+        articles -= length;
+        const shared = { tagList: articleOf(from).tagList, body: SENTENCE };
+        const rows = Array.from({ length }, () => ({
+          id: randomBytes(16).toString("hex"),
+          ...articleOf(from++),
+          ...shared,
+        }));
+        return length > 0 ? { operation: "import", input: { articles: rows } } : undefined;
+      },
+      isRight(_, body) {
+        const reply = JSON.parse(body);
+        slugs.push(...reply.slugs);
+        return reply.slugs.length > 0;
+      },
+      outcome: () => slugs,
+    };
+  },
 
   /** Conduit: a page of 20 articles, among the first `pages` pages of all articles or of one tag. */
   articles: ({ pages, byTag = false }) => ({
