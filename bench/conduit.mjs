@@ -52,12 +52,17 @@ async function fill(session, name) {
  * @param {{ callers: number[], seconds: number, rounds: number, clusterWarmUpSeconds: number, profile: string, against?: string }} options
  * @param {import("./fetch-peers.mjs").Peer} [express]
  */
-export async function measureConduit(session, { callers, seconds, rounds, clusterWarmUpSeconds, profile, against }, express) {
+export async function measureConduit(
+  session,
+  { callers, seconds, rounds, clusterWarmUpSeconds, profile, against },
+  express,
+) {
   const folder = fileURLToPath(new URL("../examples/conduit", import.meta.url));
   const flags = ["--production", "--profile", profile];
   /** @type {Record<string, import("./session.mjs").Start>} */
   const starts = { redoubt: (application, place) => startRedoubt(application, place, flags).then(withKeptComponents) };
-  if (against !== undefined) starts.other = (_, place) => startOtherVersion(against, "conduit", place, flags).then(withKeptComponents);
+  if (against !== undefined)
+    starts.other = (_, place) => startOtherVersion(against, "conduit", place, flags).then(withKeptComponents);
   if (express) starts.express = startExpress(express);
   await session.start("conduit", { folder, computes: false }, starts);
   const sites = new Map();
@@ -76,12 +81,14 @@ export async function measureConduit(session, { callers, seconds, rounds, cluste
   for (let done = 0; done < clusterWarmUpSeconds; done += WARM_UP_TURN_SECONDS)
     for (const name of session.names) if (name !== "express" || done === 0) await session.load(name, turn(name));
 
-  const loads = callers.toReversed().flatMap((count) =>
-    Object.entries(CONDUIT_LOADS).map(([label, shares]) => [
-      count === most ? label : `${label}, ${count} ${count === 1 ? "caller" : "callers"}`,
-      loadOf(shares, count, count === 1 && most > 1 ? seconds * ONE_CALLER_SHARE : seconds),
-    ]),
-  );
+  const loads = callers
+    .toReversed()
+    .flatMap((count) =>
+      Object.entries(CONDUIT_LOADS).map(([label, shares]) => [
+        count === most ? label : `${label}, ${count} ${count === 1 ? "caller" : "callers"}`,
+        loadOf(shares, count, count === 1 && most > 1 ? seconds * ONE_CALLER_SHARE : seconds),
+      ]),
+    );
   const runs = await session.measure("conduit", Object.fromEntries(loads), rounds);
   await session.stopSystems();
   return runs;

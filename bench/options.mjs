@@ -94,7 +94,12 @@ export function readOptions() {
   for (const name of only) if (!SYSTEMS.includes(name)) refuse(`--only: ${SYSTEMS.join(", ")} expected, not "${name}"`);
   if ((flags.keep || flags.compare) && !only.includes("redoubt"))
     refuse("--keep and --compare need the cluster's costs, so --only must include redoubt");
-  const callers = numbers("callers", flags.callers || (flags.conduit ? CONDUIT_CALLERS.join() : "1,10,100"), INTEGER, 1_000).sort((left, right) => left - right);
+  const callers = numbers(
+    "callers",
+    flags.callers || (flags.conduit ? CONDUIT_CALLERS.join() : "1,10,100"),
+    INTEGER,
+    1_000,
+  ).sort((left, right) => left - right);
   const kept = flags.compare === "" ? undefined : readKept(flags.compare, refuse);
   if (kept !== undefined && (kept.callers !== callers.at(-1) || kept.profile !== flags.profile))
     refuse(
@@ -104,7 +109,9 @@ export function readOptions() {
   if (apart > 1) refuse("--paper, --idle and --growth cannot be combined");
   if (apart > 0 && flags.peers) refuse("--peers cannot be combined with --paper, --idle or --growth");
   if (flags.conduit && (apart > 0 || flags.peers || flags.keep || flags.compare || !only.includes("redoubt")))
-    refuse("--conduit measures redoubt, and cannot be combined with --paper, --idle, --growth, --peers, --keep or --compare");
+    refuse(
+      "--conduit measures redoubt, and cannot be combined with --paper, --idle, --growth, --peers, --keep or --compare",
+    );
   const against = flags.against === "" ? undefined : resolve(flags.against);
   if (against !== undefined && (apart > 0 || !only.includes("redoubt")))
     refuse("--against compares clusters, so --only must include redoubt, without --paper, --idle or --growth");
@@ -142,7 +149,12 @@ export function readOptions() {
     ),
     warmUpSeconds: flags.quick ? 1 : 3,
     // A cluster's processes keep compiling their code during the first 10 000 requests, which cost up to three times as much.
-    clusterWarmUpSeconds: number("warm-up", flags["warm-up"] || (flags.quick ? "1" : flags.conduit ? "40" : "25"), INTEGER, 3_600),
+    clusterWarmUpSeconds: number(
+      "warm-up",
+      flags["warm-up"] || (flags.quick ? "1" : flags.conduit ? "40" : "25"),
+      INTEGER,
+      3_600,
+    ),
     clusterWarmUpRequests: flags.quick ? 0 : 15_000,
     rounds: number("rounds", flags.rounds, INTEGER, 100),
     keep: flags.keep,

@@ -57,7 +57,9 @@ async function start(name, ports) {
       [name]: (application, place) => {
         const folder = join(place.folder, name);
         mkdirSync(folder);
-        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]).then(withKeptComponents);
+        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]).then(
+          withKeptComponents,
+        );
       },
     },
   );
@@ -133,10 +135,12 @@ async function measure() {
   const slugs = new Map();
   for (const name of names) slugs.set(name, await fill(name, tokens[name], sizes[name]));
   /** @param {object} shares @param {"newest" | "all"} among */
-  const rest = (shares, among = "newest") => (/** @type {string} */ name) => {
-    const site = { tokens: tokens[/** @type {"small" | "large"} */ (name)], slugs: slugs.get(name)[among] };
-    return { callers: READERS, seconds, workload: "conduit", options: { ...site, shares } };
-  };
+  const rest =
+    (shares, among = "newest") =>
+    (/** @type {string} */ name) => {
+      const site = { tokens: tokens[/** @type {"small" | "large"} */ (name)], slugs: slugs.get(name)[among] };
+      return { callers: READERS, seconds, workload: "conduit", options: { ...site, shares } };
+    };
   const requests = {
     ...Object.fromEntries(Object.entries(CONDUIT_LOADS).map(([label, shares]) => [label, rest(shares)])),
     "one article of any age": rest(CONDUIT_LOADS["one article"], "all"),
@@ -161,7 +165,10 @@ async function measure() {
   }
   const cpuOf = (/** @type {object} */ byLabel) =>
     Object.fromEntries(
-      Object.keys(byLabel).map((label) => [label, compared({ small: cpu("small", label), large: cpu("large", label) })]),
+      Object.keys(byLabel).map((label) => [
+        label,
+        compared({ small: cpu("small", label), large: cpu("large", label) }),
+      ]),
     );
   return {
     articles: sizes,
@@ -173,7 +180,11 @@ async function measure() {
 
 try {
   const report = await measure();
-  const rows = { ...report.cpuMicrosecondsPerPage, ...report.cpuMicrosecondsPerRequest, "bytes per publish and replica": report.bytesPerPublishAndReplica };
+  const rows = {
+    ...report.cpuMicrosecondsPerPage,
+    ...report.cpuMicrosecondsPerRequest,
+    "bytes per publish and replica": report.bytesPerPublishAndReplica,
+  };
   process.stdout.write(`CPU µs per request, and bytes, with ${sizes.small} and with ${sizes.large} articles:\n`);
   for (const [label, { small, large, ratio }] of Object.entries(rows))
     process.stdout.write(

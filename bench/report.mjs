@@ -148,7 +148,10 @@ export function conduitText(conduit, callers) {
   const compared = Object.entries(conduitRatiosOf(conduit)).map(([name, byLabel]) =>
     table([
       [`redoubt as a multiple of ${name}`, "rate", "rate by CPU time", "p50"],
-      ...Object.entries(byLabel).map(([label, { rate, rateByCpu, p50 }]) => [label, ...[rate, rateByCpu, p50].map(short)]),
+      ...Object.entries(byLabel).map(([label, { rate, rateByCpu, p50 }]) => [
+        label,
+        ...[rate, rateByCpu, p50].map(short),
+      ]),
     ]),
   );
   return [table(rows), ...compared].join("\n");

@@ -270,7 +270,15 @@ async function main() {
 
 try {
   const { conduit, idle, paper, growth } = options;
-  await (conduit ? reportConduit() : idle ? reportIdle() : paper ? reportEvaluation() : growth ? reportGrowth() : main());
+  await (conduit
+    ? reportConduit()
+    : idle
+      ? reportIdle()
+      : paper
+        ? reportEvaluation()
+        : growth
+          ? reportGrowth()
+          : main());
 } catch (error) {
   const message = error instanceof Error ? error.message : String(error);
   process.stderr.write(`bench: ${message}\n`);

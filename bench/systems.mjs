@@ -90,7 +90,12 @@ export const programOf = (checkout) => join(checkout, "apps/cli/bin/redoubt.mjs"
 export async function startOtherVersion(checkout, example, place, flags) {
   const own = { ...place, folder: join(place.folder, "other"), portBase: await freePortBlock() };
   mkdirSync(own.folder);
-  return startRedoubt({ folder: join(checkout, "examples", example), computes: false }, own, flags, programOf(checkout));
+  return startRedoubt(
+    { folder: join(checkout, "examples", example), computes: false },
+    own,
+    flags,
+    programOf(checkout),
+  );
 }
 
 /** @param {string} folder @param {string} out @returns {string} folder of the bundle */

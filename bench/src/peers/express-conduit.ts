@@ -29,7 +29,10 @@ interface Response {
 }
 type Route = (path: string, handler: (request: Request, response: Response) => Promise<void>) => void;
 interface Express {
-  (): RequestListener & { use(middleware: unknown): void; set(name: string, value: unknown): void } & Record<"get" | "post", Route>;
+  (): RequestListener & { use(middleware: unknown): void; set(name: string, value: unknown): void } & Record<
+      "get" | "post",
+      Route
+    >;
   json(): unknown;
 }
 
@@ -103,7 +106,9 @@ app.post("/api/users", async ({ body }, response) => {
   response.status(201).json({ user: { username, email, token: `${id}.${signatureOf(id).toString("hex")}` } });
 });
 route("get", "/api/articles", 200, (viewer, { query }) => store.list(viewer, inputs.paging.parse(query)));
-route("get", "/api/articles/:slug", 200, (viewer, { params }) => store.article(viewer, params.slug).then(named("article")));
+route("get", "/api/articles/:slug", 200, (viewer, { params }) =>
+  store.article(viewer, params.slug).then(named("article")),
+);
 route("post", "/api/articles", 201, (viewer, { body }) =>
   store.publish(viewer, inputs.article.parse(body).article).then(named("article")),
 );

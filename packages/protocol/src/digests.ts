@@ -97,7 +97,9 @@ export function computeC1(
   },
   requestId: RequestId,
 ): Digest {
-  const writer = new ByteWriter(256 + (version.object.length + version.bytes.length) * 3, "brief").text("C1").text(version.object);
+  const writer = new ByteWriter(256 + (version.object.length + version.bytes.length) * 3, "brief")
+    .text("C1")
+    .text(version.object);
   writer.integer(version.number).integer(version.epoch);
   return hashWritten(hasher, writeParent(writer, version.parent).digest(requestId).text(version.bytes));
 }

@@ -1,6 +1,14 @@
 /** The cores' view of an application, built from the contract's JSON. No application code runs here. */
 import { hash as nodeHash } from "node:crypto";
-import { type ContractJson, correlationOf, evaluateHome, isReserved, objectContractOf, StoredData, useNativeSha256 } from "@redoubt/application";
+import {
+  type ContractJson,
+  correlationOf,
+  evaluateHome,
+  isReserved,
+  objectContractOf,
+  StoredData,
+  useNativeSha256,
+} from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";

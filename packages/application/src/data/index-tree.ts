@@ -38,7 +38,10 @@ export interface PageStore {
   set(object: string, value: unknown): void;
 }
 
-function split({ entries, children, height }: Page, middle: number): readonly [left: Page, separator: Entry, right: Page] {
+function split(
+  { entries, children, height }: Page,
+  middle: number,
+): readonly [left: Page, separator: Entry, right: Page] {
   const separator = entries[middle] as Entry;
   if (!children) return [{ entries: entries.slice(0, middle) }, separator, { entries: entries.slice(middle) }];
   return [

@@ -21,7 +21,7 @@ const readerOf =
   };
 
 /**
- * Before its first attempt, a request's seed is known only to the regulator. An object that is named after it cannot exist,
+ * Before its first attempt, no client or lease holder knows a request's seed. An object that is named after it cannot exist,
  * and is not fetched. The replicas check its absence like any other read.
  */
 function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution): ReadBytes | undefined {

@@ -2,7 +2,14 @@
  * The layout of a batch, on the wire and in journals: the terms and the place in the chain once, then the entries. The
  * batch digest covers these bytes, so every batch has exactly one encoding, and the reader refuses any other.
  */
-import { type Batch, type ChangeRecord, sizeOfEntry, type Ticket, type VersionReference, type VersionWrite } from "../change.ts";
+import {
+  type Batch,
+  type ChangeRecord,
+  sizeOfEntry,
+  type Ticket,
+  type VersionReference,
+  type VersionWrite,
+} from "../change.ts";
 import { ByteReader, ByteWriter, copyOf } from "../encoding/bytes.ts";
 import type { ServerName } from "../ids.ts";
 import { LIMITS } from "../limits.ts";

@@ -1,0 +1,71 @@
+import { ok } from "@redoubt/shared";
+import { expect, it } from "vitest";
+import type { ApplicationPort } from "../application-port.ts";
+import { MEMBERS, order, toyApplication } from "../testing/toy.test-support.ts";
+import { Server } from "./server.test-support.ts";
+
+/** A request reads `row/{to}` and `seen/{amount}`, creates `new/{amount}`, and writes a count for the row. */
+const linked: ApplicationPort = {
+  ...toyApplication,
+  clusterOf: () => 1,
+  evaluateAccess: () => ok([{ object: "", mode: "write", prefix: "index" }]),
+  data: {
+    resolve(_ticket, input, read, readNew) {
+      const { to, amount } = JSON.parse(input) as { to: number; amount: number };
+      if (read(`new/${amount}`) === undefined) readNew?.(`new/${amount}`);
+      const objects = [`row/${to}`, `seen/${amount}`, `new/${amount}`];
+      return { kind: "resolved", access: objects.map((object) => ({ object, mode: "write" })) };
+    },
+    deriveIndexWrites(writes) {
+      const object = `count/${writes[0]?.object}`;
+      return { kind: "derived", reads: [object], writes: [{ object, value: "1" }] };
+    },
+  },
+};
+
+const request = (to: number, amount: number, attempt = 1) => order({ to, amount }, { operation: "deposit", attempt });
+
+const fetched = (server: Server): string[] =>
+  server.sent("state-replica", "fetch").flatMap(({ to, message }) => (to === MEMBERS[0] ? message.objects : []));
+
+it("fetches a request's new objects only from its second attempt on", () => {
+  const server = new Server(linked);
+  server.dispatch(request(1, 1), request(2, 2, 2));
+  expect(fetched(server)).toEqual(["row/1", "seen/1", "row/2", "seen/2", "new/2"]);
+});
+
+/** Leaves the write of row/1 in an open batch, while that of row/2 waits for its count. */
+function withOpenBatch(): Server {
+  const server = new Server(linked);
+  server.dispatch(request(1, 1), request(2, 2));
+  server.answerFetches();
+  const [first, second] = server.executions().map(({ execution }) => execution);
+  server.finish(first as string, { "row/1": 5 }, ["seen/1", "row/1"]);
+  server.answerFetches();
+  server.finish(second as string, { "row/2": 5 });
+  return server;
+}
+
+it("keeps a batch open for a request that is fetching, and lists reads in the order of the writes", () => {
+  const server = withOpenBatch();
+  expect(server.batches()).toEqual([]);
+  server.answerFetches();
+  expect(server.batches().map(({ length }) => length)).toEqual([2]);
+  expect(server.changes()[0]?.reads.map(({ object }) => object)).toEqual(["row/1", "count/row/1", "seen/1"]);
+});
+
+it("does not let a batch wait long for a fetch", () => {
+  const server = withOpenBatch();
+  server.wait(15);
+  expect(server.changes()).toHaveLength(1);
+});
+
+it("sends the open batch ahead of a fetch whose scope rests on it", () => {
+  const server = withOpenBatch();
+  const kinds = (to: number) =>
+    server
+      .dispatch(request(to, to + 10))
+      .flatMap((each) => (each.kind === "send" && each.to === MEMBERS[0] ? each.message.kind : []));
+  expect(kinds(3)).toEqual(["fetch"]);
+  expect(kinds(1)).toEqual(["change", "fetch"]);
+});
