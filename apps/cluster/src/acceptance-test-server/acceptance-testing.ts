@@ -19,7 +19,7 @@ import {
 import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
 import { type Batch, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
-import { parsedRecordOf } from "../applications/parsed-objects.ts";
+import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
 import { ConfidentialTexts } from "./confidential-texts.ts";

@@ -12,8 +12,8 @@ import {
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";
-import { parseInput } from "./parsed-inputs.ts";
-import { PARSED_OBJECTS } from "./parsed-objects.ts";
+import { parseInput } from "./parsing/parsed-inputs.ts";
+import { PARSED_OBJECTS } from "./parsing/parsed-objects.ts";
 
 useNativeSha256((text) => nodeHash("sha256", text, "hex"));
 

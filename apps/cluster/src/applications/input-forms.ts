@@ -2,7 +2,7 @@
 import { type ContractJson, normalizedInput, operationOf, readersOf, withDummySecrets } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { canonicalJson } from "@redoubt/shared";
-import { parseInput } from "./parsed-inputs.ts";
+import { parseInput } from "./parsing/parsed-inputs.ts";
 
 export type InputForms = Required<Pick<RegulatedApplication, "normaliseInput" | "withDummySecrets">>;
 

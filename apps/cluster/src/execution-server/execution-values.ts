@@ -2,8 +2,8 @@
 import { type ContractJson, normalizedInput, objectContractOf, storedOutput } from "@redoubt/application";
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
 import { FIRST_SCHEMA_VERSION, parseStored } from "@redoubt/shared";
+import { parseInput } from "../applications/parsing/parsed-inputs.ts";
 import type { ExecutionOutput } from "../workers/index.ts";
-import { parseInput } from "../applications/parsed-inputs.ts";
 
 type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 type FinishedInput = Omit<Extract<ExecutionServerInput, { kind: "finished" }>, "now" | "wall">;

@@ -9,9 +9,9 @@ import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, ContractJson } from "@redoubt/application";
 import { judgeStored, ParsedObjects, prepareAcceptance, runAcceptance, useNativeSha256 } from "@redoubt/application";
-import { type PostedTest, type PostedTests, storedRecordOf } from "./posted-tests.ts";
 import { SourcePlaces } from "./source-places.ts";
-import { ReceivedVersions } from "./thread-versions.ts";
+import { type PostedTest, type PostedTests, storedRecordOf } from "./test-messages/posted-tests.ts";
+import { ReceivedVersions } from "./test-messages/thread-versions.ts";
 
 export interface AcceptanceWorkerData {
   readonly directory: string;

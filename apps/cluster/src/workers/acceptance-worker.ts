@@ -8,11 +8,11 @@ import { type AcceptanceOutcome, type CheckFailure, NOT_JSON, type StoredRecord 
 import type { Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import { LARGE_INPUT_LENGTH } from "../applications/parsed-inputs.ts";
-import { parsedRecordOf } from "../applications/parsed-objects.ts";
+import { LARGE_INPUT_LENGTH } from "../applications/parsing/parsed-inputs.ts";
+import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { AcceptanceReady, AcceptanceWorkerData } from "./acceptance-worker-entry.ts";
-import { type PostedTests, postedTest } from "./posted-tests.ts";
-import { SentVersions } from "./thread-versions.ts";
+import { type PostedTests, postedTest } from "./test-messages/posted-tests.ts";
+import { SentVersions } from "./test-messages/thread-versions.ts";
 
 export interface AcceptanceWorkerOptions {
   readonly application: LoadedApplication;

@@ -29,14 +29,14 @@ export type CollationName = "plain" | "time" | "zoned-time";
 export interface DistinctContract {
   readonly index: string;
   readonly limit: number;
-  /** Absent in older bundles, which return index keys (data/legacy-scan.ts). */
+  /** Absent in older bundles, which return index keys (data/indexes/legacy-scan.ts). */
   readonly exact?: true;
 }
 
 export interface QueryContract {
   readonly where: Readonly<Record<string, FilterValue>>;
   readonly order: readonly string[];
-  /** One for each `order` field. Absent in older bundles, which compare index keys (data/legacy-scan.ts). */
+  /** One for each `order` field. Absent in older bundles, which compare index keys (data/indexes/legacy-scan.ts). */
   readonly collations?: readonly CollationName[];
   readonly limit?: number | string;
   readonly offset?: number | string;
@@ -172,7 +172,7 @@ export interface ContractJson {
   /** By effect name; absent in a contract without effects. */
   readonly effects?: Readonly<Record<string, EffectContract>>;
   readonly genesis: readonly GenesisObject[];
-  /** Index pages split by the length of their entries too (`data/page-layout.ts`). Absent in older bundles. */
+  /** Index pages split by the length of their entries too (`data/indexes/page-layout.ts`). Absent in older bundles. */
   readonly compactIndexes?: boolean;
   /** By operation name; added by the bundler, which alone sees contract and acceptance tests together. */
   readonly strength?: Readonly<Record<string, OperationStrength>>;

@@ -5,7 +5,7 @@
  * whether that is safe.
  */
 
-import { changedIndexedField } from "../data/index-entries.ts";
+import { changedIndexedField } from "../data/indexes/index-entries.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import { objectContractOf } from "./contract-json.ts";

@@ -6,10 +6,10 @@
 import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../acceptance/record.ts";
-import { deriveIndexWrites, type IndexWrites } from "./index-writes.ts";
+import { deriveIndexWrites, type IndexWrites } from "./indexes/index-writes.ts";
+import { BY_COUNT, type PageLayout } from "./indexes/page-layout.ts";
 import { isIndexObject } from "./names.ts";
 import type { ReadObject } from "./object-reader.ts";
-import { BY_COUNT, type PageLayout } from "./page-layout.ts";
 import { factsOfTicket } from "./request-facts.ts";
 import { MAY, resolveScope, type Scope, type ScopedRequest } from "./scope.ts";
 

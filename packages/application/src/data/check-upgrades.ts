@@ -8,7 +8,7 @@ import type { ContractJson, JsonSchema, ObjectContract } from "../contract/contr
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
 import type { PathStep } from "../contract/template.ts";
 import { stepOf } from "../contract/upgrades.ts";
-import { changedIndexedField, fieldValue, indexedFields } from "./index-entries.ts";
+import { changedIndexedField, fieldValue, indexedFields } from "./indexes/index-entries.ts";
 import { fieldsOf, valuesAt } from "./paths.ts";
 import { planOf } from "./plan.ts";
 

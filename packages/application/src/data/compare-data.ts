@@ -3,7 +3,7 @@ import { canonicalJson } from "@redoubt/shared";
 import type { ContractJson, JsonSchema, ObjectContract, OperationContract } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
-import { indexedFields } from "./index-entries.ts";
+import { indexedFields } from "./indexes/index-entries.ts";
 
 export function compareIndexes(
   before: ObjectContract,

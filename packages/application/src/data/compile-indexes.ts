@@ -9,9 +9,9 @@ import type {
 import type { ObjectDefinition } from "../contract/define-contract.ts";
 import { alternativesOf, typesOf } from "../contract/http-contract.ts";
 import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema/schema-path.ts";
-import { hasSeveralSpellings } from "./collation.ts";
-import { orderPath } from "./index-entries.ts";
-import { deriveIndexWrites } from "./index-writes.ts";
+import { hasSeveralSpellings } from "./indexes/collation.ts";
+import { orderPath } from "./indexes/index-entries.ts";
+import { deriveIndexWrites } from "./indexes/index-writes.ts";
 import { isReserved } from "./names.ts";
 
 type Report = (field: string, message: string) => void;

@@ -7,9 +7,9 @@ import type { AccessTemplate, JsonSchema, ObjectContract } from "../contract/con
 import type { AccessDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
-import { collationOf } from "./collation.ts";
 import { objectField } from "./compile-indexes.ts";
-import { orderPath } from "./index-entries.ts";
+import { collationOf } from "./indexes/collation.ts";
+import { orderPath } from "./indexes/index-entries.ts";
 import { typeOfObject } from "./names.ts";
 import { parseExpression } from "./plan.ts";
 import { findIndex } from "./query.ts";

@@ -1,7 +1,7 @@
 /** A cursor names the last row of a page by its order values and key. It is URL-safe and grants nothing: the query's filters still apply. */
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { IndexContract } from "../contract/contract-json.ts";
-import { type Entry, fieldValue, isDescending, orderPath, scalarOf } from "./index-entries.ts";
+import { type Entry, fieldValue, isDescending, orderPath, scalarOf } from "./indexes/index-entries.ts";
 import type { ObjectReader } from "./object-reader.ts";
 
 const LENGTH_MAX = 16_384;

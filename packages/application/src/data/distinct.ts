@@ -1,10 +1,10 @@
 /** The different values of an index's first column. An entry holds only a digest of a long value, so a row is read for it. */
 import type { DistinctContract, ObjectContract } from "../contract/contract-json.ts";
 import { itemsOf } from "../contract/schema/schema-path.ts";
-import { keySpan, sortKey } from "./collation.ts";
 import { objectField } from "./compile-indexes.ts";
-import { compareScalars, fieldValue, groupValue, isHashed, orderValue, type Scalar } from "./index-entries.ts";
-import { asPage, ROOT } from "./index-tree.ts";
+import { keySpan, sortKey } from "./indexes/collation.ts";
+import { compareScalars, fieldValue, groupValue, isHashed, orderValue, type Scalar } from "./indexes/index-entries.ts";
+import { asPage, ROOT } from "./indexes/index-tree.ts";
 import { treeName } from "./names.ts";
 import type { ObjectReader } from "./object-reader.ts";
 

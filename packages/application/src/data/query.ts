@@ -2,11 +2,11 @@
 import { LIMITS } from "@redoubt/shared";
 import type { CollationName, IndexContract, ObjectContract } from "../contract/contract-json.ts";
 import { encodeCursor, restoredCursor, shortened } from "./cursor.ts";
-import { type Entry, groupValue, isDescending, type Scalar, scalarOf } from "./index-entries.ts";
-import { legacyRows, type Rows } from "./legacy-scan.ts";
+import { type Entry, groupValue, isDescending, type Scalar, scalarOf } from "./indexes/index-entries.ts";
+import { legacyRows, type Rows } from "./indexes/legacy-scan.ts";
+import { type Position, positionOf, type SortedRange, SortedScan } from "./indexes/sorted-scan.ts";
 import { countName, treeName } from "./names.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
-import { type Position, positionOf, type SortedRange, SortedScan } from "./sorted-scan.ts";
 
 export interface Paging {
   readonly limit: number;

@@ -9,9 +9,9 @@ import type { ContractJson, DeclaredMode, OperationContract } from "../contract/
 import { describe, type FieldProblem, type PathStep, type Template } from "../contract/template.ts";
 import { decodeCursor } from "./cursor.ts";
 import { runDistinct } from "./distinct.ts";
-import { type Scalar, scalarOf } from "./index-entries.ts";
-import { type DataFailure, failureOf } from "./index-writes.ts";
-import { scanDistinct } from "./legacy-scan.ts";
+import { type Scalar, scalarOf } from "./indexes/index-entries.ts";
+import { type DataFailure, failureOf } from "./indexes/index-writes.ts";
+import { scanDistinct } from "./indexes/legacy-scan.ts";
 import { escapeKey, treeName, uniqueName, userOf } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
 import { fieldsOf, namesFrom, valuesAt } from "./paths.ts";

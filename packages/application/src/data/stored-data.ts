@@ -6,7 +6,7 @@ import { canonicalJson, fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { FieldProblem } from "../contract/template.ts";
-import { type DataFailure, deriveIndexWrites, failureOf } from "./index-writes.ts";
+import { type DataFailure, deriveIndexWrites, failureOf } from "./indexes/index-writes.ts";
 import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
 import { LimitExceeded, type ReadObject } from "./object-reader.ts";
 import { ParsedObjects, type ParseObject } from "./parsed-objects.ts";

@@ -7,7 +7,7 @@ import type { AccessTemplate, ContractJson, JsonSchema, OperationContract } from
 import { operationOf } from "../contract/contract-json.ts";
 import { publicUrlFields } from "../contract/http-contract.ts";
 import { inputProblems } from "../contract/input-problems.ts";
-import { fieldValue } from "../data/index-entries.ts";
+import { fieldValue } from "../data/indexes/index-entries.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
 import { namesNoObject } from "./admission.ts";
 import type { ArbitraryOptions } from "./arbitraries.ts";

@@ -8,7 +8,7 @@ import { derivedReply } from "../../acceptance/derived.ts";
 import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import type { OperationContract } from "../../contract/contract-json.ts";
-import { deriveIndexWrites } from "../../data/index-writes.ts";
+import { deriveIndexWrites } from "../../data/indexes/index-writes.ts";
 import { isIndexObject } from "../../data/names.ts";
 import { factsOfTicket } from "../../data/request-facts.ts";
 import { resolveScope, type Scope } from "../../data/scope.ts";

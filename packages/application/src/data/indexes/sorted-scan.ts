@@ -4,7 +4,9 @@
  * does so in waves, so a cold scan takes one round trip for each wave.
  */
 import { LIMITS } from "@redoubt/shared";
-import type { CollationName, IndexContract } from "../contract/contract-json.ts";
+import type { CollationName, IndexContract } from "../../contract/contract-json.ts";
+import { treeName } from "../names.ts";
+import { LimitExceeded, type ObjectReader } from "../object-reader.ts";
 import { keySpan, sortKey } from "./collation.ts";
 import {
   type CompareEntries,
@@ -19,8 +21,6 @@ import {
   scalarOf,
 } from "./index-entries.ts";
 import { asPage, ROOT } from "./index-tree.ts";
-import { treeName } from "./names.ts";
-import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
 import { INNER_SIZE_MAX, LEAF_SIZE_MAX } from "./page-layout.ts";
 
 /** Sort keys of the order fields and then the object's key, or the first few of these. */

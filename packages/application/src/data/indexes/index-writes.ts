@@ -2,12 +2,12 @@
  * Index maintenance: the writes to pages, counts and unique values that follow from a change's own writes. The execution
  * server adds them to the change when it commits; each tester derives them again from its own versions and compares.
  */
-import { jsonEqual } from "../acceptance/json-values.ts";
-import { type ContractJson, type IndexContract, objectContractOf } from "../contract/contract-json.ts";
+import { jsonEqual } from "../../acceptance/json-values.ts";
+import { type ContractJson, type IndexContract, objectContractOf } from "../../contract/contract-json.ts";
+import { countName, keyOfObject, treeName, uniqueName } from "../names.ts";
+import { LimitExceeded, ObjectReader, type ReadObject } from "../object-reader.ts";
 import { type Entry, entriesOf, fieldValue, indexComparator, orderPath, scalarOf } from "./index-entries.ts";
 import { IndexTree, type PageStore } from "./index-tree.ts";
-import { countName, keyOfObject, treeName, uniqueName } from "./names.ts";
-import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
 import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
 
 /** Stored values; null: the object does not exist. */

@@ -1,6 +1,6 @@
 /** What an object contributes to an index, and how entries are ordered. */
-import type { IndexContract, ObjectContract } from "../contract/contract-json.ts";
-import { sha256 } from "./hashes.ts";
+import type { IndexContract, ObjectContract } from "../../contract/contract-json.ts";
+import { sha256 } from "../hashes.ts";
 
 export type Scalar = string | number | boolean | null;
 

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { compileContract } from "../contract/compile-contract.ts";
-import type { OperationContract } from "../contract/contract-json.ts";
-import { checkScope } from "./check-scope.ts";
-import { sha256 } from "./hashes.ts";
+import { compileContract } from "../../contract/compile-contract.ts";
+import type { OperationContract } from "../../contract/contract-json.ts";
+import { checkScope } from "../check-scope.ts";
+import { sha256 } from "../hashes.ts";
+import { factsOfTicket } from "../request-facts.ts";
+import { resolveScope } from "../scope.ts";
 import { deriveIndexWrites } from "./index-writes.ts";
 import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
-import { factsOfTicket } from "./request-facts.ts";
-import { resolveScope } from "./scope.ts";
 
 const compiled = compileContract({
   name: "rows",

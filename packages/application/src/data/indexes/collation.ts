@@ -2,8 +2,8 @@
  * How queries compare values. Index pages are sorted by the stored spelling of a value, cut to a prefix, which is only close
  * to the order of the values. A collation gives that order, and says how far the two can differ.
  */
-import type { CollationName, JsonSchema } from "../contract/contract-json.ts";
-import { alternativesOf } from "../contract/http-contract.ts";
+import type { CollationName, JsonSchema } from "../../contract/contract-json.ts";
+import { alternativesOf } from "../../contract/http-contract.ts";
 import { mayBeCut, type Scalar } from "./index-entries.ts";
 
 /** Follows every sort key that begins with what it is appended to. */

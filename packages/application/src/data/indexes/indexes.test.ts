@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { compileContract } from "../contract/compile-contract.ts";
-import type { OperationContract } from "../contract/contract-json.ts";
+import { compileContract } from "../../contract/compile-contract.ts";
+import type { OperationContract } from "../../contract/contract-json.ts";
+import { escapeKey } from "../names.ts";
+import { factsOfTicket } from "../request-facts.ts";
+import { resolveScope } from "../scope.ts";
 import { deriveIndexWrites } from "./index-writes.ts";
-import { escapeKey } from "./names.ts";
-import { factsOfTicket } from "./request-facts.ts";
-import { resolveScope } from "./scope.ts";
 
 const read = { title: "Read", output: z.null(), readOnly: true };
 const compiled = compileContract({

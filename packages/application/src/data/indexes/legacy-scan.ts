@@ -2,8 +2,9 @@
  * Queries of bundles whose contract names no collations. They compare index keys instead of values. A bundle's workers contain
  * the query code that it was built with, and the servers around them must read exactly the same objects, so this cannot change.
  */
-import type { IndexContract } from "../contract/contract-json.ts";
-import { encodeCursor } from "./cursor.ts";
+import type { IndexContract } from "../../contract/contract-json.ts";
+import { encodeCursor } from "../cursor.ts";
+import type { ObjectReader } from "../object-reader.ts";
 import {
   type CompareEntries,
   comparatorOf,
@@ -14,7 +15,6 @@ import {
   type Scalar,
 } from "./index-entries.ts";
 import { asPage, ROOT } from "./index-tree.ts";
-import type { ObjectReader } from "./object-reader.ts";
 import { INNER_SIZE_MAX, LEAF_SIZE_MAX } from "./page-layout.ts";
 
 /** The rows that match a query. Both methods return undefined when objects are missing. */
