@@ -15,6 +15,11 @@ const schema = z.object({
   REDOUBT_API_URL: z.string().optional(),
   REDOUBT_API_TOKEN_FILE: z.string().optional(),
   REDOUBT_CA_FILE: z.string().optional(),
+  /** Secrets for `subscription add` and `channel`, which are checked where they are used. */
+  REDOUBT_ALERT_ADDRESS: z.string().optional(),
+  REDOUBT_MAIL_PASSWORD: z.string().optional(),
+  REDOUBT_XMPP_PASSWORD: z.string().optional(),
+  REDOUBT_SMS_HEADER: z.string().optional(),
   /** Of the first administrator; checked here, used by the launcher, which has the same environment. */
   REDOUBT_ADMIN_EMAIL: z.email("REDOUBT_ADMIN_EMAIL must be an e-mail address").optional(),
   REDOUBT_ADMIN_PASSWORD: z.string().min(12, "REDOUBT_ADMIN_PASSWORD must have at least 12 characters").optional(),
@@ -40,6 +45,13 @@ export function readEnvironment(): CommandEnvironment {
     caFile: values.REDOUBT_CA_FILE,
   };
 }
+
+export type SecretVariable = Extract<
+  keyof z.infer<typeof schema>,
+  "REDOUBT_ALERT_ADDRESS" | "REDOUBT_MAIL_PASSWORD" | "REDOUBT_XMPP_PASSWORD" | "REDOUBT_SMS_HEADER"
+>;
+
+export const readSecretVariable = (name: SecretVariable): string | undefined => process.env[name];
 
 /** systemd names the device and inode of the journal's socket in JOURNAL_STREAM. */
 export function isOutputJournal(): boolean {

@@ -89,6 +89,17 @@ describe("invalid usage is reported with the valid alternatives", () => {
   test.each([
     [["state", "list", "account/", "--server", "execution-server-1"], "a prefix and --after list objects"],
     [["state", "list", "--before", "1.2.3"], "--before requires"],
+    [["subscription", "add", "slack", "https://127.0.0.1/services/T/B/X"], "pass it with --address-file"],
+    [["subscription", "add", "webhook", "https://ada:secret@127.0.0.1/"], "pass it with --address-file"],
+    [["subscription", "add", "email"], "specify an address"],
+    [["subscription", "add", "slack", "--address-file", "/dev/null"], "--address-file: the file is empty"],
+    [["subscription", "update", "1"], "specify an address, --address-file, --severity"],
+    [["channel", "email", "localhost", "--from", "a@b", "--password-file", "x"], "--password-file requires --user"],
+    [["channel", "xmpp", "a@localhost", "--password-file", "secret"], "--password-file: cannot be read (ENOENT)"],
+    [["channel", "sms", "https://ada:secret@127.0.0.1/", "--body-file", "x"], "pass it with --url-file"],
+    [["heartbeat", "set"], "exactly one of a URL and --url-file"],
+    [["silence", "add", "--reason", "test"], "exactly one of a subject and --all"],
+    [["silence", "add", "node-1", "--all", "--reason", "test"], "exactly one of a subject and --all"],
     [["degree", "plan", "execution-server"], "exactly one of --faults N and --count N"],
     [
       ["degree", "apply", "execution-server", "--faults", "1", "--count", "3"],

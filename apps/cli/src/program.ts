@@ -4,15 +4,18 @@ import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
 import { registerPeople } from "./commands/access/people.ts";
 import { registerTokens } from "./commands/access/tokens.ts";
+import { registerChannel } from "./commands/alerts/channel.ts";
+import { registerHeartbeat } from "./commands/alerts/heartbeat.ts";
+import { registerMaintenance } from "./commands/alerts/maintenance.ts";
+import { registerSilence } from "./commands/alerts/silence.ts";
+import { registerSubscription } from "./commands/alerts/subscription.ts";
 import { registerApp } from "./commands/application/app.ts";
 import { registerDev } from "./commands/application/dev.ts";
 import { registerEffects } from "./commands/application/effects.ts";
 import { registerNew } from "./commands/application/new.ts";
 import { registerBackup } from "./commands/cluster/backup.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
-import { registerHeartbeat } from "./commands/cluster/heartbeat.ts";
 import { registerJoin } from "./commands/cluster/join.ts";
-import { registerMaintenance } from "./commands/cluster/maintenance.ts";
 import { registerMasters } from "./commands/cluster/masters.ts";
 import { registerNode } from "./commands/cluster/node.ts";
 import { registerRejuvenate } from "./commands/cluster/rejuvenate.ts";
@@ -71,6 +74,9 @@ export function buildProgram(): Command {
     registerServer,
     registerIsolate,
     registerConvictions,
+    registerSubscription,
+    registerChannel,
+    registerSilence,
     registerMaintenance,
     registerHeartbeat,
     registerDetectors,

@@ -1,11 +1,12 @@
 /**
  * Alerts. An attack sends one message when it opens and one when it is decided. So does a server that is killed three times in a minute.
- * An escalation subscriber hears only of incidents that nobody acknowledges. Also checks console users.
+ * An escalation subscriber hears only of incidents that nobody acknowledges. Also checks the alert commands and console users.
  */
 import { strict as assert } from "node:assert";
 import { afterAll, beforeAll } from "vitest";
 import { attack, reworded } from "../../support/attack.mjs";
 import { openWebhookReceiver } from "../../support/webhook-receiver.mjs";
+import { checkAlertCommands } from "../checks/alert-commands-check.ts";
 import { checkPeople } from "../checks/people-check.mjs";
 import { killAndAwaitReplacement } from "../cluster.mjs";
 import { check, useCluster } from "../harness.mjs";
@@ -77,4 +78,5 @@ check("an unacknowledged incident escalates after a minute, and not before", [ki
   assert.equal(subjects().length, 2, subjects().join("\n"));
   for (const subject of subjects()) assert.match(subject, /Quarantined: import-statement from oscar/);
 });
+checkAlertCommands(place);
 checkPeople(place);

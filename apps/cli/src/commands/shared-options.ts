@@ -1,5 +1,5 @@
 /**
- * Flags and value parsers that the command folders share: access, application, cluster, records, security and tools.
+ * Flags and value parsers that the command folders share: access, alerts, application, cluster, records, security and tools.
  */
 import { type Command, InvalidArgumentError } from "commander";
 import { readEnvironment } from "../env.ts";

@@ -1,11 +1,9 @@
 /** Reads and checks what a remote command needs, before anything is sent. */
 import { X509Certificate } from "node:crypto";
-import { closeSync, openSync, readSync } from "node:fs";
-import { decodeTextFile } from "@redoubt/shared";
+import { readText } from "../arguments/input-files.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Connection } from "./options.ts";
 
-const FILE_BYTES_MAX = 2 ** 20;
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
 
 /** The origins of a comma-separated list of URLs. */
@@ -29,7 +27,7 @@ export function tokenOf({ token, tokenFile }: Connection): string | undefined {
   if (tokenFile === undefined) return token;
   if (/^rat_[\w-]{43}$/.test(tokenFile))
     throw new CommandFailure("--token-file: the name of a file expected, not the token itself", 2);
-  const text = readText("--token-file", tokenFile).trim();
+  const text = readText(`--token-file ${tokenFile}`, tokenFile).trim();
   if (/^rat_[\w-]{1,200}$/.test(text)) return text;
   throw new CommandFailure(`--token-file ${tokenFile}: only a token from redoubt token create expected in it`, 2);
 }
@@ -37,27 +35,11 @@ export function tokenOf({ token, tokenFile }: Connection): string | undefined {
 /** Undefined: trust the public authorities. */
 export function authorityOf({ caFile }: Connection): string | undefined {
   if (caFile === undefined) return undefined;
-  const text = readText("--ca-file", caFile);
+  const text = readText(`--ca-file ${caFile}`, caFile);
   try {
     new X509Certificate(text);
     return text;
   } catch {
     throw new CommandFailure(`--ca-file ${caFile}: a certificate in PEM form expected`, 2);
   }
-}
-
-/** The file may be a pipe, so its size is not known beforehand. */
-function readText(flag: string, file: string): string {
-  const bytes = Buffer.alloc(FILE_BYTES_MAX + 1);
-  let length = 0;
-  try {
-    const descriptor = openSync(file, "r");
-    for (let count = -1; count !== 0; length += count)
-      count = readSync(descriptor, bytes, length, bytes.length - length, null);
-    closeSync(descriptor);
-  } catch (error) {
-    throw new CommandFailure(`${flag} ${file}: cannot be read (${(error as NodeJS.ErrnoException).code})`, 2);
-  }
-  if (length > FILE_BYTES_MAX) throw new CommandFailure(`${flag} ${file}: at most 1 MiB expected`, 2);
-  return decodeTextFile(bytes.subarray(0, length));
 }

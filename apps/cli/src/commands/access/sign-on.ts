@@ -1,9 +1,8 @@
 /** `redoubt people sign-on`: configures single sign-on to the console. */
-import { readFileSync } from "node:fs";
-import { decodeTextFile, type Role, roles } from "@redoubt/shared";
+import { type Role, roles } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, administer } from "../../administration.ts";
-import { CommandFailure } from "../../failure.ts";
+import { readSecret } from "../../arguments/input-files.ts";
 import { note, print, printJson } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
@@ -43,7 +42,7 @@ export function registerSignOn(people: Command): void {
       .option("--unchecked", "save the settings without testing them against the provider", false),
   ).action(async (issuer: string, options: SetOptions) => {
     const { clientId, secretFile, claim, role, scope, trustAddresses, unchecked } = options;
-    const secret = secretFile === undefined ? undefined : secretIn(secretFile);
+    const secret = readSecret("--secret-file", secretFile)?.trim();
     const provider = {
       issuer,
       clientId,
@@ -91,15 +90,4 @@ function roleAt(text: string, before: Record<string, Role>): Record<string, Role
   if (role === undefined)
     throw new InvalidArgumentError(`expected value=role, where role is one of ${roles.join(", ")}`);
   return { ...before, [value]: role };
-}
-
-function secretIn(file: string): string {
-  try {
-    return decodeTextFile(readFileSync(file === "-" ? 0 : file)).trim();
-  } catch (error) {
-    throw new CommandFailure(
-      `--secret-file: ${file} cannot be read: ${error instanceof Error ? error.message : error}`,
-      2,
-    );
-  }
 }

@@ -1,11 +1,17 @@
 /** `redoubt heartbeat`: regular requests to an outside monitor, which raises the alarm when they stop. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
+import { urlFrom } from "../../arguments/input-files.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson } from "../../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 type Status = Awaited<ReturnType<Administration["monitoring"]["heartbeat"]["query"]>>;
+
+interface SetOptions extends CommonOptions {
+  readonly urlFile?: string;
+  readonly every?: number;
+}
 
 function show(status: Status, { json }: CommonOptions): void {
   if (json) printJson(status);
@@ -27,10 +33,12 @@ export function registerHeartbeat(program: Command): void {
   );
   withCommonOptions(
     heartbeat
-      .command("set <url>")
+      .command("set [url]")
       .description("save the URL and send the first heartbeat; exits with 1 if that fails")
+      .option("--url-file <file>", "file with the URL, which usually contains a token, or - for standard input")
       .option("--every <time>", "interval, from 5s to 1h (default: 1m)", duration),
-  ).action(async (address: string, options: CommonOptions & { readonly every?: number }) => {
+  ).action(async (url: string | undefined, options: SetOptions) => {
+    const address = urlFrom(url, options.urlFile);
     const interval = options.every === undefined ? {} : { intervalSeconds: options.every / 1_000 };
     const status = await administer(options.data, ({ monitoring }) =>
       monitoring.setHeartbeat.mutate({ address, ...interval }),
