@@ -77,7 +77,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     const server = "state-replica-3";
     await redoubtJson(operator.run, ["server", "stop", server]);
     await operator.open("Nodes");
-    await expect(operator.row("Nodes", "node-3")).toContainText(`${server} is down: stopped by order`);
+    await expect(operator.row("Nodes", "node-3")).toContainText(`${server} is down: stopped by `);
     await redoubtJson(operator.run, ["server", "start", server]);
   },
   async "acknowledge an incident"(operator) {

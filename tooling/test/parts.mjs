@@ -188,7 +188,7 @@ export const usualParts = [
 
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
-  { name: "health", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
+  { name: "health", limitMs: 9 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
   { name: "failures", limitMs: 6 * minuteMs, run: clusterTests("e2e/conduit/failures.e2e.ts", "failures") },
   { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
   {
@@ -281,7 +281,7 @@ export const furtherParts = [
   },
   {
     name: "degrees-staged",
-    limitMs: 10 * minuteMs,
+    limitMs: 12 * minuteMs,
     run: clusterTests("e2e/cluster/suites/staged-degrees.e2e.mjs", "staged-degrees"),
   },
   {

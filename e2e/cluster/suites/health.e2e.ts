@@ -194,18 +194,19 @@ test("a database that cannot restart and one that hangs show, and the alert leav
   signal("STOP");
   try {
     const series = ["manager", "master-2"].map((name) => `redoubt_database_up{database="${name}"} 0`);
-    const problem = /database master-2 is unavailable.*database manager is unavailable/s;
+    const problem = /database of state-master-2 is unavailable.*manager's database is slow or unavailable/s;
     await annotate(await expectShown(failedAt, { state: "degraded", problem, series, alert: "RedoubtDatabaseDown" }));
-    expect(subjects()).toContain("[critical] The database manager is unavailable");
+    expect(subjects()).toContain("[critical] The manager's database is slow or unavailable");
     expect(receiver.received.at(-1)?.isSigned).toBe(true);
   } finally {
     signal("CONT");
     renameSync(`${controlFile}.away`, controlFile);
   }
   await recovered();
-  await eventually("the all-clear", LIMIT_MS, async () =>
+  await eventually("the all-clear", RECOVERY_MS + LIMIT_MS, async () =>
     expect(subjects()).toContain("[resolved] The manager's database"),
   );
+  expect(subjects().match(/^\[(critical|resolved)\] .*database/gm)).toHaveLength(2);
 });
 
 test("with a mismatched key the regulator is not rejuvenated, and comes back after a crash", async () => {

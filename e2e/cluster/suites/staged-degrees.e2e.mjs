@@ -1,10 +1,14 @@
-/** Regulators go from 2 to 1 after a failover, under clients that never retry. Replicas and masters go from 3 to 7 and back. */
+/**
+ * A change gets stuck and continues. Regulators go from 2 to 1 after a failover, under clients that never retry. Replicas and masters go
+ * from 3 to 7 and back.
+ */
 import { strict as assert } from "node:assert";
 import { existsSync } from "node:fs";
 import { ask, poll, soon } from "../../torture/administration.mjs";
 import { check, useCluster } from "../harness.mjs";
 import { call, callUntilAnswered } from "../http.mjs";
 import { pause, redoubtJson } from "../place.mjs";
+import { clusterStatus, incidents } from "../scenes.mjs";
 
 /** @typedef {import("../place.mjs").Place} Place */
 /** @typedef {import("../http.mjs").Caller} Caller */
@@ -92,7 +96,28 @@ async function growAndShrink(place, caller, component, title) {
 /** A process that has exited keeps its number until its parent collects it, but not its executable. @param {number} pid */
 const isRunning = (pid) => existsSync(`/proc/${pid}/exe`);
 
+/** @param {Place} place */
+async function changeBesideStoppedServer(place) {
+  const stuck = async () => (await incidents(place)).find((/** @type {any} */ { title }) => title.includes("is stuck"));
+  // While a server is stopped the change cannot finish, however quickly the new one starts.
+  await redoubtJson(place, ["server", "stop", "execution-server-2"]);
+  const changed = change(place, "execution-server", 4);
+  const { title } = await soon("the incident", LIMIT_MS, stuck);
+  assert.equal(title, "Scaling execution servers from 3 to 4 is stuck on execution-server-2");
+  const [{ detail, isStuck }] = (await clusterStatus(place)).actions;
+  assert.match(detail, /^3 of 4 up; waiting for execution-server-2, which was stopped by \w/);
+  assert.equal(isStuck, true);
+  await redoubtJson(place, ["server", "start", "execution-server-2"]);
+  await changed;
+  await soon("the incident closes", LIMIT_MS, async () => (await stuck()).closedAt ?? undefined);
+  await change(place, "execution-server", 3);
+}
+
 const { place, caller } = useCluster();
+
+check("a change that waits for a stopped server names it, and has an incident until it continues", () =>
+  changeBesideStoppedServer(place),
+);
 
 check("no request fails when regulators shrink from 2 to 1 after a failover", () =>
   removePrimaryRegulator(place, caller),

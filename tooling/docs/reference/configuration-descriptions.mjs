@@ -89,7 +89,10 @@ export const USER_VARIABLES = {
     "the public authorities",
     "The certificate of the authority to trust for a remote cluster. `--ca-file` takes precedence.",
   ],
-  REDOUBT_ALERT_ADDRESS: ["none", "The address for `subscription add`. An argument and `--address-file` take precedence."],
+  REDOUBT_ALERT_ADDRESS: [
+    "none",
+    "The address for `subscription add`. An argument and `--address-file` take precedence.",
+  ],
   REDOUBT_MAIL_PASSWORD: ["the stored one", "The password for `channel email`. `--password-file` takes precedence."],
   REDOUBT_XMPP_PASSWORD: ["the stored one", "The password for `channel xmpp`. `--password-file` takes precedence."],
   REDOUBT_SMS_HEADER: ["the stored one", "The header for `channel sms`. `--header-file` takes precedence."],

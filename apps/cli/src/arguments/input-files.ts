@@ -32,7 +32,9 @@ export function readText(label: string, file: string | typeof STANDARD_INPUT): s
  */
 export function readSecret(flag: string, file: string | undefined, variable?: SecretVariable): string | undefined {
   const text =
-    file === undefined ? variable && readSecretVariable(variable) : readText(flag, file === "-" ? STANDARD_INPUT : file);
+    file === undefined
+      ? variable && readSecretVariable(variable)
+      : readText(flag, file === "-" ? STANDARD_INPUT : file);
   const secret = text?.replace(/[\r\n]+$/, "");
   if (secret === "") throw new CommandFailure(`${file === undefined ? variable : `${flag}: the file`} is empty`, 2);
   return secret;

@@ -47,6 +47,8 @@ import { podsOf } from "./kubernetes/pods-wiring.ts";
 import { LeaseHolders } from "./links/lease-holders.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
+import type { LongActions } from "./long-actions/long-actions.ts";
+import { longActionsOf } from "./long-actions-wiring.ts";
 import { CertificateIssuer, readMembershipKey } from "./membership/certificates.ts";
 import { HealthGate } from "./membership/health-gate.ts";
 import { parseServerHealth } from "./membership/health-schema.ts";
@@ -118,6 +120,7 @@ export class Manager {
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
   readonly monitoring: Monitoring;
+  readonly longActions: LongActions;
   readonly storedData: StoredData;
   readonly #memory: MemoryFile;
   readonly certificates: CertificateIssuer;
@@ -205,6 +208,7 @@ export class Manager {
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this, memory);
     this.effects = effectsOf(this);
+    this.longActions = longActionsOf(this);
     this.monitoring = new Monitoring(this, memory);
     this.storedData = new StoredData(this, memory);
     this.isolation = new Isolation({
@@ -304,6 +308,7 @@ export class Manager {
         this.failures.judged(view);
       },
       onNodeState: (node, from, cause) => {
+        if (node.state === "up") this.degrees.retryPlacement();
         if (this.pods?.isAwaited(node.name)) return;
         reportNodeState({ feed, incidents }, node, from, cause, silentMachineOf(this, node.name));
         if (!this.rejuvenation.isRenewing(node.name)) this.failures.nodeJudged(node);

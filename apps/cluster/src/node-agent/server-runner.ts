@@ -189,7 +189,7 @@ export class ServerRunner {
   ended(record: ProcessRecord, end: ProcessEnd): void {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
-    const cause = end.adopted ? "ended" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
+    const cause = end.adopted ? "cause unknown" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
     const isOrdered = this.#isShutDown || this.order.desired !== "running";
     const { incarnation } = this.#report;
     const lastExit = { incarnation, at: Date.now(), cause, ...(isOrdered && { isOrdered }) };

@@ -271,7 +271,14 @@ const breakerKey = ({ applicationVersion, operation, check }: BreakerFact): stri
 
 const HASH_SHOWN = 12;
 /** Ways in which an operation fails before there is anything to test. */
-const HANDLER_FAULTS: ReadonlySet<string> = new Set(["thrown", "oversize", "crash", "timeout", "cpu", "process-gone"]);
+const HANDLER_FAULTS: ReadonlyMap<string, string> = new Map([
+  ["thrown", "throws an error"],
+  ["oversize", "exceeds a size limit"],
+  ["crash", "crashes its worker"],
+  ["timeout", "times out"],
+  ["cpu", "exceeds its CPU limit"],
+  ["process-gone", "crashes its server"],
+]);
 
 /** The incident names the one step that resolves it, since its reader may have just been woken up. */
 function breakerTripped(fact: Extract<RegulatorFact, { kind: "breakerTripped" }>): FactOutcome {
@@ -292,7 +299,7 @@ function breakerTripped(fact: Extract<RegulatorFact, { kind: "breakerTripped" }>
     key: breakerKey(fact),
     kind: "acceptance-test-suspect",
     title: HANDLER_FAULTS.has(check)
-      ? `Fault of the application: ${operation} (${check})`
+      ? `Application fault: ${operation} ${HANDLER_FAULTS.get(check)}`
       : `Acceptance test suspect: ${check} of ${operation}`,
     severity: "critical",
     subject: operation,

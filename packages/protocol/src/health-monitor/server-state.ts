@@ -9,6 +9,8 @@ import { livenessAfter } from "./failure-detector.ts";
 export interface ServerEvidence {
   /** The node agent's newest report; undefined before the first. */
   readonly report: Pick<ServerReport, "state" | "lastExit"> | undefined;
+  /** The user or the action that had it stopped, if that is known. */
+  readonly stoppedBy?: string | undefined;
   /** True if this process was ordered to be discarded. */
   readonly discarded: boolean;
   /** The process's own newest report; undefined before its first. */
@@ -26,11 +28,11 @@ export interface ServerVerdict {
 /** A process that has not reported by then will not get ready by itself. */
 const START_LIMIT_MS = 60_000;
 
-export function judgeServer({ report, discarded, health, runningMs }: ServerEvidence): ServerVerdict {
+export function judgeServer({ report, stoppedBy, discarded, health, runningMs }: ServerEvidence): ServerVerdict {
   if (report === undefined) return { state: "unknown", cause: "its node agent has not reported yet" };
   if (report.state === "exited")
     return { state: "down", cause: `its process ended: ${report.lastExit?.cause ?? "cause unknown"}` };
-  if (report.state === "stopped") return { state: "down", cause: "stopped by order of the configuration manager" };
+  if (report.state === "stopped") return { state: "down", cause: `stopped by ${stoppedBy ?? "an administrator"}` };
   if (report.state === "isolated")
     return {
       state: "discarded",

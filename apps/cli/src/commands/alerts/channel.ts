@@ -103,7 +103,12 @@ async function setMail(host: string, options: MailOptions): Promise<void> {
   const { from, security, port = USUAL_PORTS[security], user = null, passwordFile, authorityFile } = options;
   if (user === null && passwordFile !== undefined) throw new CommandFailure("--password-file requires --user", 2);
   const server = {
-    ...{ host, port, security, from, user, certificateName: options.certificateName },
+    host,
+    port,
+    security,
+    from,
+    user,
+    certificateName: options.certificateName,
     password: user === null ? undefined : readSecret("--password-file", passwordFile, "REDOUBT_MAIL_PASSWORD"),
     authorityPem: authorityFile === undefined ? null : readText(`--authority-file ${authorityFile}`, authorityFile),
   };
@@ -128,7 +133,9 @@ async function setSms(argument: string | undefined, options: SmsOptions): Promis
   const { urlFile, method, bodyFile, headerFile, successText } = options;
   if (argument !== undefined) refuseCredentials(argument, "--url-file");
   const gateway = {
-    ...{ url: urlFrom(argument, urlFile), method, successText },
+    url: urlFrom(argument, urlFile),
+    method,
+    successText,
     body: readSecret("--body-file", bodyFile) ?? "",
     header: readSecret("--header-file", headerFile, "REDOUBT_SMS_HEADER"),
   };

@@ -41,7 +41,9 @@ async function add(subject: string | undefined, options: AddOptions): Promise<vo
   const { data, json, all, reason, for: forMs = HOUR_MS } = options;
   // A script's empty variable must not silence everything.
   if (all === (subject !== undefined)) throw new CommandFailure("specify exactly one of a subject and --all", 2);
-  const added = await administer(data, ({ silences }) => silences.add.mutate({ about: subject ?? null, reason, forMs }));
+  const added = await administer(data, ({ silences }) =>
+    silences.add.mutate({ about: subject ?? null, reason, forMs }),
+  );
   if (json) return printJson(added);
   print(`alerts about ${added.about ?? "everything"} are silenced until ${added.until} (ID ${added.silenceId})`);
 }

@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { whileFollowing } from "../../long-actions.ts";
 import { note, print, printJson, shortened } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 import { lineOf, packed, type Upload } from "./app-bundle.ts";
@@ -34,9 +35,11 @@ export function registerAppCandidate(app: Command): void {
 }
 
 /** Warns if the candidate could not be deployed as it is. */
-export async function loadCandidate({ applications }: Administration, upload: Upload, reason: string): Promise<void> {
+export async function loadCandidate(administration: Administration, upload: Upload, reason: string): Promise<void> {
+  const { applications } = administration;
   await applications.upload.mutate(upload);
-  const { problems } = await applications.loadCandidate.mutate({ hash: upload.hash, reason });
+  const loading = applications.loadCandidate.mutate({ hash: upload.hash, reason });
+  const { problems } = await whileFollowing(administration, ["deployment"], loading);
   if (problems.length > 0)
     note(`the candidate is loaded, but cannot be deployed as it is:\n${problems.map(lineOf).join("\n")}`);
 }

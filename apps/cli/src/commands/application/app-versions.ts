@@ -8,6 +8,7 @@ import type { Command } from "commander";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { whileFollowing } from "../../long-actions.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
 import { currentConnection } from "../../remote/options.ts";
 import { lineOf, pack, packed, type Problem } from "./app-bundle.ts";
@@ -97,7 +98,8 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
     const { hash, content } = await packed(folder);
     await administration.applications.upload.mutate({ hash, content });
     await printRollbackHint(administration, hash);
-    return administration.applications.deploy.mutate({ hash, trialRequests: options.trial, reason: options.reason });
+    const request = { hash, trialRequests: options.trial, reason: options.reason };
+    return whileFollowing(administration, ["deployment"], administration.applications.deploy.mutate(request));
   });
   if (options.json) printJson(deployed);
   else print(`version ${deployed.version} (${shortened(deployed.hash)}) is now active`);
@@ -143,13 +145,11 @@ async function versions(options: CommonOptions): Promise<void> {
 }
 
 async function rollback(options: RollbackOptions): Promise<void> {
-  const restored = await administer(options.data, async ({ applications }) => {
+  const restored = await administer(options.data, async (administration) => {
+    const { applications } = administration;
     const { to, reason } = options;
-    if (to === undefined) return applications.rollback.mutate({ reason });
-    return applications.rollback.mutate({
-      to: fullVersionHash(to, (await applications.status.query()).versions),
-      reason,
-    });
+    const target = to === undefined ? {} : { to: fullVersionHash(to, (await applications.status.query()).versions) };
+    return whileFollowing(administration, ["deployment"], applications.rollback.mutate({ ...target, reason }));
   });
   if (options.json) printJson(restored);
   else print(`version ${restored.version} (${shortened(restored.hash)}) is active again`);

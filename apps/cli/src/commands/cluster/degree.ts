@@ -48,6 +48,9 @@ export function registerDegree(program: Command): void {
         entry.decidedBy.name,
       ]),
     );
+    for (const { component: name, change } of degrees)
+      if (change?.state === "running" || change?.state === "failed")
+        print(`${name}: change ${change.changeId} to ${change.wanted}, ${change.state}: ${change.detail}`);
     for (const { component: name, recommended, faultsToleratedByDesign } of degrees)
       if (recommended && recommended.faults > faultsToleratedByDesign) note(`${name}: ${recommended.sentence}`);
   });

@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { whileFollowing } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
@@ -33,7 +34,7 @@ async function rejuvenate(servers: string[], { data, json, reason, list }: Rejuv
   const { renewed, round } = await administer(data, async (administration) => {
     const before = await startTimes(administration);
     const asked = await administration.servers.renew.mutate({ servers, reason });
-    await awaitAll(administration, asked, before);
+    await whileFollowing(administration, ["rejuvenation", "degree-change"], awaitAll(administration, asked, before));
     return { renewed: asked, round: await endOfRound(administration) };
   });
   const seconds = Math.round((performance.now() - startedAt) / 1000);

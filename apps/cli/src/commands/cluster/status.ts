@@ -6,6 +6,7 @@ import { isPlainJoinedHost } from "../../data-folder.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printAdvice, printJson, printTable, state } from "../../output.ts";
 import { currentConnection } from "../../remote/options.ts";
+import { describeAction } from "../../long-actions.ts";
 import { describePause } from "../security/signatures.ts";
 import { describeBackups } from "./backup.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
@@ -120,6 +121,7 @@ export function registerStatus(program: Command): void {
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
     print(describeBackups(status.backup));
+    for (const action of status.actions ?? []) print(describeAction(action));
     for (const pause of status.paused ?? []) print(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);

@@ -38,6 +38,8 @@ export interface AlertedIncident {
 export interface DelivererParts extends BaseParts<"log" | "database" | "feed"> {
   readonly senders: AlertSenders;
   readonly channels: DeadChannels;
+  /** Whether the subscriber got this message while the outbox was unavailable. */
+  readonly wasSentDirectly?: (delivery: ClaimedDelivery) => Promise<boolean>;
 }
 
 const SENDING_MAX = 64;
@@ -187,7 +189,9 @@ export class AlertDeliverer {
       await this.#complete(delivery, outcome);
       return;
     }
-    await this.#record(delivery, await this.#parts.senders.send(delivery));
+    if (await this.#parts.wasSentDirectly?.(delivery))
+      await this.#complete(delivery, { kind: "sent", reply: "sent directly, while the database was unavailable" });
+    else await this.#record(delivery, await this.#parts.senders.send(delivery));
   }
 
   /** Test messages and verification codes take this path too, so their results hold for real alerts. */

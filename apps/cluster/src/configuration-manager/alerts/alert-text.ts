@@ -12,7 +12,7 @@ const VERDICTS = {
   exonerated: "exonerated",
 } as const;
 
-/** One sentence per kind; kinds that are not listed are shown by name, with their fields. */
+/** One sentence per kind. */
 function headline(event: FeedEvent): string {
   switch (event.kind) {
     case "node.state":
@@ -22,7 +22,7 @@ function headline(event: FeedEvent): string {
     case "server.discarded":
       return `${event.server} is ${event.verdict === "convicted" ? convictionWords(event.severity) : VERDICTS[event.verdict]}: ${event.cause}`;
     case "server.misbehaved":
-      return `${event.server}: ${event.act}, refused ${event.count} times so far: ${event.cause}`;
+      return `${event.server}: ${event.act.replaceAll("-", " ")}, refused ${event.count} times so far: ${event.cause}`;
     case "server.replacement":
       return `${event.server}: ${event.cause}`;
     case "worker.attempt":
@@ -45,8 +45,28 @@ function headline(event: FeedEvent): string {
       return `Resolved after ${formatDuration(event.durationMs)}: ${event.title}`;
     case "degree.changed":
       return `${event.decidedBy} scaled ${event.component} from ${event.previous} to ${event.wanted}`;
-    default:
-      return event.kind;
+    case "degree.progress":
+      return `Scaling ${event.component} to ${event.wanted} (${event.state}): ${event.detail}`;
+    case "block.withheld":
+      return `${event.client ?? event.host} was not blocked: ${event.cause}`;
+    case "epoch.opened":
+      return `${event.holder} took over ${event.objectClusters} object clusters: ${event.cause}`;
+    case "request.rejected":
+      return `A request from ${event.host} was rejected with ${event.status}: ${event.cause}`;
+    case "signature.learned":
+      return `An attack signature was learned for ${event.operation}`;
+    case "signature.changed":
+      return `An attack signature for ${event.operation} was ${event.change}: ${event.cause}`;
+    case "application.changed":
+      return event.action === "trial-passed"
+        ? `Application version ${event.version} passed its trial`
+        : `${event.by} ${event.action === "deployed" ? "deployed" : "rolled back to"} application version ${event.version}`;
+    case "breaker.changed":
+      return `The circuit breaker of ${event.operation} is ${event.state}: ${event.cause}`;
+    case "alert.delivery":
+      return `An alert by ${event.channel} is ${event.state}: ${event.detail}`;
+    case "audit.appended":
+      return `Audit log: ${event.actor} ran ${event.action} on ${event.subject}`;
   }
 }
 

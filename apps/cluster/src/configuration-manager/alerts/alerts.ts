@@ -58,7 +58,12 @@ export class Alerts {
     );
     this.#channels = new DeadChannels(parts.database, parts.incidents);
     this.#resender = new AlertResender({ ...parts, sender: this.senders.alertmanager, channels: this.#channels });
-    this.#deliverer = new AlertDeliverer({ ...parts, senders: this.senders, channels: this.#channels });
+    this.#deliverer = new AlertDeliverer({
+      ...parts,
+      senders: this.senders,
+      channels: this.#channels,
+      wasSentDirectly: (delivery) => this.direct.hasSent(delivery),
+    });
     this.silences = new Silences(parts.database);
     this.maintenance = new Maintenance(parts.database, parts);
     this.direct = new DirectAlerts({

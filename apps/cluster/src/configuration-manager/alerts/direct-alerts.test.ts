@@ -1,5 +1,6 @@
 import type { IncidentFact } from "@redoubt/protocol";
 import { expect, test } from "vitest";
+import type { DatabaseState } from "../resources/databases.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import { type DirectAlertParts, DirectAlerts } from "./direct-alerts.ts";
 
@@ -23,24 +24,24 @@ async function setUp(subscriptions: readonly object[], isAccepted = () => true) 
     log: { warn: () => undefined },
   });
   await direct.refresh();
-  async function run(seconds: number, isDatabaseDown: boolean): Promise<void> {
+  async function run(seconds: number, database: DatabaseState): Promise<void> {
     for (const end = second + seconds; second < end; second++) {
-      direct.poll(isDatabaseDown, second * 1_000);
+      direct.poll(database, second * 1_000);
       await new Promise(setImmediate);
     }
   }
-  return { sent, run, report: (reported: IncidentFact) => direct.reported(reported, second * 1_000) };
+  return { direct, sent, run, report: (reported: IncidentFact) => direct.reported(reported, second * 1_000) };
 }
 
 test("critical incidents bypass the outbox only while the database is down, each once", async () => {
   const { sent, run, report } = await setUp([{ id: "a" }, { id: "events", events: ["host.blocked"] }]);
   report(fact("long ago"));
-  await run(40, false);
+  await run(40, "up");
   for (const each of [fact("silenced"), fact("minor", "warning"), fact("disk"), fact("database")]) report(each);
-  await run(5, true);
+  await run(5, "down");
   report(fact("service"));
-  await run(100, true);
-  await run(5, false);
+  await run(100, "down");
+  await run(5, "up");
   expect(sent).toEqual([
     "140 a [critical] disk failed",
     "155 a [critical] service failed",
@@ -48,11 +49,29 @@ test("critical incidents bypass the outbox only while the database is down, each
   ]);
 });
 
+test("a database that fails again and again is one alert, which the outbox does not repeat", async () => {
+  const { direct, sent, run, report } = await setUp([{ id: "a" }]);
+  const queued = (stage: string, title = "database-down:manager failed.") =>
+    direct.hasSent({ subscription: { id: "a" }, message: { incident: { stage, title } } } as never);
+  report(fact("database-down:manager"));
+  for (let round = 0; round < 3; round++) {
+    await run(20, "down");
+    await run(40, "recovering");
+  }
+  expect([await queued("opened"), await queued("opened", "disk failed."), await queued("over")]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  await run(5, "up");
+  expect(sent).toEqual(["100 a [critical] database-down:manager failed"]);
+});
+
 test("a refused message is retried, an escalation waits its time, and Alertmanager is reminded", async () => {
   let attempts = 0;
   const subscriptions = [{ id: "a" }, { id: "later", afterMinutes: 1 }, { id: "am", channel: "alertmanager" }];
   const { sent, run, report } = await setUp(subscriptions, () => ++attempts > 1);
   report(fact("disk"));
-  await run(70, true);
+  await run(70, "down");
   expect(sent.map((line) => line.split(" [")[0])).toEqual(["100 a", "100 am", "115 a", "160 later", "160 am"]);
 });

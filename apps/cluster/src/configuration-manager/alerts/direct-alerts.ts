@@ -1,11 +1,13 @@
 /**
  * Sends critical incidents straight from memory while the manager's database, and so the outbox, cannot be written. Subscriptions are
- * cached for this. Once the database is back, the incidents are recorded and alerted as usual.
+ * cached for this. Once the database is back, the incidents are recorded and alerted as usual, but nobody is alerted of the database
+ * itself twice.
  */
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, ClaimedDelivery } from "@redoubt/database";
 import { type IncidentFact, subjectLine } from "@redoubt/protocol";
 import type { Logger } from "pino";
+import type { DatabaseState } from "../resources/databases.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
 import type { AlertSenders } from "./alert-senders.ts";
@@ -18,6 +20,7 @@ const PAUSE_MS = 15_000;
 /** Alertmanager forgets an alert that is not repeated. */
 const ALERTMANAGER_REPEAT_MS = 60_000;
 const INCIDENTS_MAX = 50;
+const DATABASE_KEY = "database-down:manager";
 
 export interface DirectAlertParts {
   readonly database: Pick<ManagerDatabase, "store">;
@@ -31,7 +34,9 @@ interface Recipient {
   /** Keys of the incidents that it has received. */
   readonly received: Set<string>;
   lastAt: number;
-  isSending: boolean;
+  sending: Promise<void> | undefined;
+  /** The outbox has the incident now, and will report its end. */
+  isHandedOver: boolean;
 }
 
 export class DirectAlerts {
@@ -62,23 +67,43 @@ export class DirectAlerts {
   }
 
   /** To be called once a second. */
-  poll(isDatabaseDown: boolean, now: number): void {
-    if (isDatabaseDown) {
+  poll(database: DatabaseState, now: number): void {
+    if (database === "down") {
       this.#failure ??= { id: randomUUID(), since: now };
-      for (const subscription of this.#subscriptions) void this.#notify(subscription, this.#failure, now);
+      for (const subscription of this.#subscriptions) this.#notify(subscription, this.#failure, now);
       return;
     }
-    if (this.#failure !== undefined) this.#resolve(this.#failure.id, now);
-    for (const [key, { at }] of this.#incidents) if (now - at > RECENT_MS) this.#incidents.delete(key);
+    if (this.#failure !== undefined && database === "up") this.#resolve(this.#failure.id, now);
+    for (const [key, { at }] of this.#incidents)
+      if (key !== DATABASE_KEY && now - at > RECENT_MS) this.#incidents.delete(key);
     if (Math.abs(now - this.#refreshedAt) < REFRESH_MS) return;
     this.#refreshedAt = now;
     void this.refresh();
   }
 
-  async #notify(subscription: AlertSubscription, failure: { id: string; since: number }, now: number): Promise<void> {
-    const recipient = this.#recipients.get(subscription.id) ?? { received: new Set(), lastAt: 0, isSending: false };
+  /** True if this message of the outbox would repeat the direct alert about the database. Alertmanager needs both. */
+  async hasSent({ subscription, message }: Pick<ClaimedDelivery, "subscription" | "message">): Promise<boolean> {
+    const { incident } = message as unknown as AlertContent;
+    const recipient = this.#recipients.get(subscription.id);
+    const title = this.#incidents.get(DATABASE_KEY)?.fact.title;
+    if (!recipient || subscription.channel === "alertmanager") return false;
+    if (incident?.title !== `${title}.` || incident.stage === "over") return false;
+    await recipient.sending;
+    recipient.isHandedOver = true;
+    const isReceived = recipient.received.has(DATABASE_KEY);
+    recipient.received.add(DATABASE_KEY);
+    return isReceived;
+  }
+
+  #notify(subscription: AlertSubscription, failure: { id: string; since: number }, now: number): void {
+    const recipient = this.#recipients.get(subscription.id) ?? {
+      received: new Set(),
+      lastAt: 0,
+      sending: undefined,
+      isHandedOver: false,
+    };
     this.#recipients.set(subscription.id, recipient);
-    if (recipient.isSending || now - recipient.lastAt < PAUSE_MS) return;
+    if (recipient.sending || now - recipient.lastAt < PAUSE_MS) return;
     if (now - failure.since < subscription.afterMinutes * 60_000) return;
     const facts = [...this.#incidents.values()]
       .map(({ fact }) => fact)
@@ -92,19 +117,23 @@ export class DirectAlerts {
       "The manager cannot write to its database, so these incidents are not recorded yet. Run redoubt status --check.",
     ];
     recipient.lastAt = now;
-    recipient.isSending = true;
     const subject = subjectLine("critical", headline.title);
-    const isSent = await this.#send(subscription, subject, lines, { id: failure.id, isResolved: false }, now);
-    recipient.isSending = false;
-    if (isSent) for (const { key } of facts) recipient.received.add(key);
+    recipient.sending = this.#send(subscription, subject, lines, { id: failure.id, isResolved: false }, now).then(
+      (isSent) => {
+        recipient.sending = undefined;
+        if (isSent) for (const { key } of facts) recipient.received.add(key);
+      },
+    );
   }
 
   #resolve(id: string, now: number): void {
     const subject = subjectLine("resolved", "The manager's database accepts writes again");
     const lines = ["Regular alerts resume. Incidents from the meantime are reported again, with their current state."];
-    for (const subscription of this.#subscriptions)
-      if (this.#recipients.get(subscription.id)?.received.size)
+    for (const subscription of this.#subscriptions) {
+      const recipient = this.#recipients.get(subscription.id);
+      if (recipient?.received.size && !recipient.isHandedOver)
         void this.#send(subscription, subject, lines, { id, isResolved: true }, now);
+    }
     this.#recipients.clear();
     this.#failure = undefined;
   }

@@ -15,6 +15,7 @@ import { loadApplication, type LoadedApplication } from "../../applications/load
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -28,7 +29,7 @@ import {
   describeRollback,
   otherBundles,
 } from "./describe.ts";
-import { loadedBy, POLL_MS, untilLoaded } from "./loading.ts";
+import { deploymentOf, loadedBy, POLL_MS, untilLoaded } from "./loading.ts";
 import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, RollbackOffer } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
 
@@ -76,6 +77,8 @@ export class ApplicationVersions {
   #loadingCandidate: string | undefined;
   readonly #contracts = new Map<string, LoadedApplication["contract"]>();
   #isBusy = false;
+  /** The order number of the last version that this manager made active. */
+  #chosenOrder = 0;
   #status: ApplicationStatusMessage | undefined;
   /** The order number of the last version whose canary period was reported as passed. */
   #passedOrder = 0;
@@ -118,6 +121,12 @@ export class ApplicationVersions {
   get contracts(): LoadedApplication["contract"][] {
     const { deployed, candidate } = this;
     return [...deployed, ...(candidate === undefined ? [] : [candidate])].map((hash) => this.contractOf(hash));
+  }
+
+  get actions(): RunningAction[] {
+    const loading = this.#loading ?? this.#loadingCandidate;
+    if (loading !== undefined) return [deploymentOf(this.#parts, loading, false)];
+    return (this.#status?.order ?? 0) < this.#chosenOrder ? [deploymentOf(this.#parts, this.current, true)] : [];
   }
 
   contractOf(hash: string): LoadedApplication["contract"] {
@@ -300,6 +309,7 @@ export class ApplicationVersions {
       await this.#parts.database.answering((store) => store.settings.set(SETTING, state, actor.name, new Date()));
       const previous = this.#state.choice.current;
       this.#state = state;
+      this.#chosenOrder = order;
       this.#loading = undefined;
       this.#publish();
       await this.#isAdmitting(hash, order);

@@ -2,8 +2,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerName } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
+import { working } from "../membership/waits.ts";
 
 export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
@@ -38,20 +40,35 @@ export function loadedBy(
   return { loaded, missing };
 }
 
+/** The running servers that lack the version, and the nodes that do not know of it. */
+export function notLoadedOn(parts: LoadingParts, hash: string): string[] {
+  const { registry, membership } = parts;
+  const behind = registry.nodes.filter(
+    ({ state, membershipVersion }) =>
+      (state === "up" || state === "suspect") && membershipVersion !== membership.version,
+  );
+  return [...loadedBy(parts, hash).missing, ...behind.map(({ name }) => name)];
+}
+
 /** Resolves once every running server has the version, and every node knows of it. */
 export async function untilLoaded(parts: LoadingParts, hash: string): Promise<void> {
-  const { registry, membership } = parts;
-  const behind = () =>
-    registry.nodes.filter(
-      ({ state, membershipVersion }) =>
-        (state === "up" || state === "suspect") && membershipVersion !== membership.version,
-    );
   const limit = performance.now() + LOAD_LIMIT_MS;
-  while (loadedBy(parts, hash).missing.length > 0 || behind().length > 0) {
+  while (notLoadedOn(parts, hash).length > 0) {
     if (performance.now() > limit) {
-      const names = [...loadedBy(parts, hash).missing, ...behind().map(({ name }) => name)].join(", ");
+      const names = notLoadedOn(parts, hash).join(", ");
       throw new AdministrationError("unavailable", `Nothing was changed: the version could not be loaded on ${names}.`);
     }
     await pause(POLL_MS);
   }
+}
+
+/** @param isLoaded the version is recorded as the active one, and only the regulator has yet to confirm it */
+export function deploymentOf(parts: LoadingParts, hash: string, isLoaded: boolean): RunningAction {
+  const missing = notLoadedOn(parts, hash);
+  const loading = missing.length > 0 ? `waiting for ${missing.join(", ")} to load it` : "waiting for the database";
+  return {
+    kind: "deployment",
+    title: `The deployment of version ${hash.slice(0, 12)}`,
+    wait: isLoaded ? { state: "blocked", detail: "waiting for the traffic regulator to use it" } : working(loading),
+  };
 }

@@ -5,6 +5,8 @@ import type { RegulatorFact, ServerName } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { HealthFinding } from "../health/types.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
+import { blockedBy, queued, type Wait, working } from "../membership/waits.ts";
 import { type ConvictionBook, type ConvictionRecord, isOpen } from "../storage/conviction-records.ts";
 import { Announcer, progressOf, titleOf } from "./announcer.ts";
 import { DAY_MS, policyObstacle, safetyObstacle } from "./obstacles.ts";
@@ -61,12 +63,29 @@ export class Convictions {
   }
 
   list(): ConvictionList {
-    return { automatic: this.#isAutomatic ?? true, convictions: this.#records.map(shown).reverse() };
+    const convictions = this.#records.map((record) => ({ ...shown(record), detail: this.#waitOf(record).detail }));
+    return { automatic: this.#isAutomatic ?? true, convictions: convictions.reverse() };
+  }
+
+  get actions(): RunningAction[] {
+    return this.#records.filter(isOpen).map((record) => {
+      const { server } = record;
+      return { kind: "replacement", name: server, title: `The replacement of ${server}`, wait: this.#waitOf(record) };
+    });
+  }
+
+  /** The conviction's own incident reports why a replacement has not started. */
+  #waitOf({ server, state, detail }: ConvictionRecord): Wait {
+    if (state !== "isolating" && state !== "rejoining") return queued(detail);
+    return blockedBy(this.#parts, [server]) ?? working(detail);
   }
 
   get findings(): HealthFinding[] {
     const open = this.#records.filter(isOpen);
-    return open.map((record) => ({ level: "degraded", title: titleOf(record), detail: progressOf(record) }));
+    return open.map((record) => {
+      const detail = progressOf({ ...record, detail: this.#waitOf(record).detail });
+      return { level: "degraded", title: titleOf(record), detail };
+    });
   }
 
   /** Stores an accusation before its event is acknowledged. Repeated and outdated ones have no effect. */

@@ -138,7 +138,7 @@ test("missing slots are reported once as a need for additional nodes", async () 
   await advice.automate({ component, faultsMax: 3 }, admin);
   await advice.evaluate();
   await advice.evaluate();
-  expect(done).toEqual(["nodes-needed:state-replica: Additional nodes needed: 2 slots are missing for state-replica"]);
+  expect(done).toEqual(["nodes-needed:state-replica: Additional nodes needed: no room for 2 state replicas"]);
 });
 
 test("a limit above the maximum is refused, naming the maximum", async () => {

@@ -178,7 +178,7 @@ export class DegreeAdvice {
     if (this.#isShort.get(component) === missing > 0) return;
     this.#isShort.set(component, missing > 0);
     const needed = missing > 0 ? { component, missing } : undefined;
-    reportMissingSlots(incidents, `nodes-needed:${component}`, needed, advice?.sentence);
+    reportMissingSlots(incidents, `nodes-needed:${component}`, needed, { because: advice?.sentence });
   }
 
   async #raise({ component, wanted }: DegreeDetail, faults: number, because: string): Promise<void> {

@@ -24,10 +24,11 @@ import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Pods } from "../kubernetes/pods.ts";
 import type { BaseParts } from "../links/base-parts.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
-import { reportMissingSlots } from "./missing-slots.ts";
+import { Shortage } from "./shortage.ts";
 import { decisionOf } from "./policies.ts";
 import { SurgeServers } from "./surge-servers.ts";
 import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./types.ts";
@@ -50,10 +51,12 @@ export class Degrees {
   readonly #running = new Map<FeedComponent, DegreeRun>();
   /** The size that a group keeps for now: until the servers that leave are out, or until a stage of its growth is complete. */
   readonly #held = new Map<string, number>();
+  readonly #shortage: Shortage;
   readonly surge = new SurgeServers(this);
 
   constructor(parts: DegreesParts) {
     this.#parts = parts;
+    this.#shortage = new Shortage(parts);
   }
 
   /** Loads the desired degrees, seeding them from the cluster file at the first start, and resumes running changes. */
@@ -96,14 +99,23 @@ export class Degrees {
     this.#want(this.#parts.cluster.degrees);
   }
 
+  /** To be called when a node is up again. */
+  retryPlacement(): void {
+    if (this.#shortage.counts) this.#want(this.#shortage.counts);
+  }
+
+  get actions(): RunningAction[] {
+    return [...this.#running.values()].flatMap(({ action }) => action ?? []);
+  }
+
   #want(counts: Readonly<Record<string, number>>): void {
-    const { membership, incidents } = this.#parts;
+    const { membership } = this.#parts;
     const wanted = this.#isCollocated ? { ...counts, "acceptance-test-server": 0 } : counts;
-    if (
-      membership.isPlaced &&
-      SERVER_COMPONENTS.every((name) => (membership.wanted[name] ?? 0) === (wanted[name] ?? 0))
-    )
+    const isSame = SERVER_COMPONENTS.every((name) => (membership.wanted[name] ?? 0) === (wanted[name] ?? 0));
+    if (membership.isPlaced && isSame) {
+      if (this.#shortage.counts) this.#shortage.update(counts, undefined);
       return;
+    }
     this.#parts.pods?.expect(wanted);
     // A first host may start before the hosts for its servers have joined. Until then, only its manager runs.
     const { host } = this.#parts.cluster;
@@ -111,8 +123,7 @@ export class Degrees {
     const isWaiting = isBeginning && membership.nodes.length < (host.expectedNodes ?? 0);
     const placed = isWaiting ? undefined : membership.want(wanted);
     if (isBeginning && !placed?.ok && !membership.isPlaced) membership.want({ "configuration-manager": 1 });
-    if (placed === undefined) return;
-    reportMissingSlots(incidents, "nodes-needed", placed.ok ? undefined : placed.error);
+    if (placed) this.#shortage.update(counts, placed.ok ? undefined : placed.error);
   }
 
   get #isCollocated(): boolean {
@@ -337,11 +348,10 @@ export class Degrees {
     const component = row.component as ServerComponent;
     this.#running.get(component)?.close();
     this.#hold(row);
-    const { database, feed, admission, membership } = this.#parts;
+    const { membership } = this.#parts;
     const run = new DegreeRun(row, {
-      database,
-      feed,
-      admission,
+      ...this.#parts,
+      shortage: () => this.#shortage.sentence,
       live: () => this.liveOf(component),
       leaving: () => {
         const leaving = byNumber(membership.of(component)).slice(row.toCount);

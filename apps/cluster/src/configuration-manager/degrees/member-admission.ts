@@ -74,7 +74,7 @@ export class MemberAdmission {
     const next = running.find((server) => server !== primary) ?? (hasSuccessor ? running[0] : undefined);
     if (next !== undefined && !this.#stopped.has(next)) {
       this.#stopped.add(next);
-      membership.end(next, "stopped");
+      membership.end(next, "stopped", "a degree change");
     }
     return `${primary} hands over to a backup`;
   }

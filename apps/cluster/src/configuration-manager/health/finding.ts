@@ -5,6 +5,10 @@ export interface Finding extends HealthFinding {
   /** Kind and subject identify the finding and its incident. */
   readonly kind: string;
   readonly subject: string;
+  /** Identifies it in place of the subject, which may change. */
+  readonly name?: string;
+  /** Maintenance of this node may suppress its alert. */
+  readonly node?: string | undefined;
   /** The severity of its incident; null if it opens none. */
   readonly severity: "warning" | "critical" | null;
 }

@@ -1,5 +1,5 @@
 /** Turns state changes of nodes and servers into events, and opens and closes their incidents. */
-import { SERVER_REMOVED, STOPPED_BY_ORDER } from "@redoubt/protocol";
+import { isDeliberateStop, SERVER_REMOVED } from "@redoubt/protocol";
 import type { NodeState, ServerCondition, ServerName, ServerState } from "@redoubt/shared";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
@@ -23,7 +23,7 @@ export function reportServerState(
   // A violation by the next process of that name is a new incident.
   if (to === "down") void incidents.closeAbout(LINK_VIOLATION, server, "the process has exited");
   const key = `server-down:${server}`;
-  if (isFailure && (from === "up" || from === "suspect") && cause !== STOPPED_BY_ORDER)
+  if (isFailure && (from === "up" || from === "suspect") && !isDeliberateStop(cause))
     void incidents.report({
       key,
       kind: "server-down",
@@ -35,6 +35,7 @@ export function reportServerState(
     });
   if (to !== "up") return;
   void incidents.close(key, `${server} is up again`);
+  // Earlier releases opened this incident.
   void incidents.close(`rejuvenation ${server}`, `${server} is up again`);
 }
 
@@ -110,6 +111,7 @@ export function reportViolations(
       title: `${peer} violated the protocol on its link to ${reporter}`,
       severity: "warning",
       subject: peer,
+      detail: sentence(reason),
       text: sentence(reason),
       evidence: { reporter, peer, reason },
     });

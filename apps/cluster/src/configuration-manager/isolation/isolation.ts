@@ -125,6 +125,7 @@ export class Isolation {
       title: `The forensic archive of ${server} is incomplete`,
       severity: "warning",
       subject: server,
+      detail: missing.join("; "),
       text: missing.join("; "),
       evidence: { server, archiveId: known.archiveId },
     });

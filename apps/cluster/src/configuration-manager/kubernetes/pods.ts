@@ -147,6 +147,7 @@ export class Pods {
         title: "Kubernetes does not provide the pods that are needed",
         severity: "warning",
         subject: "kubernetes",
+        detail: problem.slice(0, 2_000),
         text: problem.slice(0, 2_000),
         evidence: {},
       });

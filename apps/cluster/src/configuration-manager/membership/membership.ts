@@ -145,11 +145,13 @@ export class Membership {
   }
 
   /** Stops a server and keeps it stopped, or restarts it (undefined). It keeps its slot. False if it is unknown. */
-  end(server: ServerName, ended: "stopped" | "killed" | undefined): boolean {
+  end(server: ServerName, ended: "stopped" | "killed" | undefined, by?: string): boolean {
     const placed = this.#memory.value.placement.find((candidate) => candidate.server === server);
     if (!placed) return false;
     if (ended === undefined) delete placed.ended;
     else placed.ended = ended;
+    if (ended === undefined || by === undefined) delete placed.endedBy;
+    else placed.endedBy = by;
     this.#issue();
     return true;
   }

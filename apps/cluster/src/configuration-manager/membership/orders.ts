@@ -18,6 +18,7 @@ export interface PlacedServer {
   /** Every later process runs the entry too, not only the next one. */
   readonly entryLasts?: boolean | undefined;
   readonly ended?: "stopped" | "killed" | undefined;
+  readonly endedBy?: string | undefined;
   readonly rebuild?: string | undefined;
 }
 

@@ -302,6 +302,7 @@ export class Registry {
     const isOfProcess = health !== undefined && health.incarnation === running?.incarnation;
     const verdict = judgeServer({
       report: running,
+      stoppedBy: this.#memory.value.placement.find(({ server }) => server === view.server)?.endedBy,
       discarded: this.#memory.value.discarded.includes(`${view.server} ${running?.incarnation}`),
       health: isOfProcess
         ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: REPORT_PERIOD_MS }

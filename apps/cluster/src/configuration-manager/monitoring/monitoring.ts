@@ -10,6 +10,7 @@ import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
+import type { LongActions } from "../long-actions/long-actions.ts";
 import { domainFindings, strandedFindings } from "../placement/layout.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
@@ -26,6 +27,7 @@ interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
+  readonly longActions: Pick<LongActions, "poll" | "findings">;
 }
 
 export class Monitoring {
@@ -119,19 +121,20 @@ export class Monitoring {
   }
 
   #sample(): void {
-    const { server, registry, incidents, alerts } = this.#parts;
+    const { server, registry, incidents, alerts, longActions } = this.#parts;
     if (existsSync(server.layout.ending)) return;
     const nowMs = performance.now();
     this.#resources.poll(nowMs);
-    this.#findingIncidents.update(this.#resources.findings, nowMs);
+    longActions.poll(nowMs);
+    const { findings, databases } = this.#resources;
+    this.#findingIncidents.update([...findings, ...databases.recovering, ...longActions.findings], nowMs);
     if (!this.#isOpen) return;
     this.service.sample(nowMs);
     if (nowMs >= this.#lostEventsDueMs && alerts.awaited !== undefined) {
       this.#lostEventsDueMs = Number.POSITIVE_INFINITY;
       repeatLostEvents(this.#parts, alerts.awaited);
     }
-    const database = this.#resources.databases.status.find(({ name }) => name === "manager");
-    alerts.direct.poll(typeof database?.problem === "string", Date.now());
+    alerts.direct.poll(databases.stateOf("manager"), Date.now());
     for (const name of this.#servers) if (registry.server(name) === undefined) closeIncidentsOfRemoved(incidents, name);
     this.#servers = registry.servers.map(({ server }) => server);
   }

@@ -13,6 +13,7 @@ import type { Degrees } from "../degrees/degrees.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { LeaseHolders } from "../links/lease-holders.ts";
+import type { LongActions } from "../long-actions/long-actions.ts";
 import { type NodeView, type ServerView, writeFaultOf } from "../membership/registry.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
@@ -38,6 +39,7 @@ interface ClusterViewParts
   readonly traffic: TrafficView;
   readonly signatures: Signatures;
   readonly monitoring: { readonly health: ClusterHealth };
+  readonly longActions: Pick<LongActions, "list">;
   readonly convictions: Pick<Convictions, "list">;
 }
 
@@ -54,6 +56,7 @@ export class ClusterView {
     const { cluster, registry, degrees, traffic } = this.#parts;
     const backup = this.#backups.summary();
     const convictions = this.#parts.convictions.list().convictions.filter(({ endedAt }) => endedAt === null);
+    const actions = this.#parts.longActions.list();
     const paused = this.#parts.signatures.pauses;
     return {
       asOf: new Date().toISOString(),
@@ -67,6 +70,7 @@ export class ClusterView {
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
       ...((backup.lastGoodAt ?? backup.nextAt ?? backup.failure) !== null && { backup }),
       ...(convictions.length > 0 && { convictions }),
+      ...(actions.length > 0 && { actions }),
       ...(paused.length > 0 && { paused }),
     };
   }

@@ -4,6 +4,7 @@ import type { Confinement, FeedComponent, NodeState, Separation, ServerState } f
 import type { BackupSummary } from "../backups/types.ts";
 import type { Conviction } from "../convictions/types.ts";
 import type { DegreeStatus } from "../degrees/types.ts";
+import type { LongAction } from "../long-actions/types.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import type { Pause } from "../signatures/types.ts";
 
@@ -60,6 +61,8 @@ export interface ClusterStatus {
   backup?: BackupSummary;
   /** Servers that were caught lying and are not yet replaced; absent if there are none. */
   convictions?: Conviction[];
+  /** Degree changes, moves and other long actions; absent if none is in progress. */
+  actions?: LongAction[];
   /** Absent while neither learning nor automatic blocking is paused. */
   paused?: Pause[];
 }

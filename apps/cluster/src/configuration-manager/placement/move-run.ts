@@ -11,6 +11,7 @@ import type { Registry } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
+import { blockedBy, type Wait, working } from "../membership/waits.ts";
 import type { Joining } from "../nodes/joining.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -43,6 +44,8 @@ export class MoveRun {
   readonly job: StoredMoveJob;
   readonly #parts: MoveRunParts;
   readonly #memory: Pick<MemoryFile, "value" | "write">;
+  /** Set during each step by whatever holds the job up. */
+  #holdUp: Pick<Wait, "state" | "subject"> | undefined;
   #progressAtMs: number | undefined;
   #activeAtMs = 0;
   #safeAtMs: number | undefined;
@@ -51,6 +54,10 @@ export class MoveRun {
     this.#parts = parts;
     this.#memory = memory;
     this.job = job;
+  }
+
+  get wait(): Wait {
+    return { ...working(this.job.detail), ...this.#holdUp };
   }
 
   async step(groups: PlacementAnswer | undefined, nowMs: number): Promise<void> {
@@ -65,6 +72,7 @@ export class MoveRun {
     for (const move of this.#open)
       if (move.state === "starting" && seen.ready.includes(move.server)) this.#arrive(move, nowMs);
     if (this.#open.length === 0) return this.#complete();
+    this.#holdUp = undefined;
     job.detail = (await this.#revokeIfLost(seen)) ?? this.#advance(seen);
     this.#watchTime(nowMs);
   }
@@ -125,17 +133,24 @@ export class MoveRun {
     return waits.length > 0 || !next ? waits.join(" ") : this.#begin(next, seen);
   }
 
+  #block(subject: string | undefined, detail: string): string {
+    this.#holdUp ??= { state: "blocked", subject };
+    return detail;
+  }
+
   #obstacleTo(move: StoredMove, { ready }: Observed): string | undefined {
     const { registry, membership } = this.#parts;
-    if (registry.node(move.to)?.state !== "up") return `${move.to}, which is to run ${move.server}, is not up.`;
+    if (registry.node(move.to)?.state !== "up")
+      return this.#block(move.to, `${move.to}, which is to run ${move.server}, is not up.`);
     const obstacle = moveObstacle(move, { placement: membership.placement, ready, mayLoseLogs: this.job.force });
-    return obstacle && `${obstacle.sentence} ${obstacle.remedy}`;
+    return obstacle && this.#block(undefined, `${obstacle.sentence} ${obstacle.remedy}`);
   }
 
   #begin(move: StoredMove, seen: Observed): string {
     const { registry, membership, regulator, rejuvenation } = this.#parts;
     if (rejuvenation.isReplacing) return "A server is being rejuvenated.";
-    if (registry.node(move.from)?.state !== "up") return `${move.from}, which runs ${move.server}, is not up.`;
+    if (registry.node(move.from)?.state !== "up")
+      return this.#block(move.from, `${move.from}, which runs ${move.server}, is not up.`);
     const obstacle = this.#obstacleTo(move, seen);
     if (obstacle !== undefined) return obstacle;
     move.state = "stopping";
@@ -155,10 +170,13 @@ export class MoveRun {
       if (seen.nowMs - this.#safeAtMs > UNSAFE_MS) this.#rollBack(move);
       return obstacle;
     }
-    if (membership.find(move.server)?.ended === undefined) membership.end(move.server, "stopped");
+    if (membership.find(move.server)?.ended === undefined)
+      membership.end(move.server, "stopped", `the move to ${move.to}`);
     const hasOrder = (registry.node(move.from)?.membershipVersion ?? 0) >= membership.version;
     const hasExited = hasOrder && registry.server(move.server)?.report?.pid === null;
-    return hasExited ? this.#relocate(move, seen) : `${move.server} is stopping on ${move.from}.`;
+    if (hasExited) return this.#relocate(move, seen);
+    if (registry.node(move.from)?.state !== "down") return `${move.server} is stopping on ${move.from}.`;
+    return this.#block(move.from, `${move.from}, which is to stop ${move.server}, is down.`);
   }
 
   #rollBack(move: StoredMove): void {
@@ -205,11 +223,15 @@ export class MoveRun {
   #describeStart(move: StoredMove): string {
     const { registry } = this.#parts;
     const { server, component, to } = move;
-    if ((registry.node(to)?.state ?? "down") === "down") return `${to}, which is to run ${server}, is down.`;
+    if ((registry.node(to)?.state ?? "down") === "down")
+      return this.#block(to, `${to}, which is to run ${server}, is down.`);
     const report = registry.server(server)?.report;
-    if (report?.state === "exited") return `${server} exited on ${to}: ${report.lastExit?.cause}. See its log.`;
+    if (report?.state === "exited")
+      return this.#block(server, `${server} exited on ${to}: ${report.lastExit?.cause}. See its log.`);
+    const blocked = blockedBy(this.#parts, [server]);
+    if (blocked) return this.#block(server, `The move is ${blocked.detail}.`);
     if (keepsState(component) && report?.state === "running" && report.rebuilt !== this.job.id)
-      return `The old journal of ${server} on ${to} could not be emptied. See the log of ${to}.`;
+      return this.#block(to, `The old journal of ${server} on ${to} could not be emptied. See the log of ${to}.`);
     return this.#isCopying(move) ? `${server} is copying its data to ${to}.` : `${server} is starting on ${to}.`;
   }
 

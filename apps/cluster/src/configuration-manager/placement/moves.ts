@@ -17,6 +17,7 @@ import { audited } from "../audit/audit.ts";
 import { policies } from "../degrees/policies.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { PlacementAnswer, StateLink } from "../links/state-link.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { Membership } from "../membership/membership.ts";
 import { refuseInKubernetes } from "../nodes/kubernetes-refusal.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
@@ -106,6 +107,12 @@ export class Moves {
   /** The running job, or else the last one. */
   get job(): MoveJob | null {
     return this.#run ? show(this.#run.job) : null;
+  }
+
+  get actions(): RunningAction[] {
+    if (!this.#run || !this.isRunning) return [];
+    const { job, wait } = this.#run;
+    return [{ kind: "moves", title: job.node === null ? "Moving servers" : `The removal of ${job.node}`, wait }];
   }
 
   /** The server is on its new node, but is not ready yet. */

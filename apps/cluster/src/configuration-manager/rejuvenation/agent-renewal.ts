@@ -5,6 +5,7 @@
  */
 import type { ProcessOrderMessage } from "@redoubt/shared";
 import type { NodeView, Registry } from "../membership/registry.ts";
+import { type Wait, working } from "../membership/waits.ts";
 
 /** After this timeout the next agent is restarted. An agent that stays down raises the usual alert. */
 const BACK_LIMIT_MS = 60_000;
@@ -45,6 +46,15 @@ export class AgentRenewal {
 
   isInProgress(node: string): boolean {
     return this.#renewal?.node === node;
+  }
+
+  /** Undefined unless an agent is being replaced, or one is due while a node is down. */
+  get wait(): Wait | undefined {
+    if (this.#renewal) return working(`waiting for the new agent of ${this.#renewal.node}`);
+    const down = this.#parts.registry.nodes.filter(({ state }) => state === "down").map(({ name }) => name);
+    if (down.length === 0 || this.due.length === 0) return undefined;
+    const detail = `waiting for ${down.join(", ")}: agents are restarted only while all nodes are up`;
+    return { state: "blocked", detail, subject: down[0] };
   }
 
   /** True while an agent is being replaced. */

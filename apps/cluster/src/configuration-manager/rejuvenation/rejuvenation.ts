@@ -19,9 +19,10 @@ import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { MemberAdmission } from "../degrees/member-admission.ts";
 import type { SurgeServers } from "../degrees/surge-servers.ts";
-import type { Incidents } from "../incidents/incidents.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
+import { blockedBy, groupWait, queued, type Wait, working } from "../membership/waits.ts";
 import type { AgentRenewal } from "./agent-renewal.ts";
 import type { RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
@@ -32,25 +33,23 @@ const POLL_MS = 1_000;
 /** The polling interval while a process is being replaced, because the next ones wait for it. */
 const FOLLOW_MS = 200;
 const DRAIN_MS = 300;
-/** After this long an incident is opened, and the wait continues. */
-const BACK_LIMIT_MS = 120_000;
 /** The delay before retrying to add or remove surge servers. */
 const REFUSED_MS = 5 * 60_000;
 export const REJUVENATION_PERIOD_MS = 24 * 60 * 60_000;
+const NEXT = queued("waiting for the next process that can be restarted safely");
 
 export interface RejuvenationParts {
   /** This manager. */
   readonly self: ServerName;
   readonly membership: Pick<Membership, "replace" | "find">;
-  readonly registry: Pick<Registry, "server" | "servers">;
+  readonly registry: Pick<Registry, "server" | "servers" | "of" | "node">;
   readonly degrees: Pick<Degrees, "statusOf" | "isChanging"> & {
     readonly surge: Pick<SurgeServers, "has" | "begin" | "end">;
   };
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
-  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isInProgress">;
+  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isInProgress" | "wait">;
   /** Stores the fault tolerance timeline. */
   readonly memory: TimelineParts["memory"];
-  readonly incidents: Pick<Incidents, "report">;
   readonly log: Logger;
   readonly periodMs: number;
   /** Why a new process might not start. */
@@ -62,9 +61,10 @@ interface Renewal {
   readonly component: ServerComponent;
   /** The process to replace. */
   readonly incarnation: string;
-  readonly since: number;
-  isReported: boolean;
+  wait: Wait;
 }
+
+const restarting = (server: ServerName): Wait => working(`waiting for the new process of ${server}`);
 
 /** The rejuvenation schedule of one server. */
 export interface RenewalOutlook {
@@ -86,7 +86,7 @@ export class Rejuvenation {
   readonly #guard: RestartGuard;
   #renewal: Renewal | undefined;
   /** Why a due replacement is postponed. */
-  #postponed: string | undefined;
+  #postponed: Wait | undefined;
   #isPolling = false;
 
   constructor(parts: RejuvenationParts) {
@@ -159,12 +159,26 @@ export class Rejuvenation {
   outlookOf({ server, startedAt }: Pick<RenewableServer, "server" | "startedAt">): RenewalOutlook {
     const { periodMs, agents } = this.#parts;
     const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
-    if (this.#renewal?.server === server || agents.isInProgress(server))
-      return { dueAt, now: "its process is being replaced" };
+    const renewal = this.#renewal?.server === server ? this.#renewal : undefined;
+    if (renewal?.wait.state === "blocked") return { dueAt, now: renewal.wait.detail };
+    if (renewal || agents.isInProgress(server)) return { dueAt, now: "its process is being replaced" };
     const problem = this.#guard.problemOf(server);
     if (problem !== undefined) return { dueAt, now: `a new process might not start: ${problem}` };
     const isDue = this.#asked.has(server) || agents.isAsked(server) || (dueAt !== undefined && dueAt <= Date.now());
-    return { dueAt, now: isDue ? (this.#postponed ?? "waiting for other servers to be replaced first") : undefined };
+    return { dueAt, now: isDue ? (this.#wait ?? NEXT).detail : undefined };
+  }
+
+  get actions(): RunningAction[] {
+    const action = { kind: "rejuvenation", title: "Rejuvenation" } as const;
+    const wait = this.#wait;
+    if (this.#isInProgress) return [{ ...action, wait: wait ?? NEXT }];
+    // Nobody is waiting for a scheduled round that has not begun, so a short outage of a server needs no second alert.
+    return wait?.state === "blocked" ? [{ ...action, wait: { ...wait, state: "working" } }] : [];
+  }
+
+  get #wait(): Wait | undefined {
+    const ofAgents = this.#parts.agents.wait;
+    return this.#renewal?.wait ?? (ofAgents?.state === "working" ? ofAgents : (this.#postponed ?? ofAgents));
   }
 
   /** To be called whenever a server goes up or down. */
@@ -201,8 +215,8 @@ export class Rejuvenation {
       if (this.#renewal) await this.#follow(this.#renewal);
       else await this.#startNext();
     } catch (error) {
-      this.#postponed = error instanceof Error ? error.message : String(error);
-      this.#parts.log.warn({ error: this.#postponed }, "rejuvenation postponed");
+      this.#postponed = working(error instanceof Error ? error.message : String(error));
+      this.#parts.log.warn({ error: this.#postponed.detail }, "rejuvenation postponed");
     } finally {
       this.#isPolling = false;
       this.noteTolerance();
@@ -241,7 +255,7 @@ export class Rejuvenation {
   #next(): RenewalStep {
     const { self, degrees, periodMs } = this.#parts;
     if (degrees.isChanging) {
-      this.#postponed = "servers are being added, removed or moved";
+      this.#postponed = queued("servers are being added, removed or moved");
       return { kind: "nothing" };
     }
     this.#postponed = undefined;
@@ -265,15 +279,22 @@ export class Rejuvenation {
 
   async #take(step: RenewalStep): Promise<void> {
     if (step.kind === "renew") await this.#begin(step.server);
-    else if (step.kind === "postpone") this.#postponed = `${step.server}: ${step.because}`;
+    else if (step.kind === "postpone") this.#postpone(step.server, step.because);
     else if (step.kind !== "nothing") await this.#change(step.kind, step.component);
+  }
+
+  #postpone(server: ServerName, because: string): void {
+    const component = this.#parts.registry.server(server)?.component;
+    const wait = component ? groupWait(this.#parts, component, because) : working(because);
+    const detail = wait.state === "blocked" ? `${because}; ${wait.detail}` : because;
+    this.#postponed = { ...wait, detail: `${server}: ${detail}` };
   }
 
   async #change(kind: "standIn" | "standDown", component: ServerComponent): Promise<void> {
     const { degrees, log } = this.#parts;
     const refused = this.#refused.get(component);
     if (refused && refused.until > Date.now()) {
-      this.#postponed = refused.because;
+      this.#postponed = working(refused.because);
       return;
     }
     this.#refused.delete(component);
@@ -295,19 +316,19 @@ export class Rejuvenation {
     }
     const { component, report } = view;
     if (report === undefined) {
-      this.#postponed = `the agent of ${view.node} has not reported yet`;
+      this.#postponed = working(`the agent of ${view.node} has not reported yet`);
       return;
     }
     // A server that is not yet a member makes the group weaker than it looks.
     const waitsFor = await admission.waitsFor(component);
     if (waitsFor !== undefined) {
-      this.#postponed = waitsFor;
+      this.#postponed = groupWait(this.#parts, component, waitsFor);
       return;
     }
     if ((await this.#guard.checkNow({ name: server, component, node: view.node })) !== undefined) return;
     this.#forget(server);
     const { incarnation } = report;
-    this.#renewal = { server, component, incarnation, since: performance.now(), isReported: false };
+    this.#renewal = { server, component, incarnation, wait: restarting(server) };
     log.info({ server, startedAt: startedAtOf(incarnation) }, "replacing the server's process");
     const isDrained = component === "execution-server";
     if (isDrained) {
@@ -324,24 +345,13 @@ export class Rejuvenation {
   }
 
   async #follow(renewal: Renewal): Promise<void> {
-    const { registry, admission, incidents } = this.#parts;
-    const { server, component, incarnation, since } = renewal;
+    const { registry, admission } = this.#parts;
+    const { server, component, incarnation } = renewal;
     const view = registry.server(server);
     const isNew = view?.state === "up" && view.report !== undefined && view.report.incarnation !== incarnation;
-    if (!view || (isNew && (await admission.waitsFor(component)) === undefined)) {
-      this.#renewal = undefined;
-      return;
-    }
-    if (renewal.isReported || performance.now() - since < BACK_LIMIT_MS) return;
-    renewal.isReported = true;
-    await incidents.report({
-      key: `rejuvenation ${server}`,
-      kind: "rejuvenation",
-      title: `${server} did not come back after rejuvenation`,
-      severity: "warning",
-      subject: server,
-      text: `Rejuvenation is paused until ${server} is up.`,
-      evidence: { server },
-    });
+    const progress = isNew ? await admission.waitsFor(component) : undefined;
+    if (!view || (isNew && progress === undefined)) this.#renewal = undefined;
+    else if (progress !== undefined) renewal.wait = groupWait(this.#parts, component, progress);
+    else renewal.wait = blockedBy(this.#parts, [server]) ?? restarting(server);
   }
 }

@@ -10,6 +10,13 @@ const RETRY_MS = 1_000;
 const TIMEOUT_MS = 4_500;
 /** A bundled database that crashes is back sooner than this. */
 const DOWN_AFTER_MS = 8_000;
+/** A database that has failed must answer promptly for this long, so that a slow one is a single incident. */
+const STEADY_MS = 60_000;
+const PROMPT_MS = 2_000;
+const NO_ANSWER = `no answer within ${TIMEOUT_MS / 1_000} s`;
+
+/** `recovering`: it answers, but has failed recently. */
+export type DatabaseState = "up" | "recovering" | "down";
 
 export interface WatchedDatabase {
   /** `manager`, `auth`, `master-1` and so on. */
@@ -30,6 +37,8 @@ interface Probed {
   failingSinceMs: number | undefined;
   /** Undefined until the state is known. */
   problem: string | null | undefined;
+  /** When it will count as recovered; undefined if it does. */
+  steadyAtMs: number | undefined;
 }
 
 const consequenceOf = (name: string): string =>
@@ -38,6 +47,20 @@ const consequenceOf = (name: string): string =>
     : name === "auth"
       ? "nobody can log in to the console"
       : "its master cannot store metadata";
+
+const titleOf = (name: string): string =>
+  name === "manager"
+    ? "The manager's database"
+    : name === "auth"
+      ? "The login database"
+      : `The database of state-${name}`;
+
+function findingOf(name: string, problem: string): Finding {
+  const title = `${titleOf(name)} is ${problem === NO_ANSWER ? "slow or unavailable" : "unavailable"}`;
+  const detail = `${problem}; ${consequenceOf(name)}`;
+  const severity = name === "manager" ? "critical" : "warning";
+  return { kind: "database-down", subject: name, level: "degraded", severity, title, detail };
+}
 
 /** A new connection each time: open ones outlive a hung server, a changed password and a connection limit. */
 async function query(url: string | undefined): Promise<string | null> {
@@ -59,7 +82,7 @@ export async function probeDatabase(url: () => string | undefined): Promise<stri
   const answer = (async () => query(url()))().catch(
     (error: unknown) => messageOf(error).slice(0, 200) || "no connection",
   );
-  return withTimeout(answer, TIMEOUT_MS, `no answer within ${TIMEOUT_MS / 1_000} s`);
+  return withTimeout(answer, TIMEOUT_MS, NO_ANSWER);
 }
 
 export class Databases implements ResourceCheck {
@@ -81,13 +104,18 @@ export class Databases implements ResourceCheck {
   }
 
   get findings(): Finding[] {
-    return this.status.flatMap(({ name, problem }): Finding[] => {
-      if (problem === null) return [];
-      const title = `The database ${name} is unavailable`;
-      const detail = `${problem}; ${consequenceOf(name)}`;
-      const severity = name === "manager" ? "critical" : "warning";
-      return [{ kind: "database-down", subject: name, level: "degraded", severity, title, detail }];
-    });
+    return this.status.flatMap(({ name, problem }) => (problem === null ? [] : findingOf(name, problem)));
+  }
+
+  /** These keep their incidents open, and no longer count against the cluster's health. */
+  get recovering(): Finding[] {
+    const names = [...this.#probed.keys()].filter((name) => this.stateOf(name) === "recovering");
+    return names.map((name) => findingOf(name, "it has failed within the last minute"));
+  }
+
+  stateOf(name: string): DatabaseState {
+    if (this.status.some((each) => each.name === name && each.problem !== null)) return "down";
+    return this.#probed.get(name)?.steadyAtMs === undefined ? "up" : "recovering";
   }
 
   /** Does not wait for the probes, so that a database that hangs does not delay the others. */
@@ -98,20 +126,26 @@ export class Databases implements ResourceCheck {
     for (const database of databases) void this.#check(database, nowMs);
   }
 
-  async #check({ name, url, reported, mayBeStarting }: WatchedDatabase, nowMs: number): Promise<void> {
+  async #check(database: WatchedDatabase, nowMs: number): Promise<void> {
+    const { name, url, reported, mayBeStarting, writeProblem } = database;
     const probed = this.#probed.get(name) ?? {
       nextAtMs: 0,
       hasAnswered: false,
       failingSinceMs: undefined,
       problem: undefined,
+      steadyAtMs: undefined,
     };
     this.#probed.set(name, probed);
+    if ((probed.problem ?? writeProblem) !== undefined) probed.steadyAtMs = nowMs + STEADY_MS;
+    else if (probed.steadyAtMs !== undefined && nowMs >= probed.steadyAtMs) probed.steadyAtMs = undefined;
     if (nowMs < probed.nextAtMs) return;
     probed.nextAtMs = Number.POSITIVE_INFINITY;
     const startedAt = performance.now();
     const problem = reported ? reported() : await this.#probe(url);
     const endMs = nowMs + performance.now() - startedAt;
-    probed.nextAtMs = problem === null ? nowMs + CHECK_MS : nowMs + RETRY_MS;
+    const isWatched = probed.steadyAtMs !== undefined && !reported;
+    if (isWatched && (problem !== null || endMs - nowMs > PROMPT_MS)) probed.steadyAtMs = endMs + STEADY_MS;
+    probed.nextAtMs = problem === null && !isWatched ? nowMs + CHECK_MS : nowMs + RETRY_MS;
     if (problem === null) {
       probed.hasAnswered = true;
       probed.failingSinceMs = undefined;
@@ -120,6 +154,7 @@ export class Databases implements ResourceCheck {
       // One failure is never enough: the manager itself may have been paused.
       if (probed.failingSinceMs !== undefined && endMs - probed.failingSinceMs >= DOWN_AFTER_MS)
         probed.problem = problem;
+      if (probed.problem) probed.steadyAtMs = endMs + STEADY_MS;
       probed.failingSinceMs ??= nowMs;
     }
   }

@@ -13,6 +13,7 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "certificate-invalid": "a valid certificate is in use",
   "certificate-files": "the files hold a valid certificate and its key",
   "retention-failed": "retention works again",
+  "action-stuck": "the action has continued or ended",
   "restart-unsafe": "the process can be restarted again",
 };
 /** A warning stays open while the failure that it warned of lasts. */
@@ -38,9 +39,9 @@ export class FindingIncidents {
 
   update(findings: readonly Finding[], nowMs: number): void {
     const closeAtMs = nowMs + RESOLVED_AFTER_MS;
-    for (const { kind, subject, severity, title, detail } of findings) {
+    for (const { kind, subject, name = subject, node, severity, title, detail } of findings) {
       if (severity === null) continue;
-      const key = `${kind}:${subject}`;
+      const key = `${kind}:${name}`;
       if (!this.#open.has(key))
         void this.#incidents.report({
           key,
@@ -48,6 +49,7 @@ export class FindingIncidents {
           title,
           severity,
           subject,
+          ...(node !== undefined && { node }),
           detail,
           text: detail,
           evidence: { detail },

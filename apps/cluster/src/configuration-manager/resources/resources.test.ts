@@ -88,6 +88,22 @@ describe("databases", () => {
     expect(await downAt((second) => second < 40, true)).toBeUndefined();
   });
 
+  test("one that answers only now and then has not recovered until it has answered for a minute", async () => {
+    let second = 0;
+    const list = () => [{ name: "manager", url: () => "", mayBeStarting: false }];
+    const databases = new Databases(list, async () =>
+      second < 200 && second % 40 < (second < 80 ? 20 : 2) ? "refused" : null,
+    );
+    const up: number[] = [];
+    for (; second < 222; second++) {
+      await databases.poll(second * 1_000);
+      if (databases.findings.length + databases.recovering.length === 0) up.push(second);
+      if (second === 100) expect(databases.status).toEqual([{ name: "manager", problem: null }]);
+    }
+    await databases.poll(223_000);
+    expect([up.at(-1), databases.stateOf("manager")]).toEqual([7, "up"]);
+  });
+
   test("the probe finds a server that is read-only, stopped or silent", { timeout: DATABASE_START_MS }, async () => {
     const silent = createTcpServer((socket) => socket.resume().unref());
     await once(silent.listen(0, "127.0.0.1"), "listening");

@@ -42,8 +42,8 @@ export const serverProcedures = (servers: Servers, rejuvenation: Rejuvenation) =
     subject: servers.length === 0 ? "all servers" : servers.join(", "),
     reason,
   })).mutation(({ ctx, input }) => rejuvenation.ask(input.servers, ctx.actor, input)),
-  end: change("server.end", endInput, ({ server, reason }) => ({ subject: server, reason })).mutation(({ input }) =>
-    servers.end(input),
+  end: change("server.end", endInput, ({ server, reason }) => ({ subject: server, reason })).mutation(
+    ({ ctx, input }) => servers.end(input, ctx.actor),
   ),
   start: change("server.end", startInput, ({ server, reason }) => ({ subject: server, reason })).mutation(({ input }) =>
     servers.start(input.server),

@@ -21,21 +21,22 @@ function serversWith(faultsToleratedNow: number, stopping: string[] = []) {
 }
 
 const order = { server: "configuration-manager-1", kill: false, force: true };
+const actor = { name: "ada", role: "admin", via: "console" } as const;
 
 test("a manager can be stopped while another one stands by", async () => {
   const { servers, end } = serversWith(1);
-  await servers.end(order);
-  expect(end).toHaveBeenCalledWith("configuration-manager-1", "stopped");
+  await servers.end(order, actor);
+  expect(end).toHaveBeenCalledWith("configuration-manager-1", "stopped", "ada");
 });
 
 test("the last manager cannot, not even by force", async () => {
   const { servers, end } = serversWith(0);
-  await expect(servers.end(order)).rejects.toThrow(/last configuration manager cannot be stopped/);
+  await expect(servers.end(order, actor)).rejects.toThrow(/last configuration manager cannot be stopped/);
   expect(end).not.toHaveBeenCalled();
 });
 
 test("a second stop is refused while the first server is still shutting down", async () => {
   const { servers, end } = serversWith(1, ["configuration-manager-2"]);
-  await expect(servers.end(order)).rejects.toMatchObject({ code: "refused" });
+  await expect(servers.end(order, actor)).rejects.toMatchObject({ code: "refused" });
   expect(end).not.toHaveBeenCalled();
 });

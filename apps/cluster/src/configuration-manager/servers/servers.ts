@@ -1,7 +1,7 @@
 /** Stops and starts individual servers. A stopped server keeps its slot, its data and its membership. */
 import { join } from "node:path";
 import { startedAtOf } from "../../runtime/incarnation.ts";
-import { AdministrationError } from "../api/actor.ts";
+import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { PlacedServer } from "../membership/orders.ts";
@@ -55,7 +55,7 @@ export class Servers {
   }
 
   /** Ends one server and keeps it ended. Returns once that is ordered; refuses to end more than is tolerated unless forced. */
-  async end({ server, kill, force }: { server: string; kill: boolean; force: boolean }): Promise<void> {
+  async end({ server, kill, force }: { server: string; kill: boolean; force: boolean }, actor: Actor): Promise<void> {
     const { membership, degrees, registry } = this.#parts;
     const { component, ended } = this.#placed(server);
     // A server that was just ordered to stop still counts as up for a moment.
@@ -73,7 +73,8 @@ export class Servers {
       const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the stop to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
-    membership.end(server, kill ? "killed" : "stopped");
+    // The data folder's token belongs to no user.
+    membership.end(server, kill ? "killed" : "stopped", actor.via === "local" ? "an administrator" : actor.name);
   }
 
   async start(server: string): Promise<void> {

@@ -49,6 +49,8 @@ const memorySchema = z.object({
       entryLasts: z.boolean().optional(),
       /** Stopped by an administrator, until it is started again. */
       ended: z.enum(["stopped", "killed"]).optional(),
+      /** The user or the action that stopped it. */
+      endedBy: z.string().optional(),
       /** The conviction or move for which its journal is to be emptied. */
       rebuild: z.string().optional(),
     }),

@@ -9,6 +9,7 @@ import { inert } from "@/text/inert";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
+import { LongActions } from "../shell/long-actions";
 import { Breakers } from "./breakers";
 import { Bundles } from "./bundles";
 import { ObjectsTable } from "./objects-table";
@@ -35,6 +36,7 @@ export function ApplicationsPanel() {
           )
         }
       />
+      <LongActions kind="deployment" />
       {data === undefined ? <Unavailable error={error} what="the application" /> : <Versions status={data} />}
     </>
   );

@@ -12,6 +12,7 @@ import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { LongActions } from "../shell/long-actions";
 import { usePermission } from "../shell/use-permission";
 import { LastRound } from "./last-round";
 import { RenewDialog } from "./renew-dialog";
@@ -42,6 +43,7 @@ export function Rejuvenation() {
         Processes are regularly replaced by clean ones, so an undetected intruder stays no longer than the age of the
         process.
       </p>
+      <LongActions kind="rejuvenation" />
       <LastRound />
       {data === undefined ? (
         <Unavailable error={error} what="the ages of the processes" />

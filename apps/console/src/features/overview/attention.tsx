@@ -13,7 +13,7 @@ const link = "underline underline-offset-2";
 export const needsAttention = ({ incidents, undecided, isUnknown }: OpenItems): boolean =>
   incidents.length + undecided > 0 || isUnknown;
 
-export function Attention({ open }: { open: OpenItems }) {
+export function Attention({ open, stale }: { open: OpenItems; stale: boolean }) {
   const { incidents, undecided, findings, isUnknown } = open;
   const { attack: attacks = 0, rule: held = 0 } = findings;
   const others = undecided - attacks - held;
@@ -31,7 +31,7 @@ export function Attention({ open }: { open: OpenItems }) {
   return (
     <Banner
       tone={critical.length > 0 ? "bad" : "warn"}
-      title={counts.filter(Boolean).join(" · ")}
+      title={`${stale && !isUnknown ? "Last known: " : ""}${counts.filter(Boolean).join(" · ")}`}
       className="mb-4"
       action={
         <span className="flex gap-4">

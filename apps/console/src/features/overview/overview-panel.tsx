@@ -15,7 +15,8 @@ import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
-import { useOpenItems } from "../shell/use-open-counts";
+import { LongActions } from "../shell/long-actions";
+import { type OpenItems, useOpenItems } from "../shell/use-open-counts";
 import { Attention, needsAttention } from "./attention";
 import { EventList } from "./event-list";
 import { NodeStrip } from "./node-strip";
@@ -39,7 +40,7 @@ export function OverviewPanel() {
   const { traffic, events } = useLive();
   const open = useOpenItems();
   const stale = useStale(status?.asOf ?? neverAsked);
-  if (status === undefined) return <Unavailable error={error} />;
+  if (status === undefined) return <Unavailable error={error} open={open} />;
   const { findings } = status.health;
   const headline = withFailure(headlineOf(status.degrees), findings);
   return (
@@ -57,8 +58,9 @@ export function OverviewPanel() {
           </span>
         }
       />
-      {!stale && <Attention open={open} />}
-      {!stale && <Troubles nodes={status.nodes} findings={findings} isSevere={headline.tone === "bad"} />}
+      <Attention open={open} stale={stale} />
+      <LongActions />
+      <Troubles nodes={status.nodes} findings={findings} isSevere={headline.tone === "bad"} stale={stale} />
       {status.nodes.some(({ servers }) => servers.some(({ separation }) => separation?.mechanism === "none")) && (
         <Suspense>
           <SeparationBanner nodes={status.nodes} />
@@ -116,10 +118,12 @@ function Troubles({
   nodes,
   findings,
   isSevere,
+  stale,
 }: {
   nodes: readonly ShownNode[];
   findings: Findings;
   isSevere: boolean;
+  stale: boolean;
 }) {
   const trpc = useTRPC();
   const { data } = useQuery({ ...trpc.detectors.show.queryOptions(), refetchInterval: beatMs });
@@ -132,7 +136,7 @@ function Troubles({
   return (
     <Banner
       tone={isSevere ? "bad" : "warn"}
-      title={inert(troubles.slice(0, troublesShown).join("; "))}
+      title={`${stale ? "Last known: " : ""}${inert(troubles.slice(0, troublesShown).join("; "))}`}
       className="mb-4"
       action={
         <Link href="/nodes" className="underline underline-offset-2">
@@ -145,10 +149,11 @@ function Troubles({
   );
 }
 
-function Unavailable({ error }: { error: unknown }) {
+function Unavailable({ error, open }: { error: unknown; open: OpenItems }) {
   return (
     <>
       <PageHeader title="Overview" />
+      <Attention open={open} stale={false} />
       {error === null ? (
         <Banner tone="idle" title="Waiting for the configuration manager…" />
       ) : (

@@ -6,6 +6,8 @@ export interface Advice {
   readonly path: string;
   /** Reports of this kind about the same subject are one incident. */
   readonly isPerSubject?: boolean;
+  /** Reports of this kind within a few minutes probably have one cause: they are one incident, named after the most severe. */
+  readonly isOneCause?: boolean;
   /** It escalates the incident of the server that is its subject. */
   readonly isAboutServer?: boolean;
   /** Expected while the node is under maintenance. */
@@ -43,6 +45,13 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Remove the cause, then start the removal or the rebalancing again.",
     path: "/nodes",
   },
+  "action-stuck": {
+    isPerSubject: true,
+    isDowntime: true,
+    did: "",
+    asks: "Remove the cause, or stop the action. redoubt status shows what it is waiting for.",
+    path: "/",
+  },
   "disk-full": {
     did: "The server acknowledges no writes until there is free space, then resumes automatically.",
     asks: "Free disk space.",
@@ -54,7 +63,13 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Free disk space or repair the file system.",
     path: "/nodes",
   },
-  "database-down": { did: "", asks: "Check the database and its log.", path: "/nodes" },
+  "database-down": {
+    isOneCause: true,
+    isDebounced: true,
+    did: "",
+    asks: "Check the database, its log and the load on its machine.",
+    path: "/nodes",
+  },
   "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes" },
   "certificate-invalid": { did: "", asks: "Install a valid certificate, or correct the clock.", path: "/nodes" },
   "certificate-files": {
@@ -67,7 +82,11 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Fix the cause; rejuvenation then resumes.",
     path: "/nodes",
   },
-  "nodes-needed": { did: "The other servers keep running.", asks: "Add nodes or slots.", path: "/degrees" },
+  "nodes-needed": {
+    did: "The other servers keep running.",
+    asks: "Bring back the nodes that are down, or add nodes.",
+    path: "/degrees",
+  },
   "acceptance-test-suspect": {
     did: "No client is blocked for these failures.",
     asks: "Fix the application or roll it back.",

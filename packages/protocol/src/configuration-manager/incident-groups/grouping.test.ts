@@ -119,6 +119,21 @@ describe("any other incident", () => {
     expect(told.at(700, closed("r-3")).pass(800).stages).toEqual(["opened", "worse", "over"]);
   });
 
+  test("covers databases that fail together, and is named after the most severe", () => {
+    const kind = "database-down";
+    const reported = new Reported().at(0, opened("manager", kind, "critical")).at(9, opened("auth", kind));
+    reported.at(90, closed("manager", kind)).at(99, closed("auth", kind)).pass(3600);
+    expect(reported.notices.map(({ subject }) => subject)).toEqual([
+      "[critical] database-down manager",
+      expect.stringContaining("[resolved] database-down manager"),
+    ]);
+  });
+
+  test("is not opened for a server that was stopped on purpose", () => {
+    const stopped = { ...server("e-1", "up", "down"), cause: "stopped by ada" } as FeedFact;
+    expect(new Reported().at(0, stopped).pass(60).stages).toEqual([]);
+  });
+
   test("is notified when its silence ends, unless it is resolved by then", () => {
     const until = START_MS + 10 * MINUTE * 1000;
     const silence: Silence = ({ subjects }) => (subjects.includes("r-1") ? until : null);

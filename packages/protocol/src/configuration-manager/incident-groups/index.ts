@@ -9,4 +9,4 @@ export { mainFindings, type Silence, silencedUntil } from "./findings.ts";
 export { type Finding, type GroupNotice, type IncidentGroup, resolvedAtOf } from "./group.ts";
 export { IncidentGrouping } from "./grouping.ts";
 export { didSentence, messageOf, subjectLine } from "./messages.ts";
-export { checkFailure, NODE_REMOVED, SERVER_REMOVED, STOPPED_BY_ORDER } from "./signals.ts";
+export { checkFailure, isDeliberateStop, NODE_REMOVED, SERVER_REMOVED } from "./signals.ts";

@@ -213,8 +213,8 @@ function discarded(event: FeedEventOf<"server.discarded">): Signal {
 
 /** Of an incident that may turn out to be part of another one. */
 export const SERVER_DOWN_WEIGHT = 1;
-/** The cause that `judgeServer` gives for a server that an administrator stopped. */
-export const STOPPED_BY_ORDER = "stopped by order of the configuration manager";
+/** Recognises the cause that `judgeServer` gives for a server that was stopped on purpose. */
+export const isDeliberateStop = (cause: string): boolean => cause.startsWith("stopped by ");
 export const SERVER_REMOVED = "the server was removed from the cluster";
 export const NODE_REMOVED = "the node was removed from the cluster";
 
@@ -223,7 +223,7 @@ function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"s
   if (to === "up")
     return { threads: [thread], text: null, ends: thread, end: `${server} is up again`, quietMs: FLAP_QUIET_MS };
   // A process that is replaced on purpose goes down with severity "info".
-  if (to !== "down" || severity === "info" || cause === STOPPED_BY_ORDER) return null;
+  if (to !== "down" || severity === "info" || isDeliberateStop(cause)) return null;
   const text = `${server} is down: ${plain(cause)}`;
   const signal: Signal = { threads: [thread], text, holds: thread, subjects: [server, node] };
   if (from !== "up" && from !== "suspect") return signal;
@@ -279,7 +279,9 @@ const REPORTED_OTHERWISE: ReadonlySet<string> = new Set(["server-down", "server-
 function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
   const { incidentId, subject, severity, node, detail, about = "" } = event;
   if (REPORTED_OTHERWISE.has(about)) return null;
-  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced, isHostSymptom } = adviceFor(about);
+  const advice = adviceFor(about);
+  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced, isHostSymptom, isOneCause } = advice;
+  const weight = isOneCause && severity === "critical" ? 4 : 3;
   const thread = `incident:${incidentId}`;
   const title = plain(event.title);
   const line = detail === undefined ? title : `${title}: ${plain(detail)}`;
@@ -291,8 +293,9 @@ function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
       ...(isPerSubject ? [`${about}:${subject}`] : []),
       ...(isAboutServer ? [serverThread(subject)] : []),
     ],
+    ...(isOneCause && { briefThreads: [about] }),
     text: line,
-    headline: { weight: 3, title: `${title}.`, did, asks, path, ...away, ...symptom },
+    headline: { weight, title: `${title}.`, did, asks, path, ...away, ...symptom },
     ...(isHostSymptom && { hostWaitMs: HOST_WAIT_MS }),
     severity,
     subjects: node === undefined ? [subject] : [subject, node],

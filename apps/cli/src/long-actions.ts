@@ -1,0 +1,38 @@
+/** Shows what the manager's long actions are waiting for. */
+import type { Administration } from "./administration.ts";
+import { note } from "./output.ts";
+
+type LongAction = NonNullable<Awaited<ReturnType<Administration["cluster"]["status"]["query"]>>["actions"]>[number];
+
+const POLL_MS = 2_000;
+
+export const describeAction = ({ title, detail, isStuck }: LongAction): string =>
+  `${title} is ${isStuck ? "stuck" : "in progress"}: ${detail}`;
+
+/** Until the work is done, writes each new state of the actions of these kinds to standard error. */
+export async function whileFollowing<Value>(
+  { cluster }: Administration,
+  kinds: readonly LongAction["kind"][],
+  work: Promise<Value>,
+): Promise<Value> {
+  let shown = "";
+  let isPolling = false;
+  let isDone = false;
+  const timer = setInterval(async () => {
+    if (isPolling) return;
+    isPolling = true;
+    const status = await cluster.status.query().catch(() => undefined);
+    isPolling = false;
+    const actions = status?.actions?.filter(({ kind }) => kinds.includes(kind)) ?? [];
+    const text = actions.map(describeAction).join("\n");
+    if (isDone || text === "" || text === shown) return;
+    shown = text;
+    note(text);
+  }, POLL_MS);
+  try {
+    return await work;
+  } finally {
+    isDone = true;
+    clearInterval(timer);
+  }
+}
