@@ -7,6 +7,7 @@ export * from "./acceptance/combinators.ts";
 export * from "./acceptance/confidential-index.ts";
 export * from "./acceptance/confidentiality.ts";
 export * from "./acceptance/define-acceptance.ts";
+export * from "./acceptance/derive-read.ts";
 export { jsonEqual } from "./acceptance/json-values.ts";
 export * from "./acceptance/judge-stored.ts";
 export * from "./acceptance/normalise.ts";

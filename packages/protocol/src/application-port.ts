@@ -4,6 +4,7 @@
  * component's (docs/internals/protocol.md §3). It never runs the application.
  */
 import type {
+  DerivedRead,
   LoggedAccess,
   ObjectClusterNumber,
   RequestId,
@@ -140,6 +141,29 @@ export interface AcceptanceTestEffect {
   readonly accesses: readonly LoggedAccess[];
   /** Canonical JSON text of {status, body}. */
   readonly reply: string;
+}
+
+/** Compute the reply of a derived read outside the core; answered exactly once by a {@link DerivedInput}. */
+export interface DeriveEffect {
+  readonly kind: "derive";
+  /** Unique among outstanding reads. */
+  readonly name: string;
+  readonly read: DerivedRead;
+  /** Everything that its access list leads to. */
+  readonly versions: readonly TestedRead[];
+}
+
+export type DerivedOutcome =
+  /** Canonical JSON text of {status, body}. */
+  | { readonly kind: "reply"; readonly text: string }
+  | { readonly kind: "failed"; readonly check: string; readonly detail: string }
+  /** It was not run. */
+  | { readonly kind: "declined" };
+
+export interface DerivedInput {
+  readonly kind: "derived";
+  readonly name: string;
+  readonly outcome: DerivedOutcome;
 }
 
 /** Another application version has been loaded, so the requests that it admitted can be served. */

@@ -36,6 +36,7 @@ export * from "./messages/execution-server.ts";
 export * from "./messages/failover.ts";
 export * from "./messages/learning.ts";
 export * from "./messages/paxos.ts";
+export * from "./messages/reads.ts";
 export * from "./messages/retention.ts";
 export * from "./messages/review.ts";
 export * from "./messages/rules.ts";

@@ -16,7 +16,7 @@ import {
   type PartedLeak,
   ReplyWatch,
 } from "@redoubt/application";
-import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
+import type { AcceptanceTestEffect, AcceptanceTestedInput, DerivedInput, DeriveEffect } from "@redoubt/protocol";
 import { type Batch, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
@@ -26,6 +26,8 @@ import { ConfidentialTexts } from "./confidential-texts.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
+  /** `done` is never called within this call. */
+  readonly derive: (effect: DeriveEffect, done: (input: DerivedInput) => void) => void;
   /** Call for every batch that this server stores. It counts once it is verified. */
   readonly stored: (batch: Batch) => void;
   /** Call with the masters' decisions. */
@@ -87,6 +89,11 @@ export function createAcceptanceTesting(
       worker.test(effect.test, effect, record && (() => findLeak(contract, record, confidential.find)));
       const leak = record && !isDryRunId(effect.requestId) && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
+    },
+    derive({ name, read, versions }, done) {
+      const worker = workerOf(read.applicationVersion);
+      if (worker) worker.derive({ ...read, reads: versions }, (outcome) => done({ kind: "derived", name, outcome }));
+      else setImmediate(() => done({ kind: "derived", name, outcome: { kind: "declined" } }));
     },
     stored: (batch) => confidential.stored(batch),
     decided: (decisions) => confidential.decided(decisions),

@@ -70,7 +70,7 @@ async function bundleInto(
     return fail([...(execution.ok ? [] : execution.error), ...(acceptance.ok ? [] : acceptance.error)]);
   const evaluated = await evaluateContract(source, work);
   if (!evaluated.ok) return evaluated;
-  const contract = { ...evaluated.value, version: version ?? evaluated.value.version };
+  const contract = { ...evaluated.value, version: version ?? evaluated.value.version, derivesInTestThread: true };
   const unservable = servingProblems(contract);
   if (unservable.length > 0) return fail(unservable);
   const contents: Record<BundleFile, string> = {

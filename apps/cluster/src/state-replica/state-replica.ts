@@ -176,11 +176,12 @@ export async function runStateReplica(
     onPressure: (isHigh) => server.holdBack(isHigh),
     perform: (effect) => {
       if (effect.kind === "test") testing.test(effect);
+      else if (effect.kind === "derive") testing.derive(effect, (input) => driver.input(input));
       else if (effect.kind === "sweep") scrubReader.order(effect);
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
     },
-    isInternal: (effect) => effect.kind === "test",
+    isInternal: (effect) => effect.kind === "test" || effect.kind === "derive",
     checkpoints: checkpointOptions(confidentialDigest(applications), testing, server.log),
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {

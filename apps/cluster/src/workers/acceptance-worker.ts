@@ -1,11 +1,13 @@
 /**
  * Runs acceptance tests in a thread that can be killed. A test that times out or runs out of memory gets the verdict
- * `unable` (docs/internals/protocol.md §3). The thread is then replaced, and queued tests run again.
+ * `unable` (docs/internals/protocol.md §3). The thread is then replaced, and queued tests run again. Derived reads share
+ * the thread and its limits.
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { type AcceptanceOutcome, type CheckFailure, NOT_JSON, type StoredRecord } from "@redoubt/application";
-import type { Verdict } from "@redoubt/shared";
+import { type AcceptanceOutcome, type CheckFailure, NOT_JSON, type ReadOutcome, type StoredRead, type StoredRecord } from "@redoubt/application";
+import type { DerivedOutcome } from "@redoubt/protocol";
+import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import { LARGE_INPUT_LENGTH } from "../applications/parsing/parsed-inputs.ts";
@@ -30,6 +32,8 @@ export interface AcceptanceWorker {
    * @param findLeak runs in the host, which has the confidential values, after the application's test has passed
    */
   test(id: string, stored: StoredRecord, findLeak?: FindLeak): void;
+  /** Computes the reply of a derived read. `done` is never called within this call. */
+  derive(read: StoredRead, done: (outcome: DerivedOutcome) => void): void;
   /** Terminates the thread. Nothing is reported afterwards. */
   close(): Promise<void>;
 }
@@ -51,6 +55,8 @@ interface Test {
   readonly id: string;
   readonly stored: StoredRecord;
   readonly findLeak: FindLeak | undefined;
+  /** Set for a derived read. */
+  readonly onDerived?: (outcome: DerivedOutcome) => void;
 }
 
 export function createAcceptanceWorker(options: AcceptanceWorkerOptions): AcceptanceWorker {
@@ -82,7 +88,15 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   test(id: string, stored: StoredRecord, findLeak?: FindLeak): void {
-    this.#waiting.push({ id, stored, findLeak });
+    this.#enqueue({ id, stored, findLeak });
+  }
+
+  derive(read: StoredRead, done: (outcome: DerivedOutcome) => void): void {
+    this.#enqueue({ id: "", stored: { ...read, writes: [], reply: "" }, findLeak: undefined, onDerived: done });
+  }
+
+  #enqueue(test: Test): void {
+    this.#waiting.push(test);
     if (this.#scheduled) return;
     this.#scheduled = true;
     setImmediate(() => {
@@ -145,7 +159,10 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   #postedTests(sent: SentVersions): PostedTests {
-    const tests = this.#testing.map(({ stored }) => postedTest(this.#options.application.contract, stored, sent));
+    const tests = this.#testing.map(({ stored, onDerived }) => {
+      const posted = postedTest(this.#options.application.contract, stored, sent);
+      return onDerived ? { ...posted, isRead: true as const } : posted;
+    });
     return { tests, versions: sent.takeUpdate() };
   }
 
@@ -184,9 +201,13 @@ class AcceptanceThread implements AcceptanceWorker {
   #report(outcomes: readonly AcceptanceOutcome[]): void {
     const tests = this.#testing;
     this.#testing = [];
-    for (const [index, { id, findLeak }] of tests.entries()) {
+    for (const [index, { id, findLeak, onDerived }] of tests.entries()) {
       const outcome = outcomes[index];
       if (!outcome) continue;
+      if (onDerived) {
+        onDerived(derivedOutcomeOf(outcome as ReadOutcome));
+        continue;
+      }
       const failure = outcome.pass ? findLeak?.() : outcome;
       this.#options.onVerdict(id, failure ? failed(failure) : { kind: "pass" });
     }
@@ -202,10 +223,18 @@ class AcceptanceThread implements AcceptanceWorker {
     void this.#stop();
     const tests = wasReady ? this.#testing : this.#waiting.splice(0);
     const culprit = tests[Atomics.load(this.#progress, 0)];
-    const unable = wasReady ? tests.filter((test) => test === culprit) : tests;
+    // Each further read of that operation could cost another thread, so the regulator decides anew what happens to them.
+    const isAlike = ({ onDerived, stored }: Test): boolean =>
+      onDerived !== undefined && stored.operation === culprit?.stored.operation;
+    const isGivenUp = (test: Test): boolean => !wasReady || test === culprit || isAlike(test);
+    const all = [...tests, ...this.#waiting];
     this.#testing = [];
-    this.#waiting = [...tests.filter((test) => !unable.includes(test)), ...this.#waiting];
-    for (const { id } of unable) this.#options.onVerdict(id, { kind: "unable", detail });
+    this.#waiting = all.filter((test) => !isGivenUp(test));
+    for (const test of all.filter(isGivenUp)) {
+      if (!test.onDerived) this.#options.onVerdict(test.id, { kind: "unable", detail });
+      else if (wasReady && test === culprit) test.onDerived({ kind: "failed", check: READ_ENDED_THREAD, detail });
+      else test.onDerived({ kind: "declined" });
+    }
     if (wasReady) this.#start();
   }
 
@@ -217,6 +246,9 @@ class AcceptanceThread implements AcceptanceWorker {
     await thread?.terminate();
   }
 }
+
+const derivedOutcomeOf = (outcome: ReadOutcome): DerivedOutcome =>
+  outcome.pass ? { kind: "reply", text: outcome.text } : { kind: "failed", check: outcome.check, detail: outcome.detail };
 
 const failed = ({ check, detail }: { readonly check: string; readonly detail: string }): Verdict => ({
   kind: "fail",

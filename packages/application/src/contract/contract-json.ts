@@ -176,6 +176,8 @@ export interface ContractJson {
   readonly compactIndexes?: boolean;
   /** By operation name; added by the bundler, which alone sees contract and acceptance tests together. */
   readonly strength?: Readonly<Record<string, OperationStrength>>;
+  /** Added by the bundler: the test thread in this bundle can compute derived reads. */
+  readonly derivesInTestThread?: boolean;
 }
 
 /** The operation of that name, or undefined; safe for names that a client chose (`constructor`, `__proto__`). */

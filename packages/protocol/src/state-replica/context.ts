@@ -17,6 +17,7 @@ import type { StreamState } from "./decisions/stream.ts";
 import type { HorizonKeeper } from "./horizon/horizon.ts";
 import type { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import type { AccessLogs } from "./reads/accesses.ts";
+import type { DerivedReads } from "./reads/derived-reads.ts";
 import type { WaitingFetches } from "./reads/fetches.ts";
 import type { Transfer } from "./recovery/state-transfer.ts";
 import type { DamageReports } from "./scrub/damage-reports.ts";
@@ -57,6 +58,7 @@ export interface Replica {
   readonly refusals: RefusalReports;
   readonly budgets: Budgets;
   readonly fetches: WaitingFetches;
+  readonly derivedReads: DerivedReads;
   readonly shadows: ShadowTests;
   readonly stream: StreamState;
   readonly transfer: Transfer;

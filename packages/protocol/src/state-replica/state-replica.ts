@@ -28,6 +28,7 @@ import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "
 import { HorizonKeeper } from "./horizon/horizon.ts";
 import { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import { AccessLogs } from "./reads/accesses.ts";
+import { DerivedReads } from "./reads/derived-reads.ts";
 import { describeObject, sendRecord } from "./reads/describe.ts";
 import { describeChanges } from "./reads/describe-changes.ts";
 import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
@@ -197,6 +198,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     refusals: new RefusalReports(),
     budgets: new Budgets(),
     fetches: new WaitingFetches(),
+    derivedReads: new DerivedReads(),
     shadows: new ShadowTests(),
     stream: new StreamState(),
     promises: [],
@@ -231,6 +233,9 @@ function takeInput(replica: Replica, step: Step, input: StateReplicaInput): void
       return;
     case "tested":
       tested(replica, step, input);
+      return;
+    case "derived":
+      replica.derivedReads.derived(replica, step, input.name, input.outcome);
       return;
     case "loaded":
       loaded(replica, step, input.application);
@@ -272,7 +277,10 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   },
   shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
   ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message.regulatorEpoch, message.key),
-  answerAgain: (replica, step, _from, message) => answerAgain(replica, step, message),
+  answerAgain: (replica, step, from, message) => {
+    if (message.round) replica.derivedReads.receive(replica, step, from, message.round);
+    answerAgain(replica, step, message);
+  },
   redesignate: (replica, step, _from, message) => redesignate(replica, step, message),
   stream: receiveStream,
   promise: receivePromise,

@@ -16,6 +16,8 @@ import type {
   AcceptanceTestEffect,
   ApplicationLoadedInput,
   ApplicationPort,
+  DerivedInput,
+  DeriveEffect,
 } from "../application-port.ts";
 import type {
   CheckpointedEffect,
@@ -109,6 +111,7 @@ export type StateReplicaInput =
   | CheckpointedInput<StateReplicaDurable>
   /** The acceptance test asked for by a `test` effect has ended. */
   | (Instant & AcceptanceTestedInput)
+  | (Instant & DerivedInput)
   | (Instant & ApplicationLoadedInput)
   | (Instant & MastersInput)
   /** A result from a scrub's reader. */
@@ -155,5 +158,6 @@ export type StateReplicaEffect =
   | CommonEffect<StateReplicaDurable>
   | CheckpointedEffect<StateReplicaDurable>
   | AcceptanceTestEffect
+  | DeriveEffect
   | SweepEffect
   | SnapshotEffect;

@@ -43,6 +43,8 @@ export interface RegulatedApplication extends ApplicationPort {
    * inputs, or are made up with `nonce`. Some may violate the contract.
    */
   ordinaryInputs?(operation: string, inputText: string, examples: readonly string[], nonce: string): OrdinaryInputs;
+  /** The read-only operations whose replies members can compute without an execution server. */
+  readonly derivedReads?: ReadonlySet<string>;
   /** The roles "user" and "anonymous" are those of end users. */
   readonly hasUsers?: boolean;
   /** Names of the contract's initial objects. */

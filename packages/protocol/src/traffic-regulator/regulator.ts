@@ -30,6 +30,7 @@ import { append, sendTo } from "./context.ts";
 import { advanceLearning, onSignatureQuestion } from "./learning/index.ts";
 import { noteHeard, onKeyAsked, sendEpochChanges } from "./leases/index.ts";
 import {
+  advanceDerivedReads,
   chooseHolder,
   isAdmitting,
   judgeAndAct,
@@ -38,8 +39,10 @@ import {
   onAnswer,
   onCancelRequest,
   onForgottenRequest,
+  onLeaseConfirmed,
   onOutcomes,
   onPrimaryIs,
+  onReadAnswer,
   onStream,
   onTesterAsked,
   overdueMs,
@@ -83,6 +86,7 @@ export function createTrafficRegulator(
     advanceDryRuns(regulator);
     judgeAll(regulator);
     advanceLearning(regulator);
+    advanceDerivedReads(regulator);
     flush(regulator);
     return regulator.step.effects;
   };
@@ -100,6 +104,7 @@ export function createTrafficRegulator(
         regulator.attribution.dryRuns.wakeAt,
         regulator.lifecycle.maintenanceAt,
         regulator.lifecycle.dispatches.wakeAt,
+        regulator.lifecycle.reads.wakeAt,
         regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
         facts,
       );
@@ -236,6 +241,7 @@ function routeMessage(
     case "state-replica":
       noteHeard(regulator, from.server);
       if (message.kind === "answer") onAnswer(regulator, from, message);
+      else if (message.kind === "readAnswer") onReadAnswer(regulator, from.server, message);
       else if (message.kind === "askTicketKey") onKeyAsked(regulator, from.server, message);
       else if (message.kind === "askTester") onTesterAsked(regulator, from.server, message);
       else if (message.kind === "refusalReport") {
@@ -258,6 +264,7 @@ function routeMessage(
     case "state-master":
       if (message.kind === "stream") onStream(regulator, message);
       else if (message.kind === "outcomes") onOutcomes(regulator, message);
+      else if (message.kind === "primaryIs" && message.round !== undefined) onLeaseConfirmed(regulator, message);
       else if (message.kind === "primaryIs") onPrimaryIs(regulator, message);
       else if (message.kind === "memberMisbehaved") noteMember(regulator, from.server, message);
       return;

@@ -98,7 +98,7 @@ export type PublishedFact =
       readonly operation: string;
       readonly attempt: number;
       readonly changeDigest: Digest | undefined;
-      readonly by: "all-members" | "masters";
+      readonly by: "all-members" | "masters" | "replicas";
     }
   | {
       readonly kind: "attemptFailed";

@@ -32,6 +32,15 @@ export type RequestEventSeen =
       readonly durable: boolean;
       readonly verdict?: Verdict;
     }
+  /** A derived read was sent to members, which compute its reply themselves. */
+  | { readonly kind: "read"; readonly epoch: Epoch; readonly testers: readonly ServerName[] }
+  | {
+      readonly kind: "readResult";
+      readonly server: ServerName;
+      readonly result: "reply" | "failed" | "declined";
+      /** Prefix of the reply's digest, or the check that failed. */
+      readonly detail: string;
+    }
   /** Verdict of an acceptance test server of the basic profile. */
   | { readonly kind: "tested"; readonly attempt: number; readonly server: ServerName; readonly verdict: Verdict }
   | {
@@ -71,6 +80,7 @@ export type RequestEventSeen =
       readonly because:
         | "all-members"
         | "masters"
+        | "replicas"
         | "closed"
         | "expired"
         | "patience"

@@ -127,6 +127,8 @@ export type ClaimPrimaryMessage = {
 /** Regulator → masters: who holds the lease? */
 export type AskPrimaryMessage = {
   readonly kind: "askPrimary";
+  /** A round of derived reads. The answer then waits until a majority has confirmed the leader. */
+  readonly round?: string;
 };
 /** A position among verified versions, newest first. `index` versions of this slot remain. */
 export type VersionCursor = {

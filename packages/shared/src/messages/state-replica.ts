@@ -2,6 +2,7 @@
 import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts";
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
+import type { ReadRound } from "./reads.ts";
 import type {
   FetchSnapshotBytesMessage,
   Horizon,
@@ -61,6 +62,8 @@ export type AnswerAgainMessage = {
     /** The change's origin is not disputed, so the answer needs no signature. */
     readonly undisputed?: true;
   }[];
+  /** Derived reads travel here because an older member ignores an unknown field, but closes the link on an unknown kind. */
+  readonly round?: ReadRound;
 };
 /** Regulator → member (basic): send C1 answers of this request to that acceptance test server too. */
 export type RedesignateMessage = {

@@ -6,6 +6,7 @@ import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
+import type { ReadAnswerMessage } from "./reads.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { ActiveRule } from "./rules.ts";
 import type { StreamMessage } from "./state-replica.ts";
@@ -141,6 +142,8 @@ export type PrimaryIsMessage = {
   /** Empty while nobody has ever held it. */
   readonly server: ServerName;
   readonly epoch: Epoch;
+  /** Repeats that of the question. Only such an answer is never stale. */
+  readonly round?: string;
 };
 
 /**
@@ -290,6 +293,7 @@ export type FactsAcknowledgedMessage = {
 
 export type ToTrafficRegulator =
   | AnswerMessage
+  | ReadAnswerMessage
   | AskTicketKeyMessage
   | AskTesterMessage
   | RefusalReportMessage

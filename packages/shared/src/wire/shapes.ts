@@ -6,6 +6,7 @@
 import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { changeEndCauses } from "../messages/configuration-manager.ts";
+import { READ_FAILURE_DETAIL_MAX, READ_FAILURE_OBJECTS_MAX, ROUND_READS_MAX } from "../messages/reads.ts";
 import { misbehaviourActs } from "../events/misbehaviour.ts";
 
 type Shape = (value: unknown) => boolean;
@@ -103,6 +104,18 @@ const dryRunResult = object({
   reads: optional(listOf(object(reference), LIMITS.versionsPerChangeMax)),
 });
 
+const readResults = [
+  object({ kind: oneOf("reply"), digest, text: optional(text(LIMITS.replyBytesMax)) }),
+  object({ kind: oneOf("declined") }),
+  object({
+    kind: oneOf("failed"),
+    check: name,
+    detail: text(READ_FAILURE_DETAIL_MAX),
+    objects: listOf(object({ object: objectName, number: integer }), READ_FAILURE_OBJECTS_MAX),
+  }),
+];
+const readResult: Shape = (value) => readResults.some((shape) => shape(value));
+
 const end = object({ cause: oneOf(...changeEndCauses), slot: integer, at: finite });
 const description = object({
   number: integer,
@@ -149,6 +162,11 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   refused: object({ requestId: digest, attempt: integer, reason: name }),
   resend: object({ epoch: integer, fromSerial: integer }),
   // To the regulator.
+  readAnswer: object({
+    round: name,
+    isCurrent: flag,
+    results: listOf(object({ index: integer, result: readResult }), ROUND_READS_MAX),
+  }),
   askTicketKey: object({ regulatorEpoch: integer }),
   askTester: object({ requestId: digest, attempt: integer }),
   refusalReport: object({

@@ -72,6 +72,9 @@ function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | 
         event: `${hop.durable ? "stored" : "confirmed"}${hop.verdict ? `, test ${VERDICTS[hop.verdict.kind]}` : ""}`,
         detail: `${hop.durable ? "change" : "reading"} ${hop.change}…${hop.durable ? " is durable" : ""}${verdictWords(hop.verdict)}`,
       };
+    case "read":
+    case "readResult":
+      return readWords(hop, regulator);
     case "tested":
     case "shadowTested":
       return {
@@ -126,6 +129,19 @@ function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | 
   }
 }
 
+function readWords(hop: Extract<RequestHop, { kind: "read" | "readResult" }>, regulator: string): Words {
+  if (hop.kind === "read")
+    return {
+      server: regulator,
+      event: "sent to replicas",
+      detail: `derived read in epoch ${hop.epoch}; to be computed by ${hop.testers.join(", ")}`,
+    };
+  const { server, result, detail } = hop;
+  if (result === "reply") return { server, event: "computed", detail: `reply ${detail}…`, tone: "good" };
+  if (result === "failed") return { server, event: "failed", detail: `check “${checkTitle(detail)}”`, tone: "bad" };
+  return { server, event: "declined", detail: "it is behind the regulator, or overloaded", tone: "warn" };
+}
+
 const VERDICTS = { pass: "passed", fail: "failed", unable: "could not run" } as const;
 
 const JUDGEMENTS = {
@@ -138,6 +154,7 @@ const JUDGEMENTS = {
 const REASONS = {
   "all-members": "released: t+1 passes, and every member holds the change",
   masters: "released: the masters decided",
+  replicas: "released: t+1 replicas computed the same result",
   closed: "rejected: the masters closed its id",
   expired: "its idempotency key has expired",
   overloaded: "the suspect lane had no room for it in time",

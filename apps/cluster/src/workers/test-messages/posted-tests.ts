@@ -6,6 +6,8 @@ export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
   readonly reads: readonly VersionHandle[];
   /** The version before and the version after each write, in turn. */
   readonly writes: readonly VersionHandle[];
+  /** A derived read, whose reply is to be computed. */
+  readonly isRead?: true;
 }
 
 export interface PostedTests {

@@ -60,6 +60,9 @@ class Drawing {
       case "acknowledged":
         this.#acknowledge(hop);
         return;
+      case "readResult":
+        this.#mark(hop.server, hop.ms, ...readMarks[hop.result]);
+        return;
       case "tested":
         this.#mark(hop.server, hop.ms, lookOf(hop.verdict.kind), `Acceptance test ${verdictWords[hop.verdict.kind]}`);
         return;
@@ -167,6 +170,12 @@ class Drawing {
 
 const lookOf = (verdict: "pass" | "fail" | "unable" | undefined): MarkLook =>
   verdict === undefined ? "plain" : verdict === "pass" ? "good" : verdict === "fail" ? "bad" : "warn";
+
+const readMarks = {
+  reply: ["good", "Computed the reply"],
+  failed: ["bad", "The read failed"],
+  declined: ["warn", "Declined the read"],
+} as const;
 
 const verdictWords = { pass: "passed", fail: "failed", unable: "could not run" } as const;
 

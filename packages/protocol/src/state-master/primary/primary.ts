@@ -29,8 +29,7 @@ import { VerifyPipeline } from "./verify-pipeline.ts";
 /** Maximum request IDs per query. */
 const OUTCOMES_MAX = 4096;
 interface UnconfirmedQuestion {
-  readonly to: ServerName;
-  readonly requests: readonly RequestId[];
+  readonly answer: () => void;
   readonly number: number;
   readonly askedAt: number;
 }
@@ -161,7 +160,8 @@ export class Primary {
         this.#claimPrimary(from, message);
         break;
       case "askPrimary":
-        this.#sendPrimary(from);
+        if (message.round === undefined) this.#sendPrimary(from);
+        else this.#whenConfirmed(() => this.#sendPrimary(from, message.round));
         break;
       case "checksums": {
         const whole = this.#audit.take(from.server, message);
@@ -218,13 +218,14 @@ export class Primary {
    */
   #sendOutcomes(from: Sender, requests: readonly RequestId[]): void {
     if (from.component !== "traffic-regulator") return;
-    if (requests.every((requestId) => this.#context.state.outcomes.has(requestId))) {
-      this.#send(from.server, requests);
-      return;
-    }
+    if (requests.every((requestId) => this.#context.state.outcomes.has(requestId))) this.#send(from.server, requests);
+    else this.#whenConfirmed(() => this.#send(from.server, requests));
+  }
+
+  #whenConfirmed(answer: () => void): void {
     if (this.#unconfirmed.length >= MASTER_TIMES.unconfirmedMax) return;
     const number = this.#context.askForConfirmation();
-    this.#unconfirmed.push({ to: from.server, requests, number, askedAt: this.#context.now });
+    this.#unconfirmed.push({ answer, number, askedAt: this.#context.now });
   }
 
   /** At the end of every step: answers the queries whose confirmation is at most this number. */
@@ -232,7 +233,7 @@ export class Primary {
     if (this.#unconfirmed.length === 0) return;
     const { now } = this.#context;
     const waiting = this.#unconfirmed.filter((question) => question.number > number);
-    for (const { to, requests, number: asked } of this.#unconfirmed) if (asked <= number) this.#send(to, requests);
+    for (const { answer, number: asked } of this.#unconfirmed) if (asked <= number) answer();
     this.#unconfirmed = waiting.filter(({ askedAt }) => now < askedAt + MASTER_TIMES.unconfirmedMs);
   }
 
@@ -254,11 +255,11 @@ export class Primary {
     else this.#sendPrimary(from);
   }
 
-  /** The response may be stale. A claim based on it names the epoch, and is then refused. */
-  #sendPrimary(from: Sender): void {
+  /** Without a round, the response may be stale. A claim based on it names the epoch, and is then refused. */
+  #sendPrimary(from: Sender, round?: string): void {
     if (from.component !== "traffic-regulator") return;
     const { server, epoch } = this.#context.state.leases.get("traffic-regulator") ?? { server: "", epoch: 0 };
-    this.#context.send("traffic-regulator", from.server, { kind: "primaryIs", server, epoch });
+    this.#context.send("traffic-regulator", from.server, { kind: "primaryIs", server, epoch, ...(round === undefined ? {} : { round }) });
   }
 
   get maintenanceMs(): number {

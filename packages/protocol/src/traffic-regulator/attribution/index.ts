@@ -19,7 +19,7 @@
  */
 export { judgeDeadline } from "./attribution.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./circuit-breaker/breaker.ts";
-export { faultResponse } from "./circuit-breaker/canary.ts";
+export { errorResponse, faultResponse } from "./circuit-breaker/canary.ts";
 export { failureResponse } from "./circuit-breaker/handler-failures.ts";
 export { answerWithheld, needsShadowRunFirst, reviewBreaker } from "./circuit-breaker/open-circuit.ts";
 export {

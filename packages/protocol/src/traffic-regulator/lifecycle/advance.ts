@@ -2,6 +2,7 @@
 
 import { unreachable } from "@redoubt/shared";
 import { abortAgain, enterShadowing } from "../attribution/index.ts";
+import { isUsable } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent } from "../logs/index.ts";
 import { enterEnded } from "./completion.ts";
 import { enterRunning, enterWaiting, makeAttempt } from "./dispatch.ts";
@@ -116,7 +117,16 @@ function enterFetching(regulator: LifecycleContext, request: PendingRequest): vo
 export function finishFetching(regulator: LifecycleContext, request: PendingRequest): boolean {
   const { verified } = request;
   const reply = verified && findReply(request, verified.replyDigest);
-  if (!verified || reply === undefined) return false;
+  if (!verified || reply === undefined || mayBeUnknownToFormer(regulator, request)) return false;
   request.ending = { kind: "reply", reply, changeDigest: verified.change.digest, by: "masters" };
   return advance(regulator, request, "replied");
+}
+
+/**
+ * Until this regulator's first epoch is settled, a former one may still serve derived reads as of its own last release. They
+ * would be stale if this one released a write that the former has not.
+ */
+function mayBeUnknownToFormer(regulator: LifecycleContext, { abortedAfter, home }: PendingRequest): boolean {
+  const isOwn = regulator.epoch > 0 && abortedAfter > regulator.epoch;
+  return !isOwn && !isUsable(regulator, regulator.leases.placement.domainOf(home));
 }

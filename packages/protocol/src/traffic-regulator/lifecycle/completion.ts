@@ -2,7 +2,8 @@
  * Removes a request from L3. It moves to L2 with its reply, to L1 (`quarantining.ts`), or to no log if it had no attempt.
  * The record is journalled before the response is sent.
  */
-import { type Digest, isEndUser } from "@redoubt/shared";
+import { type Digest, isEndUser, ZERO_DIGEST } from "@redoubt/shared";
+import { faultsToleratedBy } from "../../quorum.ts";
 import { clearSuspicion, considerAudit, judgeDivergenceNow, noteInTime } from "../attribution/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
 import { laneFullResponse, noteVerified } from "../learning/index.ts";
@@ -12,6 +13,7 @@ import type { RespondEffect, VerifiedRecord } from "../types.ts";
 import { dispatchOldest, dispatchWaiting, isReleasedByReviewer } from "./dispatch.ts";
 import { advanceGenesis } from "./genesis.ts";
 import { endQuarantined } from "./quarantining.ts";
+import { endFailedRead } from "./reads/failures.ts";
 import { attestedFollows } from "./release/release.ts";
 import { contentTypeOf, splitReply } from "./release/reply-content.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -27,6 +29,7 @@ export function enterEnded(regulator: LifecycleContext, request: PendingRequest)
   regulator.logs.traces.keep(request.requestId, request.trace);
   clearSuspicion(regulator, request);
   if (ending?.kind === "reply") endVerified(regulator, request, ending);
+  else if (ending?.kind === "readFailed") endFailedRead(regulator, request, ending.failure);
   else if (ending?.kind === "expired" || ending?.kind === "shed") endWithdrawn(regulator, request, ending.kind);
   else endQuarantined(regulator, request, ending?.kind === "held" ? ending.hold : undefined);
   for (const { exchange } of request.exchanges) regulator.logs.exchanges.delete(exchange);
@@ -59,7 +62,8 @@ function endVerified(
   noteVerified(regulator, record, status);
   regulator.traffic.count("released");
   considerAudit(regulator, request, ending.changeDigest);
-  noteRelease(regulator);
+  // Derived reads go on while writes are stuck, and must not hide that.
+  if (ending.by !== "replicas") noteRelease(regulator);
   if (!request.internal) regulator.traffic.answered(regulator.step.now - request.arrivedAt);
   if (request.current) regulator.lifecycle.adaptiveTimeout.took(regulator.step.now - request.current.startedAt);
   noteInTime(regulator, request);
@@ -72,6 +76,7 @@ function endVerified(
     by: ending.by,
   });
   if (isJournalled(request)) {
+    moveReadPoint(regulator, request, ending.changeDigest);
     regulator.leases.lastReleased = { requestId, attempt: request.current?.number ?? request.attempt };
     regulator.attribution.fates.released(ending.changeDigest);
     settleChange(regulator, request, ending.changeDigest);
@@ -83,6 +88,16 @@ function endVerified(
       exchange,
       replyResponse({ requestId, status, bodyText }, repeated || request.firstAdmittedAt !== undefined),
     );
+}
+
+/** Batches of earlier epochs need no record: no read begins before the stream has verified them. */
+function moveReadPoint({ leases, lifecycle }: LifecycleContext, request: PendingRequest, batch: Digest): void {
+  const domain = leases.placement.domainOf(request.home);
+  const isOfThisEpoch = request.abortedAfter === domain.epoch && request.firstAdmittedAt === undefined;
+  if (!isOfThisEpoch || lifecycle.ancestors.has(batch)) return;
+  const faultsTolerated = faultsToleratedBy(domain.members.length);
+  const [follows = ZERO_DIGEST] = attestedFollows(request.current?.votes ?? new Map(), batch, faultsTolerated);
+  lifecycle.reads.points.released(domain, batch, follows);
 }
 
 const isJournalled = ({ isForReadBatch, survivor }: PendingRequest): boolean =>

@@ -18,7 +18,7 @@ import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index
 import { append, isPrimary, sendTo } from "../context.ts";
 import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
 import { noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
-import { advance } from "./advance.ts";
+import { advance, finishFetching } from "./advance.ts";
 import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
@@ -222,11 +222,13 @@ function forgetRivals({ current }: PendingRequest, survivor: Digest): void {
     for (const [server, { changeDigest }] of words ?? []) if (changeDigest !== survivor) words?.delete(server);
 }
 
-/** Sends the outcome queries that were waiting for the settlement. */
+/** Sends the outcome queries and the replies that were waiting for the settlement. */
 function checkAgain(regulator: LifecycleContext, clusters: readonly ClusterRange[]): void {
-  for (const request of [...regulator.logs.allPending()])
-    if (request.state === "checking" && inRanges(clusters, request.home) && domainOf(regulator, request))
-      askOutcome(regulator, request);
+  for (const request of [...regulator.logs.allPending()]) {
+    if (!inRanges(clusters, request.home)) continue;
+    if (request.state === "checking" && domainOf(regulator, request)) askOutcome(regulator, request);
+    else if (request.state === "fetching") finishFetching(regulator, request);
+  }
 }
 
 function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): void {
@@ -235,6 +237,8 @@ function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): vo
   if (!decision.readOnly) {
     settleChange(regulator, logs.pending(decision.change.requestId), digest);
     lifecycle.ancestors.verified(digest, decision.clusters);
+    for (const cluster of decision.clusters)
+      lifecycle.reads.points.verified(regulator.leases.placement.domainOf(cluster), digest);
   }
   for (const { change, replyDigest } of verifiedRequests(decision)) {
     const held = logs.held.get(change.requestId);

@@ -20,6 +20,7 @@ import {
   verdictsNeeded,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
+import { tryDerivedRead } from "./reads/queue.ts";
 import type { LifecycleContext } from "./state.ts";
 import { FIRST_RETRY_MS, retryAdaptively, schedule } from "./timeouts/timers.ts";
 import { transition } from "./transitions.ts";
@@ -61,8 +62,9 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
     return true;
   }
   const server = regulator.leases.servers.get(domain.holder);
-  if (!server || server.running.size >= server.capacity || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
+  if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request, domain)) return true;
+  if (!server || server.running.size >= server.capacity || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   if (disposable && server.alone.size >= ALONE_MAX) return false;
   if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;
   dispatch(regulator, request, domain, server, disposable);

@@ -8,7 +8,7 @@
  *
  * `transitions.ts` has the state machine, and `advance.ts` applies events that come from outside: votes, decisions and
  * timeouts. `release/` collects votes and applies the release rule. `timeouts/` handles timers, retries and loss of
- * quorum.
+ * quorum. Derived reads leave this path at `dispatch`: `reads/` has the replicas compute them.
  *
  * Input: admitted requests, answers from replicas and testers, and the masters' decisions. Output: dispatches, retries,
  * and the reply once the release rule holds.
@@ -27,6 +27,8 @@ export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
 export { sendOutcomeQuestions } from "./master-queries.ts";
 export { onOutcomes, shed } from "./outcomes.ts";
+export { onLeaseConfirmed, onReadAnswer } from "./reads/answers.ts";
+export { advanceDerivedReads } from "./reads/rounds.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
 export { createLifecycleState, type LifecycleContext, type LifecycleState } from "./state.ts";

@@ -48,6 +48,7 @@ export function makePending(
     internal,
     readOnly,
     isForReadBatch: readOnly,
+    readRounds: 0,
     clusters: access.clusters,
     home: access.home,
     deadlineMs: application.deadlineMsOf(record.operation),

@@ -10,6 +10,7 @@ import type { PendingRequest, RequestLogs } from "../logs/index.ts";
 import { DispatchQueues } from "./dispatch-queues.ts";
 import { GenesisProgress } from "./genesis.ts";
 import type { KeyQuota } from "./key-quota.ts";
+import { DerivedReads } from "./reads/state.ts";
 import { Ancestors } from "./release/ancestors.ts";
 import { Retests } from "./release/designations.ts";
 import { Survivors } from "./release/survivors.ts";
@@ -25,6 +26,7 @@ export interface LifecycleState {
   readonly ancestors: Ancestors<PendingRequest>;
   readonly survivors: Survivors;
   readonly dispatches: DispatchQueues;
+  readonly reads: DerivedReads;
   readonly deadlines: Deadlines<PendingRequest>;
   /** Recent time from a dispatch to its reply. */
   readonly adaptiveTimeout: AdaptiveTimeout;
@@ -58,6 +60,7 @@ export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
   ancestors: new Ancestors(),
   survivors: new Survivors(),
   dispatches: new DispatchQueues(),
+  reads: new DerivedReads(),
   deadlines: new Deadlines(),
   adaptiveTimeout: new AdaptiveTimeout(FIRST_RETRY_MS),
   waiting: new Set(),

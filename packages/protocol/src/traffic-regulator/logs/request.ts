@@ -12,6 +12,7 @@ import type {
   Epoch,
   NotPassed,
   ObjectClusterNumber,
+  ReadFailure,
   RequestId,
   ServerName,
   Verdict,
@@ -26,7 +27,7 @@ export const REQUEST_STATES = [
   "checking",
   /** Ready for dispatch; waits for a settled domain, or for a live holder with capacity. */
   "waiting",
-  /** An attempt is in flight and answers are being collected. */
+  /** An attempt is in flight and answers are being collected. A derived read runs without an attempt. */
   "running",
   /** Aborting: the attempt failed or lost its epoch. A new epoch's settlement decides the outcome of its change. */
   "doomed",
@@ -183,8 +184,10 @@ export type Completion =
       readonly kind: "reply";
       readonly reply: string;
       readonly changeDigest: Digest;
-      readonly by: "all-members" | "masters";
+      /** `replicas`: a derived read, whose `changeDigest` is its read point. */
+      readonly by: "all-members" | "masters" | "replicas";
     }
+  | { readonly kind: "readFailed"; readonly failure: ReadFailure }
   | { readonly kind: "closed" }
   /** Malformed, but an administrator may still release it. */
   | { readonly kind: "held"; readonly hold: Hold }
@@ -202,6 +205,8 @@ export interface PendingRequest {
   readonly readOnly: boolean;
   /** A read that all members are to confirm. If one does not, the read goes on as an entry of a write batch. */
   isForReadBatch: boolean;
+  /** Rounds in which members did not agree on this derived read. */
+  readRounds: number;
   /** Ascending. */
   readonly clusters: readonly ObjectClusterNumber[];
   readonly home: ObjectClusterNumber;

@@ -67,9 +67,11 @@ export function confirmedFailureOf(
 /** Counted in L1, so that a restart forgets nothing and a request that an administrator released does not count. */
 export function keepsThrowing({ logs, step: { wall } }: AttributionContext, { record }: PendingRequest): boolean {
   let count = 1;
-  for (const { clientId, failure, at, review } of logs.allMalformed())
-    if (clientId === record.clientId && failure === "thrown" && review !== "released" && wall - at < THROWN_WINDOW_MS)
-      count++;
+  for (const { clientId, failure, at, review, executionServer } of logs.allMalformed()) {
+    // A derived read has no handler.
+    const isOfHandler = failure === "thrown" && executionServer !== "";
+    if (clientId === record.clientId && isOfHandler && review !== "released" && wall - at < THROWN_WINDOW_MS) count++;
+  }
   return count >= THROWN_MAX;
 }
 

@@ -3,7 +3,7 @@
  * its batch have been released or verified (docs/internals/protocol.md §3.4). Forgetting an ancestor only delays the reply,
  * because the masters' decision on a batch also covers its ancestors.
  */
-import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";
+import { type Digest, LIMITS, type ObjectClusterNumber, ZERO_DIGEST } from "@redoubt/shared";
 
 /** Pending chains are short: no member keeps more pending changes than this. */
 const RECENT_MAX = LIMITS.unlabelledChangesMax;
@@ -27,6 +27,10 @@ export class Ancestors<Waiter> {
   /** Records the masters' newest verified batch in these clusters' chains. Call after {@link settle}. */
   verified(digest: Digest, clusters: readonly ObjectClusterNumber[]): void {
     for (const cluster of clusters) this.#heads.set(cluster, digest);
+  }
+
+  headOf(cluster: ObjectClusterNumber): Digest {
+    return this.#heads.get(cluster) ?? ZERO_DIGEST;
   }
 
   /** Marks a batch as released or verified, and returns its waiters. Nothing follows a read batch. */

@@ -1,0 +1,39 @@
+/** The state as of an earlier batch of the current epoch. Later batches, pending or verified, are ignored. */
+import type { ReadRound, VersionReference } from "@redoubt/shared";
+import { tipOf } from "../storage/clusters.ts";
+import type { Needs } from "../storage/object-store.ts";
+import type { ReplicaStore } from "../storage/store.ts";
+import { bytesOfVersion } from "../storage/versions.ts";
+
+export interface VersionAtPoint {
+  readonly object: string;
+  readonly number: number;
+  /** Null: the object does not exist. */
+  readonly bytes: string | null;
+}
+
+/** Undefined if records must be loaded first, or if the version is no longer stored. */
+export type StateAtPoint = (object: string, needs: Needs) => VersionAtPoint | undefined;
+
+/** Valid during this step. Undefined if this member lacks the batch, or no longer has all later ones in memory. */
+export function stateAtPoint(store: ReplicaStore, { cluster, epoch, point }: ReadRound): StateAtPoint | undefined {
+  if (store.hasSurvivors(cluster)) return undefined;
+  const replaced = new Map<string, VersionReference>();
+  for (let digest = tipOf(store.clusters.get(cluster)); digest !== point; ) {
+    const batch = store.get(digest);
+    const link = batch?.summary.links[0];
+    if (!batch || link?.epoch !== epoch) return undefined;
+    for (const { writes } of batch.records.toReversed())
+      for (const { object, parent } of writes) replaced.set(object, { object, ...parent });
+    digest = link.follows;
+  }
+  return (object, needs) => {
+    const earlier = replaced.get(object);
+    if (earlier) {
+      const bytes = bytesOfVersion(store, earlier, needs)?.bytes;
+      return bytes === undefined ? undefined : { object, number: earlier.number, bytes };
+    }
+    const newest = store.objects.newest(object, needs);
+    return newest && (newest.version ?? { object, number: 0, bytes: null });
+  };
+}
