@@ -8,6 +8,7 @@ export { bendingEntries, isApplicationChange } from "./batches.ts";
 export * from "./catalogue.ts";
 export * from "./colluding-replicas.ts";
 export * from "./conspiracy.ts";
+export * from "./derived-read-adversaries.ts";
 export * from "./drill-adversaries.ts";
 export { IMPLANT_TRIGGER, LEAK_ENCODINGS } from "./drill-forms.ts";
 export * from "./drill-titles.ts";

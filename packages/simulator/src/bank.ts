@@ -10,6 +10,7 @@
  */
 import {
   type ApplicationPort,
+  type DataPort,
   GENESIS_OPERATION,
   type Hasher,
   objectClusterOf,
@@ -226,3 +227,13 @@ export function bankPort(hasher: Hasher, version: string = FIRST_VERSION): Appli
     genesisValue: (object) => genesis.get(object),
   };
 }
+
+/** For derived reads. The bank has no queries and no indexes. */
+export const BANK_DATA: DataPort = {
+  resolve({ operation }, inputText, read) {
+    const access = accessOf(operation, JSON.parse(inputText) as BankInput);
+    for (const { object } of access) read(object);
+    return { kind: "resolved", access };
+  },
+  deriveIndexWrites: () => ({ kind: "derived", reads: [], writes: [] }),
+};

@@ -46,6 +46,7 @@ import { World } from "./world.ts";
 import type { WorldPlan } from "./world-plan.ts";
 import { withFailures } from "./worlds/attacks/failures.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
+import { withDerivedReads } from "./worlds/derived-reads.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
 export interface SeedResult {
@@ -92,6 +93,9 @@ const RETENTION_EVERY = 7;
 
 /** One seed in this many serves end users, some of whose requests fail. */
 const FAILURES_EVERY = 11;
+
+/** In one seed in this many, the replicas compute the replies of reads. */
+const DERIVED_EVERY = 3;
 
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
@@ -169,7 +173,10 @@ export function runSeed(
   };
 }
 
-function vary(plan: WorldPlan): WorldPlan {
+const vary = (plan: WorldPlan): WorldPlan =>
+  plan.seed % DERIVED_EVERY === 0 ? withDerivedReads(withService(plan)) : withService(plan);
+
+function withService(plan: WorldPlan): WorldPlan {
   if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
   if (plan.seed % RETENTION_EVERY === 0) return withRetention(plan);
   return plan.seed % FAILURES_EVERY === 0 ? withFailures(plan) : plan;

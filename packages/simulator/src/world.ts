@@ -6,6 +6,7 @@ import type { Adversary } from "@redoubt/adversary";
 import type {
   AcceptanceTestEffect,
   ApplyEffect,
+  DeriveEffect,
   PublishedFact,
   RespondEffect,
   SendEffect,
@@ -21,7 +22,7 @@ import { RegulatorFailover } from "./cluster/failover.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
 import { MasterDatabases } from "./cluster/master-databases.ts";
 import { retentionFor, type SimulatedRetention, snapshotsOf } from "./cluster/retention.ts";
-import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts";
+import { type ExecuteEffect, runDerive, runExecution, runTest } from "./cluster/workers.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
 import { BatchWatch } from "./observation/batch-watch.ts";
@@ -60,7 +61,7 @@ export class World {
   readonly #waiting = new Map<string, SimulatedClient>();
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
-  readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server));
+  readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server), this.counts);
   readonly #retention: SimulatedRetention | undefined;
   readonly #formerlyStored: StoredChange[] = [];
   #operationId = 0;
@@ -268,7 +269,7 @@ export class World {
       this.#count("refusedByLinks");
       return;
     }
-    this.#witness.reads.sent(from, message);
+    this.#witness.sent(from, message);
     if (this.#network.loses(message.kind)) return;
     for (const at of this.#network.arrivals(from, to, this.time.now)) {
       this.time.at(at, () => {
@@ -313,6 +314,9 @@ export class World {
         reply(this.#random.between(0.05, 1), { kind: "tested", test: test.test, verdict });
         return;
       }
+      case "derive":
+        reply(this.#random.between(0.05, 1), runDerive(effect as DeriveEffect));
+        return;
       case "lookAt": {
         const probe = effect as CpuProbeEffect;
         const probed = probeCpu(this.#plan, this.time.now, this.host(probe.server), probe);
@@ -351,13 +355,12 @@ export class World {
   #submit(exchange: string, client: SimulatedClient, operation: ClientOperation): void {
     this.#waiting.set(exchange, client);
     const { principal, address } = client;
-    const { input } = operation;
+    const { operation: kind, key, input } = operation;
     const text = canonical(input);
-    const { operation: kind, key } = operation;
     operation.requestId = this.#cluster.requestIdOf(principal, key, kind, text);
     this.#watches.submitted(client, operation.requestId);
     const admission = this.#cluster.admission(exchange, principal, address, kind, key, text);
-    this.time.later(this.#random.between(0.05, 0.5), () => this.#hosts.get(this.#failover.primary)?.deliver(admission));
+    this.time.later(this.#random.between(0.05, 0.5), () => this.#failover.of(client)?.deliver(admission));
   }
 
   #respond({ exchange, status, headers, bodyText }: RespondEffect): void {

@@ -1,5 +1,5 @@
 /** Derived reads, which members compute without an execution server (docs/internals/protocol.md §3). */
-import type { Digest, Epoch, ObjectClusterNumber } from "../ids.ts";
+import type { Digest, Epoch, ObjectClusterNumber, RequestId } from "../ids.ts";
 
 /** Reads in one round. @limit Replication */
 export const ROUND_READS_MAX = 64;
@@ -11,6 +11,7 @@ export const READ_ENDED_THREAD = "acceptance-test-ended";
 export type DerivedRead = {
   /** Its position in the round. */
   readonly index: number;
+  readonly requestId: RequestId;
   readonly applicationVersion: string;
   readonly operation: string;
   readonly input: string;

@@ -2,6 +2,7 @@
 import type { ExecutionOutcome } from "@redoubt/adversary";
 import {
   correlationOf,
+  deriveRead,
   emitterOf,
   factsOfTicket,
   judgeStored,
@@ -17,6 +18,8 @@ import {
 import {
   type AcceptanceTestEffect,
   type ApplicationPort,
+  type DerivedOutcome,
+  type DeriveEffect,
   GENESIS_OPERATION,
   type Hasher,
   objectClusterOf,
@@ -104,4 +107,9 @@ const parsed = new ParsedObjects();
 export function testBoard(effect: AcceptanceTestEffect): Verdict {
   const outcome = judgeStored(board(), effect, parsed.parse);
   return outcome.pass ? { kind: "pass" } : { kind: "fail", check: outcome.check, detail: outcome.detail };
+}
+
+export function deriveBoard({ read, versions }: DeriveEffect): DerivedOutcome {
+  const outcome = deriveRead(board(), { ...read, reads: versions }, parsed.parse);
+  return outcome.pass ? { kind: "reply", text: outcome.text } : { kind: "failed", ...outcome };
 }

@@ -1,7 +1,8 @@
 /**
  * Checks that an execution server that was never compromised is never confirmed faulty, by t+1 replicas or by
  * signatures. Effects of a lossy network or a frozen process (too few replicas reached, a late write) are not lies and
- * are ignored. So are reports from fewer replicas, which may be the faulty ones.
+ * are ignored. So are reports from fewer replicas, which may be the faulty ones. Nor is a correct replica ever
+ * confirmed faulty over a derived read.
  */
 import type { Checker } from "../observation/observation.ts";
 
@@ -10,7 +11,8 @@ const ACCIDENTS: ReadonlySet<string> = new Set(["partial-multicast", "foreign-le
 
 export const checkAccusations: Checker = ({ accusations = [] }) =>
   accusations
-    .filter(({ component, confirmed, act }) => component === "execution-server" && confirmed && !ACCIDENTS.has(act))
+    .filter(({ component, detail }) => component === "execution-server" || detail.includes("derived read"))
+    .filter(({ confirmed, act }) => confirmed && !ACCIDENTS.has(act))
     .map(({ server, act, detail }) => ({
       invariant: "bystander",
       detail: `${server} is wrongly accused of ${act}: ${detail}`,

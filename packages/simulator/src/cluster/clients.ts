@@ -23,6 +23,8 @@ export interface ClientPlan {
   readonly hasHostileScript?: boolean;
   /** It never attacks, but its requests meet a bug and may be rejected. */
   readonly isVictim?: boolean;
+  /** After a failover, it talks to the former regulator for as long as that one runs. */
+  readonly staysWithFormer?: boolean;
   /** Its first requests, exactly as given; they count towards `operations`. */
   readonly script?: readonly {
     readonly operation: string;
@@ -79,6 +81,10 @@ export class SimulatedClient {
 
   get isAttacker(): boolean {
     return this.#plan.attacks.length > 0 || this.#plan.hasHostileScript === true;
+  }
+
+  get staysWithFormer(): boolean {
+    return this.#plan.staysWithFormer === true;
   }
 
   get isVictim(): boolean {

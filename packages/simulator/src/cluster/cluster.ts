@@ -29,7 +29,7 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
+import { ACCOUNTS, accountName, BANK_DATA, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import type { ManagerPlan } from "./manager.ts";
@@ -62,6 +62,8 @@ export interface ClusterShape {
   readonly learns?: boolean;
   /** End users may call the bank, and the regulator looks for the cause of a failed payment. */
   readonly isPublic?: boolean;
+  /** Reads are derived: the replicas compute their replies. */
+  readonly derivesReads?: boolean;
   /** The age at which history is dropped. If absent, everything is kept. */
   readonly retentionMs?: number;
 }
@@ -122,20 +124,24 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
     : { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
 }
 
+const bankOf = ({ derivesReads }: ClusterShape, hasher: Hasher, version?: string): ApplicationPort =>
+  derivesReads ? { ...bankPort(hasher, version), data: BANK_DATA } : bankPort(hasher, version);
+
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
-  application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
-  otherVersions: shape.changesVersions ? [bankPort(hasher, SECOND_VERSION)] : [],
+  application: shape.application === "board" ? boardPort(hasher) : bankOf(shape, hasher),
+  otherVersions: shape.changesVersions ? [bankOf(shape, hasher, SECOND_VERSION)] : [],
 });
 
 /** As the regulator sees it. */
-const regulate = (port: ApplicationPort, { holdMs, application, isPublic }: ClusterShape): RegulatedApplication => ({
+const regulate = (port: ApplicationPort, { holdMs, application, isPublic, derivesReads }: ClusterShape): RegulatedApplication => ({
   ...port,
   operationOf: (name) => ({
     allow: application === "board" ? ["user"] : isPublic ? ["anonymous"] : [],
     ...(holdMs !== undefined && isHeld(name) ? { holdMs } : {}),
   }),
   validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
+  derivedReads: new Set(derivesReads ? ["read"] : []),
   hasUsers: application === "board" || isPublic === true,
   ...(isPublic && { ordinaryInputs: (_operation: string, inputText: string) => ordinaryPayments(inputText) }),
   genesisObjects:

@@ -26,6 +26,7 @@ export class RegulatorFailover {
   readonly #random: SeededRandom;
   /** Epoch of the newest lease. */
   #lease = 0;
+  #former: Host | undefined;
   readonly #gone = new Set<ServerName>();
   /** Called when the newest successor gets the lease. */
   #onLease: (() => void) | undefined;
@@ -35,6 +36,11 @@ export class RegulatorFailover {
   constructor(world: FailoverDependencies, random: SeededRandom) {
     this.#world = world;
     this.#random = random;
+  }
+
+  /** The regulator that gets a client's next request. */
+  of({ staysWithFormer }: { readonly staysWithFormer: boolean }): Host | undefined {
+    return staysWithFormer && this.#former?.running ? this.#former : this.#world.hosts.get(this.primary);
   }
 
   /** Every regulator without the clients' address is a standby. */
@@ -68,6 +74,7 @@ export class RegulatorFailover {
     count(`takeovers:${former}`);
     if (former !== "unaware" && before.running) before.crash("killed");
     if (former === "gone") this.#gone.add(before.server);
+    this.#former = before;
     this.#onLease = onLease;
     this.primary = next.server;
     this.#replaces.set(next.server, this.#lease);

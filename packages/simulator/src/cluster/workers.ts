@@ -4,7 +4,7 @@
  * the world tampers with a shell's messages when it sends them.
  */
 import type { Adversary, ExecutionOutcome } from "@redoubt/adversary";
-import type { AcceptanceTestEffect, ExecutionServerEffect } from "@redoubt/protocol";
+import type { AcceptanceTestEffect, DerivedOutcome, DeriveEffect, ExecutionServerEffect } from "@redoubt/protocol";
 import type { Verdict } from "@redoubt/shared";
 import {
   type AcceptanceRecord,
@@ -16,7 +16,7 @@ import {
   execute,
   TOXIC,
 } from "../bank.ts";
-import { BOARD_VERSION, executeBoard, testBoard } from "../board/application.ts";
+import { BOARD_VERSION, deriveBoard, executeBoard, testBoard } from "../board/application.ts";
 
 export type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 
@@ -94,4 +94,13 @@ export function runTest(effect: AcceptanceTestEffect, objects = false): Verdict 
   } catch {
     return { kind: "fail", check: "malformed", detail: "reply or state is not JSON of the expected shape" };
   }
+}
+
+/** What a replica's test thread computes for a derived read. */
+export function runDerive(effect: DeriveEffect): { readonly kind: "derived"; readonly name: string; readonly outcome: DerivedOutcome } {
+  const { name, read, versions } = effect;
+  if (read.applicationVersion === BOARD_VERSION) return { kind: "derived", name, outcome: deriveBoard(effect) };
+  const provided = new Map(versions.map(({ object, bytes }) => [object, parse(bytes)]));
+  const { reply } = execute(read.operation, JSON.parse(read.input) as BankInput, provided, read.applicationVersion);
+  return { kind: "derived", name, outcome: { kind: "reply", text: canonical(reply) } };
 }

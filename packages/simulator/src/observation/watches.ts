@@ -2,6 +2,7 @@
 import type { PublishedFact } from "@redoubt/protocol";
 import type { RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
 import type { SimulatedClient } from "../cluster/clients.ts";
+import type { FaultCounts } from "../runtime/network.ts";
 import { BystanderWatch } from "./bystander-watch.ts";
 import { FailureWatch } from "./failure-watch.ts";
 import { LearningWatch } from "./learning-watch.ts";
@@ -11,9 +12,11 @@ export class ClientWatches {
   readonly learning = new LearningWatch();
   readonly #bystanders: BystanderWatch;
   readonly #failures: FailureWatch;
+  readonly #counts: FaultCounts;
 
   /** `isInnocent`: no process of this server was ever compromised. */
-  constructor(isInnocent: (server: ServerName) => boolean) {
+  constructor(isInnocent: (server: ServerName) => boolean, counts: FaultCounts) {
+    this.#counts = counts;
     this.#bystanders = new BystanderWatch(isInnocent);
     this.#failures = new FailureWatch(isInnocent);
   }
@@ -32,6 +35,7 @@ export class ClientWatches {
   published(fact: PublishedFact): void {
     this.#bystanders.published(fact);
     this.#failures.published(fact);
+    if (fact.kind === "released" && fact.by === "replicas") this.#counts.derivedReads = (this.#counts.derivedReads ?? 0) + 1;
   }
 
   observed(isPublic: boolean): Pick<Observation, "learning" | "sanctions" | "failures"> {

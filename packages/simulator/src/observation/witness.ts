@@ -4,11 +4,13 @@
  */
 import { type ApplyEffect, composeReply, digestReply, type Hasher, type VersionRow } from "@redoubt/protocol";
 import {
+  type AnyMessage,
   type ChainLink,
   type Digest,
   type Epoch,
   epochOf,
   membersOf,
+  type ReadRound,
   type RegulatorFact,
   type RequestId,
   type ServerName,
@@ -18,6 +20,7 @@ import {
 } from "@redoubt/shared";
 import type { Accusation, Closing, JournalSnapshot, Rejection, Release, StoredChange } from "./observation.ts";
 import { ReadWatch } from "./read-watch.ts";
+import { RoundWatch } from "./round-watch.ts";
 
 /** The parts of a host that a witness may look at. */
 export interface WitnessedDisk {
@@ -32,6 +35,7 @@ export class Witness {
   readonly #rows = new Map<Slot, ApplyEffect>();
   readonly releases: Release[] = [];
   readonly reads: ReadWatch;
+  readonly #rounds = new RoundWatch();
   readonly rejections: Rejection[] = [];
   readonly closings: Closing[] = [];
   /** The regulator's accusations of execution servers that were never compromised. */
@@ -79,6 +83,11 @@ export class Witness {
     if (this.#discardedFor.get(`${server} ${incarnation}`) !== "acceptance-test") return;
     const component = "execution-server";
     this.accusations.push({ server, component, act: "wrong-result", confirmed: true, detail: evidence });
+  }
+
+  sent(from: ServerName, message: AnyMessage): void {
+    this.reads.sent(from, message);
+    this.#rounds.sent(from, message);
   }
 
   masterStarted(life: string): void {
@@ -169,7 +178,21 @@ export class Witness {
     for (const { summary, replyDigest, confirmedBy } of this.reads.of(requestId))
       if (replyDigest === reported)
         changes.push(this.#evidenceOf(summary.digest, summary.terms, summary.links, new Set(confirmedBy)));
+    for (const round of this.#rounds.attesting(requestId, told, this.#faultsTolerated))
+      changes.push(this.#evidenceOfPoint(round));
     this.releases.push({ requestId, at, changes });
+  }
+
+  /** A derived read rests on the batch that is its read point. A chain without batches starts from verified state. */
+  #evidenceOfPoint({ point: digest, epoch }: ReadRound): Release["changes"][number] {
+    const record = this.#verified.has(digest) ? undefined : this.#byDigest.get(digest)?.record;
+    if (record) return this.#evidenceOf(digest, record.ticket.body, record.links, this.#holdersOf(digest));
+    const precedesSurvivors = this.#precedesSurvivors(epoch);
+    return { digest, epoch, members: [], holders: new Set(), precedesSurvivors, verified: true, undecidedAncestors: [] };
+  }
+
+  #precedesSurvivors(epoch: Epoch): boolean {
+    return this.#survivors.get(epoch)?.some((survivor) => !this.#verified.has(survivor)) ?? false;
   }
 
   #evidenceOf(
@@ -184,7 +207,7 @@ export class Witness {
       epoch,
       members: membersOf(terms),
       holders,
-      precedesSurvivors: this.#survivors.get(epoch)?.some((survivor) => !this.#verified.has(survivor)) ?? false,
+      precedesSurvivors: this.#precedesSurvivors(epoch),
       verified: this.#verified.has(digest),
       undecidedAncestors: this.#undecidedAncestors(links),
     };

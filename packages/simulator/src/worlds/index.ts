@@ -17,6 +17,7 @@ import { closings } from "./attacks/closings.ts";
 import { collidingKeys } from "./attacks/colliding-keys.ts";
 import { denied } from "./attacks/denials.ts";
 import { doubled } from "./attacks/double-effects.ts";
+import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
 import { elections } from "./outages/elections.ts";
 import { FAILURE_WORLDS } from "./attacks/failures.ts";
 import { forged } from "./attacks/forgers.ts";
@@ -52,6 +53,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   closings,
   "colliding-keys": collidingKeys,
   denials: denied,
+  ...DERIVED_READ_WORLDS,
   "differing-testers": differingTesters,
   "double-effects": doubled,
   "duplicate-entries": duplicateEntries,

@@ -27,6 +27,7 @@ function checkBearers({ releases, stored, faultyReplicas, lostDisks }: Observati
   }
   for (const { changes } of releases) {
     for (const change of changes) {
+      if (change.verified) continue;
       epochs.set(change.digest, change.epoch);
       members.set(change.digest, change.members);
     }

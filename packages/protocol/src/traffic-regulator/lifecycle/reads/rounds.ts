@@ -115,9 +115,9 @@ const stretchOf = ({ lifecycle: { reads }, logs }: LifecycleContext): number => 
 
 export function askForReads(regulator: LifecycleContext, round: Round, member: ServerName, withTexts: boolean): void {
   const reads = [...round.reads].map(([index, { request }]): DerivedRead => {
-    const { operation, inputText: input, clientId: principal, admittedAt: now, seed } = request.record;
+    const { requestId, operation, inputText: input, clientId: principal, admittedAt: now, seed } = request.record;
     const applicationVersion = applicationOf(regulator, request.record).version;
-    return { index, applicationVersion, operation, input, principal, now, seed };
+    return { index, requestId, applicationVersion, operation, input, principal, now, seed };
   });
   round.asked.set(member, withTexts);
   sendRound(regulator, round, member, reads, withTexts);

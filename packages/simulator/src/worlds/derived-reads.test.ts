@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { nodeHasher } from "../hasher.test-support.ts";
+import { runSeed } from "../scenario.ts";
+import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
+
+function run(world: string, seed: number): Readonly<Record<string, number>> {
+  const { violations, faults } = runSeed(seed, nodeHasher, { alter: DERIVED_READ_WORLDS[world] });
+  expect(violations).toEqual([]);
+  return faults;
+}
+
+const options = { timeout: 120_000 };
+
+test.each([
+  ["reads-forged", "R-forged-read"],
+  ["reads-stale", "R-stale-read"],
+])("%s: the liar is outvoted and reported, and no read needs an execution server", options, (world, lie) => {
+  const faults = run(world, 1);
+  expect(faults[`byzantine:${lie}`]).toBeGreaterThan(0);
+  expect(faults["fact:misbehaviour"]).toBeGreaterThan(0);
+  expect(faults.derivedReads).toBe(160);
+});
+
+test("with one member that ignores reads, the masters confirm them and nobody is accused", options, () => {
+  const faults = run("reads-ignored", 1);
+  expect(faults.derivedReads).toBe(160);
+  expect(faults["fact:misbehaviour"]).toBeUndefined();
+});
+
+test("with t+1 members of an older release, execution servers serve the reads", options, () => {
+  const { violations, faults } = runSeed(1, nodeHasher, {
+    alter(plan) {
+      const isOld = (server: string): boolean => /^state-replica-[12]$/.test(server);
+      const old = () => ({
+        id: "old",
+        title: "an older release",
+        bendMessage: <Message extends { kind: string }>(_to: string, message: Message) =>
+          message.kind === "readAnswer" ? [] : [message],
+      });
+      return { ...DERIVED_READ_WORLDS["reads-ignored"]?.(plan), behavioursOf: (server) => (isOld(server) ? [old] : []) } as typeof plan;
+    },
+  });
+  expect(violations).toEqual([]);
+  expect(faults.derivedReads).toBeUndefined();
+});
+
+test.each(["reads-deposed", "reads-deposed-early"])("%s: a deposed regulator serves no stale read", options, (world) => {
+  const faults = run(world, 1);
+  expect(faults["takeovers:unaware"]).toBe(1);
+  expect(faults.derivedReads).toBeGreaterThan(300);
+});
+
+test("no read sees a batch that is aborted", options, () => {
+  const faults = run("reads-aborted", 1);
+  expect(faults["fact:quarantined"]).toBe(4);
+  expect(faults.derivedReads).toBeGreaterThan(800);
+});
