@@ -190,6 +190,7 @@ export const usualParts = [
 export const furtherParts = [
   { name: "health", limitMs: 9 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
   { name: "failures", limitMs: 6 * minuteMs, run: clusterTests("e2e/conduit/failures.e2e.ts", "failures") },
+  { name: "reads", limitMs: 8 * minuteMs, run: clusterTests("e2e/conduit/reads.e2e.ts", "reads") },
   { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
   {
     name: "signatures",

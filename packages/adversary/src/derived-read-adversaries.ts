@@ -8,11 +8,14 @@ const REMEMBERED_MAX = 1_024;
 
 const bendingRounds =
   (bend: (round: ReadRound) => ReadRound): Adversary["bendArrival"] =>
-  (_from, message) => [message.kind === "answerAgain" && message.round ? { ...message, round: bend(message.round) } : message];
+  (_from, message) => [
+    message.kind === "answerAgain" && message.round ? { ...message, round: bend(message.round) } : message,
+  ];
 
 const bendingAnswers =
   (bend: (answer: ReadAnswerMessage) => ReadAnswerMessage[]): Adversary["bendMessage"] =>
-  (_to, message) => (message.kind === "readAnswer" ? bend(message) : [message]);
+  (_to, message) =>
+    message.kind === "readAnswer" ? bend(message) : [message];
 
 /** Sends a wrong reply, with its own digest or the right one, or claims that the read failed. */
 export const forgedReads: SeededAdversaryFactory = (tools) => {

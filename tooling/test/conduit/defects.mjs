@@ -27,12 +27,26 @@ export const DEFECTS = /** @type {const} */ ({
   ],
 });
 
+/** Each is a text of acceptance.ts and its replacement, and makes a derived read fail on one stored value. */
+export const READ_DEFECTS = /** @type {const} */ ([
+  [
+    "profile: { refusals: noProfile, reply: theProfile },",
+    `profile: { refusals: noProfile, reply: (view) => {
+      const { profile } = theProfile(view);
+      if (profile.bio === "throw") throw new RangeError("a bad bio");
+      while (profile.bio === "hang");
+      return { profile };
+    } },`,
+  ],
+]);
+
 /**
  * @param {string} folder is created
  * @param {readonly (keyof typeof DEFECTS)[]} defects
  * @param {number} [version] of the contract
+ * @param {readonly (readonly [string, string])[]} [acceptance] changes to acceptance.ts
  */
-export function writeConduitWith(folder, defects, version = 1) {
+export function writeConduitWith(folder, defects, version = 1, acceptance = []) {
   /** @param {string} file @param {readonly (readonly [string, string])[]} changes */
   const copy = (file, changes) => {
     let text = readFileSync(join(CONDUIT, file), "utf8");
@@ -43,7 +57,7 @@ export function writeConduitWith(folder, defects, version = 1) {
     writeFileSync(join(folder, file), text);
   };
   mkdirSync(folder, { recursive: true });
-  copy("acceptance.ts", []);
+  copy("acceptance.ts", acceptance);
   copy("contract.ts", [["version: 1,", `version: ${version},`]]);
   copy("execution.ts", [["export default ", `${EXPAND}\n\nexport default `], ...defects.map((name) => DEFECTS[name])]);
 }

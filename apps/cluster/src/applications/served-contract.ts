@@ -2,7 +2,13 @@
  * Builds what a regulator needs from a contract: validators, access rules, routes and the OpenAPI document. The bundler
  * builds it too, so that it can refuse a contract that would stop servers from starting.
  */
-import { type ContractJson, type ContractProblem, derivedReadsOf, type JsonSchema, sealedInputProblems } from "@redoubt/application";
+import {
+  type ContractJson,
+  type ContractProblem,
+  derivedReadsOf,
+  type JsonSchema,
+  sealedInputProblems,
+} from "@redoubt/application";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { createHasher } from "../runtime/hasher.ts";

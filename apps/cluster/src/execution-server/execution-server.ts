@@ -34,7 +34,7 @@ import { ApplicationOutput } from "./application-output.ts";
 import { AttemptReports } from "./attempt-reports.ts";
 import { ExecutionPools } from "./execution-pools.ts";
 import { finishedInput, readValue, startOf } from "./execution-values.ts";
-import { LimitWarnings } from "./limit-warnings.ts";
+import { LimitWarnings } from "../server-base/limit-warnings.ts";
 
 type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 type FinishedInput = Omit<Extract<ExecutionServerInput, { kind: "finished" }>, "now" | "wall">;

@@ -7,6 +7,8 @@ import type { PartedLeak } from "@redoubt/application";
 import {
   type AcceptanceTestEffect,
   createStateReplica,
+  type DerivedInput,
+  type DeriveEffect,
   type SendEffect,
   type StateReplica,
   type StateReplicaDurable,
@@ -33,6 +35,7 @@ import {
   openComponent,
   openServerJournal,
 } from "../server-base/component.ts";
+import { LimitWarnings } from "../server-base/limit-warnings.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
 import { watchTransfer } from "./transfer-log.ts";
@@ -134,6 +137,16 @@ const leakReport = (
   act: "leak-in-parts",
 });
 
+const deriving =
+  (testing: AcceptanceTesting, limits: LimitWarnings, done: (input: DerivedInput) => void) =>
+  (effect: DeriveEffect): void =>
+    testing.derive(effect, (input) => {
+      const { outcome } = input;
+      if (outcome.kind === "reply")
+        limits.check(effect.read.operation, { input: "", reply: outcome.text, writes: [] }, effect.versions.length);
+      done(input);
+    });
+
 /** Seams between core and links; the honest replica passes everything through unchanged. */
 export interface StateReplicaSeams {
   readonly sent: (effect: SendEffect) => readonly SendEffect["message"][];
@@ -164,6 +177,8 @@ export async function runStateReplica(
     (input) => driver.input(input),
     (tested, leak) => server.send(core.regulator, leakReport(tested, leak)),
   );
+  const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
+  const derive = deriving(testing, limits, (input) => driver.input(input));
   const history = new ReplicaHistory({ journal, hasher, log: server.log, input: (input) => driver.input(input) });
   const driver: Driver<StateReplicaInput, StateReplicaEffect> = new Driver<StateReplicaInput, StateReplicaEffect>({
     core,
@@ -176,7 +191,7 @@ export async function runStateReplica(
     onPressure: (isHigh) => server.holdBack(isHigh),
     perform: (effect) => {
       if (effect.kind === "test") testing.test(effect);
-      else if (effect.kind === "derive") testing.derive(effect, (input) => driver.input(input));
+      else if (effect.kind === "derive") derive(effect);
       else if (effect.kind === "sweep") scrubReader.order(effect);
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
@@ -214,5 +229,6 @@ export async function runStateReplica(
       ...history.counters(core),
     },
     processes: [],
+    limitWarnings: limits.take(),
   }));
 }

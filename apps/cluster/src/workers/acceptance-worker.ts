@@ -5,7 +5,14 @@
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { type AcceptanceOutcome, type CheckFailure, NOT_JSON, type ReadOutcome, type StoredRead, type StoredRecord } from "@redoubt/application";
+import {
+  type AcceptanceOutcome,
+  type CheckFailure,
+  NOT_JSON,
+  type ReadOutcome,
+  type StoredRead,
+  type StoredRecord,
+} from "@redoubt/application";
 import type { DerivedOutcome } from "@redoubt/protocol";
 import { READ_ENDED_THREAD, type Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
@@ -248,7 +255,9 @@ class AcceptanceThread implements AcceptanceWorker {
 }
 
 const derivedOutcomeOf = (outcome: ReadOutcome): DerivedOutcome =>
-  outcome.pass ? { kind: "reply", text: outcome.text } : { kind: "failed", check: outcome.check, detail: outcome.detail };
+  outcome.pass
+    ? { kind: "reply", text: outcome.text }
+    : { kind: "failed", check: outcome.check, detail: outcome.detail };
 
 const failed = ({ check, detail }: { readonly check: string; readonly detail: string }): Verdict => ({
   kind: "fail",

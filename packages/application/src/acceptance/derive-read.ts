@@ -53,7 +53,9 @@ export function deriveRead(
       return excess === undefined ? { pass: true, text } : { pass: false, check: "oversize", detail: excess };
     } catch (error) {
       const detail =
-        error instanceof Error ? `${error.name}: ${error.message}${helpers.framesOf?.(error) ?? ""}` : "the routine threw";
+        error instanceof Error
+          ? `${error.name}: ${error.message}${helpers.framesOf?.(error) ?? ""}`
+          : "the routine threw";
       return { pass: false, check: "thrown", detail };
     }
   };
@@ -61,7 +63,10 @@ export function deriveRead(
   return !outcome.pass && outcome.check === "thrown" ? derive(parseObject) : outcome;
 }
 
-function replyOf(application: AcceptanceApplication, stored: AcceptanceRecord): OperationResult["reply"] | CheckFailure {
+function replyOf(
+  application: AcceptanceApplication,
+  stored: AcceptanceRecord,
+): OperationResult["reply"] | CheckFailure {
   const { contract, routines } = application;
   const operation = operationOf(contract, stored.operation);
   if (!isDerivedRead(operation)) throw new Error(`"${stored.operation}" is not a derived read`);

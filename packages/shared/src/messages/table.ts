@@ -32,7 +32,15 @@ const ROWS = {
     "configuration-manager": ["describeObject", "describeChanges"],
   },
   "traffic-regulator": {
-    "state-replica": ["answer", "readAnswer", "askTicketKey", "askTester", "refusalReport", "evidenceReport", "shadowVerdict"],
+    "state-replica": [
+      "answer",
+      "readAnswer",
+      "askTicketKey",
+      "askTester",
+      "refusalReport",
+      "evidenceReport",
+      "shadowVerdict",
+    ],
     "execution-server": ["executionFailed"],
     "acceptance-test-server": ["acceptance", "shadowVerdict"],
     "state-master": ["stream", "outcomes", "primaryIs", "memberMisbehaved"],

@@ -190,6 +190,8 @@ export type RegulatorConfigurationMessage = {
   /** Servers that are proved faulty and not yet replaced. */
   readonly convicted?: readonly ServerName[];
   readonly strictPaper: boolean;
+  /** Derived reads go to execution servers, so that a drill can attack them there. */
+  readonly executesReads?: boolean;
   /** Addresses that are never blocked. */
   readonly exemptAddresses: readonly string[];
   /** The allow list: client IDs, addresses and networks that blocks do not apply to. */

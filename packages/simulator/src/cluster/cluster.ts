@@ -29,7 +29,16 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import { ACCOUNTS, accountName, BANK_DATA, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
+import {
+  ACCOUNTS,
+  accountName,
+  BANK_DATA,
+  bankPort,
+  isHeld,
+  ordinaryPayments,
+  paymentProblems,
+  SECOND_VERSION,
+} from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import type { ManagerPlan } from "./manager.ts";
@@ -134,7 +143,10 @@ const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
 });
 
 /** As the regulator sees it. */
-const regulate = (port: ApplicationPort, { holdMs, application, isPublic, derivesReads }: ClusterShape): RegulatedApplication => ({
+const regulate = (
+  port: ApplicationPort,
+  { holdMs, application, isPublic, derivesReads }: ClusterShape,
+): RegulatedApplication => ({
   ...port,
   operationOf: (name) => ({
     allow: application === "board" ? ["user"] : isPublic ? ["anonymous"] : [],

@@ -97,7 +97,11 @@ export function runTest(effect: AcceptanceTestEffect, objects = false): Verdict 
 }
 
 /** What a replica's test thread computes for a derived read. */
-export function runDerive(effect: DeriveEffect): { readonly kind: "derived"; readonly name: string; readonly outcome: DerivedOutcome } {
+export function runDerive(effect: DeriveEffect): {
+  readonly kind: "derived";
+  readonly name: string;
+  readonly outcome: DerivedOutcome;
+} {
   const { name, read, versions } = effect;
   if (read.applicationVersion === BOARD_VERSION) return { kind: "derived", name, outcome: deriveBoard(effect) };
   const provided = new Map(versions.map(({ object, bytes }) => [object, parse(bytes)]));

@@ -35,7 +35,8 @@ export class ClientWatches {
   published(fact: PublishedFact): void {
     this.#bystanders.published(fact);
     this.#failures.published(fact);
-    if (fact.kind === "released" && fact.by === "replicas") this.#counts.derivedReads = (this.#counts.derivedReads ?? 0) + 1;
+    if (fact.kind === "released" && fact.by === "replicas")
+      this.#counts.derivedReads = (this.#counts.derivedReads ?? 0) + 1;
   }
 
   observed(isPublic: boolean): Pick<Observation, "learning" | "sanctions" | "failures"> {

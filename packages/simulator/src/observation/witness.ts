@@ -178,7 +178,7 @@ export class Witness {
     for (const { summary, replyDigest, confirmedBy } of this.reads.of(requestId))
       if (replyDigest === reported)
         changes.push(this.#evidenceOf(summary.digest, summary.terms, summary.links, new Set(confirmedBy)));
-    for (const round of this.#rounds.attesting(requestId, told, this.#faultsTolerated))
+    for (const round of this.#rounds.attesting(requestId, reported, this.#faultsTolerated))
       changes.push(this.#evidenceOfPoint(round));
     this.releases.push({ requestId, at, changes });
   }
@@ -188,7 +188,15 @@ export class Witness {
     const record = this.#verified.has(digest) ? undefined : this.#byDigest.get(digest)?.record;
     if (record) return this.#evidenceOf(digest, record.ticket.body, record.links, this.#holdersOf(digest));
     const precedesSurvivors = this.#precedesSurvivors(epoch);
-    return { digest, epoch, members: [], holders: new Set(), precedesSurvivors, verified: true, undecidedAncestors: [] };
+    return {
+      digest,
+      epoch,
+      members: [],
+      holders: new Set(),
+      precedesSurvivors,
+      verified: true,
+      undecidedAncestors: [],
+    };
   }
 
   #precedesSurvivors(epoch: Epoch): boolean {

@@ -37,18 +37,25 @@ test("with t+1 members of an older release, execution servers serve the reads", 
         bendMessage: <Message extends { kind: string }>(_to: string, message: Message) =>
           message.kind === "readAnswer" ? [] : [message],
       });
-      return { ...DERIVED_READ_WORLDS["reads-ignored"]?.(plan), behavioursOf: (server) => (isOld(server) ? [old] : []) } as typeof plan;
+      return {
+        ...DERIVED_READ_WORLDS["reads-ignored"]?.(plan),
+        behavioursOf: (server) => (isOld(server) ? [old] : []),
+      } as typeof plan;
     },
   });
   expect(violations).toEqual([]);
   expect(faults.derivedReads).toBeUndefined();
 });
 
-test.each(["reads-deposed", "reads-deposed-early"])("%s: a deposed regulator serves no stale read", options, (world) => {
-  const faults = run(world, 1);
-  expect(faults["takeovers:unaware"]).toBe(1);
-  expect(faults.derivedReads).toBeGreaterThan(300);
-});
+test.each(["reads-deposed", "reads-deposed-early"])(
+  "%s: a deposed regulator serves no stale read",
+  options,
+  (world) => {
+    const faults = run(world, 1);
+    expect(faults["takeovers:unaware"]).toBe(1);
+    expect(faults.derivedReads).toBeGreaterThan(300);
+  },
+);
 
 test("no read sees a batch that is aborted", options, () => {
   const faults = run("reads-aborted", 1);

@@ -36,7 +36,11 @@ function readers(count: number, operations: number, thinkMs: number): ClientPlan
   return Array.from({ length: count }, (_, client) => {
     const name = `honest-reader-${client + 1}`;
     const input = { accounts: [0, 1], stamp: "" };
-    const script = Array.from({ length: operations }, (_, turn) => ({ operation: "read", input, key: `${name}-${turn}` }));
+    const script = Array.from({ length: operations }, (_, turn) => ({
+      operation: "read",
+      input,
+      key: `${name}-${turn}`,
+    }));
     return { name, operations, attacks: [], script, thinkMs, staysWithFormer: true };
   });
 }
@@ -71,8 +75,9 @@ function isolate({ hosts, cut }: Stage, server: ServerName, isOther: (other: Ser
 
 const isMaster = (server: ServerName): boolean => server.startsWith("state-master");
 
+/** One writer, because more would count as overload while they are stuck, and a lease move would pause the reads. */
 function deposed(plan: WorldPlan, run: (stage: Stage) => void): WorldPlan {
-  const usual = calm(plan, [...writers(3, 40, 60), ...readers(3, 150, 40)]);
+  const usual = calm(plan, [...writers(1, 40, 60), ...readers(3, 150, 40)]);
   const atMs = 700 + seededRandom(plan.seed).fork("deposed").between(0, 200);
   return {
     ...usual,
@@ -89,7 +94,10 @@ const deposedWithQuorum = (plan: WorldPlan): WorldPlan =>
   withLiar(
     deposed(plan, (stage) => {
       stage.later(2_000, isolate(stage, FORMER, isMaster));
-      stage.later(2_000, isolate(stage, "state-replica-2", (other) => other !== FORMER));
+      stage.later(
+        2_000,
+        isolate(stage, "state-replica-2", (other) => other !== FORMER),
+      );
       stage.takeOver("unaware");
     }),
     loyalToFormer,

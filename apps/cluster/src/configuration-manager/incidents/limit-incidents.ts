@@ -1,6 +1,6 @@
 /**
- * One incident per limit that the application comes close to. The warnings come from execution servers, which are not
- * trusted: there is a fixed number of keys, each is written at most once a minute, and nothing follows from them.
+ * One incident per limit that the application comes close to. The warnings come from execution servers and replicas,
+ * which may lie: there is a fixed number of keys, each is written at most once a minute, and nothing follows from them.
  */
 import type { LimitWarning, ServerName } from "@redoubt/shared";
 import type { Incidents } from "./incidents.ts";

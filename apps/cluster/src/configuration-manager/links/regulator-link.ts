@@ -58,6 +58,9 @@ function supported<Answer>(answer: Answer | undefined): Answer {
   );
 }
 
+/** Runs that include drills on queries, whose reads must reach an execution server. */
+const SERVICE_DRILLS = /ALL|C\d/;
+
 export class RegulatorLink {
   readonly #cluster: ClusterFile;
   readonly #server: ServerProcess;
@@ -339,6 +342,7 @@ export class RegulatorLink {
       acceptanceFaultsTolerated: Number(settings.acceptanceFaultsTolerated ?? 0),
       ...(settings.auditPercent === undefined ? {} : { auditPercent: Number(settings.auditPercent) }),
       strictPaper,
+      ...(SERVICE_DRILLS.test(this.#memory.value.drill?.drill ?? "") && { executesReads: true }),
       exemptAddresses: neverBlocked(this.#cluster),
       allowed: this.#allowed(),
       switches: { ...this.#switches, isExactOnly: Number(settings.exactSignaturesOnly ?? 0) !== 0 },

@@ -259,7 +259,12 @@ export class Primary {
   #sendPrimary(from: Sender, round?: string): void {
     if (from.component !== "traffic-regulator") return;
     const { server, epoch } = this.#context.state.leases.get("traffic-regulator") ?? { server: "", epoch: 0 };
-    this.#context.send("traffic-regulator", from.server, { kind: "primaryIs", server, epoch, ...(round === undefined ? {} : { round }) });
+    this.#context.send("traffic-regulator", from.server, {
+      kind: "primaryIs",
+      server,
+      epoch,
+      ...(round === undefined ? {} : { round }),
+    });
   }
 
   get maintenanceMs(): number {

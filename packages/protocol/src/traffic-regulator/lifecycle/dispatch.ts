@@ -63,7 +63,8 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
   }
   const server = regulator.leases.servers.get(domain.holder);
   const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
-  if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request, domain)) return true;
+  if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request, domain))
+    return true;
   if (!server || server.running.size >= server.capacity || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   if (disposable && server.alone.size >= ALONE_MAX) return false;
   if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;

@@ -11,15 +11,17 @@ import { transition } from "../transitions.ts";
 export const ROUNDS_MAX = 3;
 
 export const allowsDerivedReads = ({ wanted }: Pick<BaseContext, "wanted">): boolean =>
-  wanted?.profile === "optimized" && !wanted.strictPaper;
+  wanted?.profile === "optimized" && !wanted.strictPaper && !wanted.executesReads;
 
 /** False during a rolling upgrade, until a master and t+1 members have shown that they understand rounds. */
 export const areServersReady = ({ lifecycle: { reads } }: LifecycleContext, domain: Domain): boolean =>
   reads.doMastersConfirm &&
   domain.members.filter((member) => reads.members.has(member)).length > domain.faultsTolerated;
 
-export const readPointOf = ({ lifecycle: { reads, ancestors } }: LifecycleContext, domain: Domain): Digest | undefined =>
-  reads.points.of(domain, ancestors.headOf(chainClusterOf(domain)));
+export const readPointOf = (
+  { lifecycle: { reads, ancestors } }: LifecycleContext,
+  domain: Domain,
+): Digest | undefined => reads.points.of(domain, ancestors.headOf(chainClusterOf(domain)));
 
 /** Queues the request for the next round, unless it needs an execution server. */
 export function tryDerivedRead(regulator: LifecycleContext, request: PendingRequest, domain: Domain): boolean {

@@ -1,4 +1,4 @@
-/** Warnings of an execution server about results that come close to a limit: logged, and sent with the next health report. */
+/** Warnings about results that come close to a limit: logged, and sent with the next health report. */
 import { type GivenOutput, type LimitWarning, limitWarningOf } from "@redoubt/shared";
 
 /** One warning per limit within this time. */
