@@ -42,29 +42,6 @@ check("a derived read is computed by replicas and never dispatched, also a login
   }
 });
 
-check(
-  "a reply function that throws or hangs gives 500 and one incident, and costs no server and no sanction",
-  async () => {
-    const [, , thrower, hanger] = (await users()) as [Visitor, Visitor, Visitor, Visitor];
-    await setBio(thrower, "throw");
-    await setBio(hanger, "hang");
-    const visitors = Array.from({ length: 8 }, (_, index) => new Visitor(caller.url, "", `127.34.0.${index + 1}`));
-    for (const visitor of visitors) {
-      expect((await visitor.settle("GET", `/api/profiles/${thrower.name}`)).status).toBe(500);
-      await visitor.expect(200, "GET", "/api/profiles/writer-1");
-    }
-    expect((await thrower.settle("GET", `/api/profiles/${hanger.name}`)).status).toBe(500);
-    await setBio(hanger, "");
-    await thrower.expect(200, "GET", `/api/profiles/${hanger.name}`);
-    const found = await until("the incident", LIMIT_MS, async () => {
-      const all = await titles();
-      return all.some((title) => title.startsWith("profile fails")) ? all : undefined;
-    });
-    expect(found.filter((title) => /profile|discarded/.test(title))).toHaveLength(1);
-    expect([await json("hosts"), await json("signatures")]).toEqual([[], []]);
-  },
-);
-
 /** A user's bio and the number of its articles count up. The second is read through an index. */
 const COUNTERS = {
   bio: {
@@ -136,3 +113,27 @@ check("no read is stale while replicas, the regulator, the lease holder and the 
   expect(hops.filter((events) => !events.includes("dispatched")).length).toBeGreaterThan(SAMPLES / 2);
   return `${requestIds.length} reads and ${writes} writes, ${KILLED.length} kills`;
 });
+
+// Last, because a hang puts the operation under guard.
+check(
+  "a reply function that throws or hangs gives 500 and one incident, and costs no server and no sanction",
+  async () => {
+    const [, , thrower, hanger] = (await users()) as [Visitor, Visitor, Visitor, Visitor];
+    await setBio(thrower, "throw");
+    await setBio(hanger, "hang");
+    const visitors = Array.from({ length: 8 }, (_, index) => new Visitor(caller.url, "", `127.34.0.${index + 1}`));
+    for (const visitor of visitors) {
+      expect((await visitor.settle("GET", `/api/profiles/${thrower.name}`)).status).toBe(500);
+      await visitor.expect(200, "GET", "/api/profiles/writer-1");
+    }
+    expect((await thrower.settle("GET", `/api/profiles/${hanger.name}`)).status).toBe(500);
+    await setBio(hanger, "");
+    await thrower.expect(200, "GET", `/api/profiles/${hanger.name}`);
+    const found = await until("the incident", LIMIT_MS, async () => {
+      const all = await titles();
+      return all.some((title) => title.startsWith("profile fails")) ? all : undefined;
+    });
+    expect(found.filter((title) => /profile|discarded/.test(title))).toHaveLength(1);
+    expect([await json("hosts"), await json("signatures")]).toEqual([[], []]);
+  },
+);

@@ -59,7 +59,7 @@ function supported<Answer>(answer: Answer | undefined): Answer {
 }
 
 /** Runs that include drills on queries, whose reads must reach an execution server. */
-const SERVICE_DRILLS = /ALL|C\d/;
+const SERVICE_DRILLS = /ALL|C\d/i;
 
 export class RegulatorLink {
   readonly #cluster: ClusterFile;
