@@ -67,9 +67,9 @@ export function confirmedFailureOf(
 /** Counted in L1, so that a restart forgets nothing and a request that an administrator released does not count. */
 export function keepsThrowing({ logs, step: { wall } }: AttributionContext, { record }: PendingRequest): boolean {
   let count = 1;
-  for (const { clientId, failure, at, review, executionServer } of logs.allMalformed()) {
-    // A derived read has no handler.
-    const isOfHandler = failure === "thrown" && executionServer !== "";
+  for (const { clientId, failure, at, review, attempt } of logs.allMalformed()) {
+    // A derived read has no handler, and no attempt.
+    const isOfHandler = failure === "thrown" && attempt > 0;
     if (clientId === record.clientId && isOfHandler && review !== "released" && wall - at < THROWN_WINDOW_MS) count++;
   }
   return count >= THROWN_MAX;

@@ -47,13 +47,14 @@ function takeTurn({ lifecycle: { reads }, step: { now } }: LifecycleContext, nam
 
 function entryOf(
   { step }: LifecycleContext,
-  { record, attempt }: PendingRequest,
+  { record }: PendingRequest,
   { check, detail, objects }: ReadFailure,
 ): QuarantinedRecord {
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   return {
     kind: "quarantined",
-    ...{ requestId, attempt, clientId, key, address, operation, applicationVersion, inputText, inputDigest },
+    ...{ requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest },
+    attempt: 0,
     reason: "acceptance-test",
     check,
     detail,
