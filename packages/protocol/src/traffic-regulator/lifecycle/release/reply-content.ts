@@ -13,14 +13,15 @@ const CANONICAL = /^\{"body":([\s\S]*),"status":(\d{3})\}$/;
 
 /** Undefined unless the text is a reply with status 200 or 4xx. */
 export function splitReply(reply: string): SplitReply | undefined {
-  const canonical = CANONICAL.exec(reply);
-  const parsed = parse(reply);
+  const [, given = "", digits] = CANONICAL.exec(reply) ?? [];
+  // Use the original text if it is canonical, so that retries are byte-identical regardless of JSON.stringify.
+  const isCanonical = digits !== undefined && parse(given) !== undefined;
+  const parsed: ReturnType<typeof parse> = isCanonical ? { status: Number(digits) } : parse(reply);
   if (!parsed) return undefined;
   const { status, body } = parsed;
   if (status !== 200 && !(typeof status === "number" && Number.isInteger(status) && status >= 400 && status <= 499))
     return undefined;
-  // Use the original text if it is canonical, so that retries are byte-identical regardless of JSON.stringify.
-  const bodyText = canonical && parse(canonical[1] ?? "") !== undefined ? canonical[1] : JSON.stringify(body);
+  const bodyText = isCanonical ? given : JSON.stringify(body);
   return bodyText === undefined ? undefined : { status: status as number, bodyText };
 }
 
