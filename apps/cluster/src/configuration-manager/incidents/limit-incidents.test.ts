@@ -1,6 +1,6 @@
 import type { IncidentFact } from "@redoubt/protocol";
 import { expect, test } from "vitest";
-import { LimitWarnings } from "../../execution-server/limit-warnings.ts";
+import { LimitWarnings } from "../../server-base/limit-warnings.ts";
 import { parseServerHealth } from "../membership/health-schema.ts";
 import { LimitIncidents } from "./limit-incidents.ts";
 

@@ -80,13 +80,12 @@ export class DerivedReads {
 
   #start(replica: Replica, step: Step, open: OpenRound, read: DerivedRead, state: StateAtPoint, needs: Needs): void {
     const { index, input, applicationVersion } = read;
-    const data = this.#characters < WAITING_CHARACTERS_MAX && replica.applications.of(applicationVersion)?.data;
+    const data = this.#characters < WAITING_CHARACTERS_MAX ? replica.applications.of(applicationVersion)?.data : undefined;
     const versions: VersionAtPoint[] = [];
     let isComplete = true;
     let characters = input.length;
     const resolved =
-      data &&
-      data.resolve(read, input, (object) => {
+      data?.resolve(read, input, (object) => {
         const version = state(object, needs);
         if (version) versions.push(version);
         else isComplete = false;

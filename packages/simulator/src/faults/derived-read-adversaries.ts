@@ -1,8 +1,7 @@
 /** Replicas that lie about derived reads. Colluding ones tell the same lies. */
+import { type Adversary, chance, changeFirstNumber, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { digestReply } from "@redoubt/protocol";
 import { type Digest, type ReadAnswerMessage, type ReadResult, type ReadRound, trimOldest } from "@redoubt/shared";
-import { type Adversary, chance, type SeededAdversaryFactory } from "./adversary.ts";
-import { changeFirstNumber } from "./json-tampering.ts";
 
 const REMEMBERED_MAX = 1_024;
 

@@ -6,7 +6,7 @@ import type { DerivedOutcome } from "@redoubt/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { bundleApplication } from "../applications/bundle-application.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import { type AcceptanceWorker, createAcceptanceWorker } from "./acceptance-worker.ts";
+import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
 
 const FILES = {
   "contract.ts": `
