@@ -45,6 +45,13 @@ export interface DataFailure {
   readonly detail: string;
 }
 
+export interface ResolvedScope {
+  /** The objects that application code may see: no index pages, and no rows that a query only compared. */
+  readonly access: { has(object: string): boolean };
+  /** What each lookup and query found. Cores only pass it on. */
+  readonly results: unknown;
+}
+
 /**
  * Queries, references and indexes (ADR 0029). Both methods are pure and total. Their results are complete once `read` has every
  * object that they name; until then the caller loads what it lacks and asks again.
@@ -59,7 +66,9 @@ export interface DataPort {
     inputText: string,
     read: ReadBytes,
     readNew?: ReadBytes,
-  ): DataFailure | { readonly kind: "resolved"; readonly access: readonly DeclaredAccess[] };
+  ):
+    | DataFailure
+    | { readonly kind: "resolved"; readonly access: readonly DeclaredAccess[]; readonly scope?: ResolvedScope };
   /** The writes to index objects that follow from a handler's writes, and the index objects that they depend on. */
   deriveIndexWrites(
     writes: readonly ObjectWrite[],
@@ -149,8 +158,11 @@ export interface DeriveEffect {
   /** Unique among outstanding reads. */
   readonly name: string;
   readonly read: DerivedRead;
-  /** Everything that its access list leads to. */
+  /** The objects and {@link ResolvedScope.results} of its access list, which is not evaluated again. */
   readonly versions: readonly TestedRead[];
+  readonly results: unknown;
+  /** Including index pages. */
+  readonly objectsRead: number;
 }
 
 export type DerivedOutcome =

@@ -15,6 +15,7 @@ import {
   operationOf,
   type PartedLeak,
   ReplyWatch,
+  type StoredRead,
 } from "@redoubt/application";
 import type { AcceptanceTestEffect, AcceptanceTestedInput, DerivedInput, DeriveEffect } from "@redoubt/protocol";
 import { type Batch, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
@@ -90,9 +91,10 @@ export function createAcceptanceTesting(
       const leak = record && !isDryRunId(effect.requestId) && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
     },
-    derive({ name, read, versions }, done) {
+    derive({ name, read, versions, results }, done) {
+      const stored = { ...read, reads: versions, results: results as StoredRead["results"] };
       const worker = workerOf(read.applicationVersion);
-      if (worker) worker.derive({ ...read, reads: versions }, (outcome) => done({ kind: "derived", name, outcome }));
+      if (worker) worker.derive(stored, (outcome) => done({ kind: "derived", name, outcome }));
       else setImmediate(() => done({ kind: "derived", name, outcome: { kind: "declined" } }));
     },
     stored: (batch) => confidential.stored(batch),

@@ -34,6 +34,8 @@ const FILES = {
     export default { read: { reply, accept, refusals: { none: ({ data }) => data.list === null } }, other: { reply } };`,
 };
 
+const RESULTS = new Map([["list", { kind: "one", objects: ["list/a"] } as const]]);
+
 const folder = mkdtempSync(join(tmpdir(), "redoubt-reads-"));
 let application: LoadedApplication;
 let worker: AcceptanceWorker;
@@ -53,7 +55,7 @@ afterAll(async () => {
 });
 
 function derive(how: string | undefined, bytes: string | null = "[2,1]", operation = "read"): Promise<DerivedOutcome> {
-  const read = { operation, applicationVersion: application.hash, principal: "alice", now: 0 };
+  const read = { operation, applicationVersion: application.hash, principal: "alice", now: 0, results: RESULTS };
   return new Promise((resolve) =>
     worker.derive({ ...read, input: JSON.stringify({ how }), reads: [{ object: "list/a", bytes }] }, resolve),
   );

@@ -143,7 +143,7 @@ const deriving =
     testing.derive(effect, (input) => {
       const { outcome } = input;
       if (outcome.kind === "reply")
-        limits.check(effect.read.operation, { input: "", reply: outcome.text, writes: [] }, effect.versions.length);
+        limits.check(effect.read.operation, { input: "", reply: outcome.text, writes: [] }, effect.objectsRead);
       done(input);
     });
 

@@ -8,7 +8,14 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, ContractJson, ReadOutcome } from "@redoubt/application";
-import { deriveRead, judgeStored, ParsedObjects, prepareAcceptance, runAcceptance, useNativeSha256 } from "@redoubt/application";
+import {
+  deriveRead,
+  judgeStored,
+  ParsedObjects,
+  prepareAcceptance,
+  runAcceptance,
+  useNativeSha256,
+} from "@redoubt/application";
 import { SourcePlaces } from "./source-places.ts";
 import { type PostedTest, type PostedTests, storedRecordOf } from "./test-messages/posted-tests.ts";
 import { ReceivedVersions } from "./test-messages/thread-versions.ts";
@@ -53,8 +60,13 @@ function runEach<Job>(jobs: readonly Job[], run: (job: Job) => AcceptanceOutcome
   });
 }
 
-const judge = (posted: PostedTest): AcceptanceOutcome | ReadOutcome =>
-  (posted.isRead ? deriveRead : judgeStored)(application, storedRecordOf(posted, received), parsed.parse, helpers);
+function judge(posted: PostedTest): AcceptanceOutcome | ReadOutcome {
+  const stored = storedRecordOf(posted, received);
+  const { results } = posted;
+  return results
+    ? deriveRead(application, { ...stored, results }, parsed.parse, helpers)
+    : judgeStored(application, stored, parsed.parse, helpers);
+}
 
 // During a rolling upgrade, a host of an older release sends parsed records.
 parentPort?.on("message", (message: PostedTests | readonly AcceptanceRecord[]) =>

@@ -62,7 +62,8 @@ interface Test {
   readonly id: string;
   readonly stored: StoredRecord;
   readonly findLeak: FindLeak | undefined;
-  /** Set for a derived read. */
+  /** Both are set for a derived read. */
+  readonly results?: StoredRead["results"];
   readonly onDerived?: (outcome: DerivedOutcome) => void;
 }
 
@@ -99,7 +100,13 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   derive(read: StoredRead, done: (outcome: DerivedOutcome) => void): void {
-    this.#enqueue({ id: "", stored: { ...read, writes: [], reply: "" }, findLeak: undefined, onDerived: done });
+    this.#enqueue({
+      id: "",
+      stored: { ...read, writes: [], reply: "" },
+      findLeak: undefined,
+      results: read.results,
+      onDerived: done,
+    });
   }
 
   #enqueue(test: Test): void {
@@ -166,9 +173,9 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   #postedTests(sent: SentVersions): PostedTests {
-    const tests = this.#testing.map(({ stored, onDerived }) => {
+    const tests = this.#testing.map(({ stored, results }) => {
       const posted = postedTest(this.#options.application.contract, stored, sent);
-      return onDerived ? { ...posted, isRead: true as const } : posted;
+      return results ? { ...posted, results } : posted;
     });
     return { tests, versions: sent.takeUpdate() };
   }

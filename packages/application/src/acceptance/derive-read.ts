@@ -6,8 +6,7 @@ import { canonicalJson, excessOf, inCanonicalOrder } from "@redoubt/shared";
 import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
 import { refusalProblem } from "../contract/refusal-problem.ts";
 import { type ParseObject, parseObject } from "../data/parsed-objects.ts";
-import { factsOfTicket } from "../data/request-facts.ts";
-import { resolveScope } from "../data/scope.ts";
+import type { Scope } from "../data/scope.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
@@ -15,13 +14,16 @@ import { withAccount } from "../users/credentials.ts";
 import { viewOf } from "./acceptance-view.ts";
 import { inCurrentSchemas } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
-import { derivedRefusal, derivedReply } from "./derived.ts";
+import { derivedRefusal, givenReply } from "./derived.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceRecord } from "./record.ts";
 import type { AcceptanceHelpers } from "./run-acceptance.ts";
 import { recordOfStored, type StoredRecord } from "./stored-record.ts";
 
-export type StoredRead = Omit<StoredRecord, "writes" | "accesses" | "reply">;
+/** The replica has evaluated the access list. Bundles outlive releases, so this form must stay readable for older threads. */
+export interface StoredRead extends Omit<StoredRecord, "writes" | "accesses" | "reply"> {
+  readonly results: Scope["results"];
+}
 
 /** `text` is the canonical JSON of {status, body}. */
 export type ReadOutcome = { readonly pass: true; readonly text: string } | ({ readonly pass: false } & CheckFailure);
@@ -46,7 +48,7 @@ export function deriveRead(
     try {
       const record = recordOfStored(application.contract, { ...read, writes: [], reply: '{"status":200}' }, parse);
       if (!record) throw new Error("the input or the state is not JSON");
-      const reply = replyOf(application, record);
+      const reply = replyOf(application, record, read.results);
       if ("check" in reply) return { pass: false, check: reply.check, detail: reply.detail };
       const text = canonicalJson(reply);
       const excess = excessOf({ input: "", reply: text, writes: [] });
@@ -66,26 +68,23 @@ export function deriveRead(
 function replyOf(
   application: AcceptanceApplication,
   stored: AcceptanceRecord,
+  results: Scope["results"],
 ): OperationResult["reply"] | CheckFailure {
   const { contract, routines } = application;
   const operation = operationOf(contract, stored.operation);
   if (!isDerivedRead(operation)) throw new Error(`"${stored.operation}" is not a derived read`);
   const input = normalizedInput(contract, operation.name, stored.input);
-  const values = new Map(stored.reads.map(({ object, value }) => [object, value]));
-  const scope = resolveScope({ contract, operation, input }, factsOfTicket(stored), (object) => values.get(object));
-  if (scope.kind === "failed") throw new Error(scope.detail);
-  if (scope.missing.length > 0) throw new Error(`${scope.missing[0]} was not provided`);
-  // Index pages, and rows that a query only compared, are not the request's to see.
-  const reads = stored.reads.filter(({ object }) => scope.access.has(object));
-  const record = inCurrentSchemas(application, { ...stored, input, reads });
+  const record = inCurrentSchemas(application, { ...stored, input });
   const routine = routines.get(operation.name);
-  const view = viewOf(record, scope.results);
+  const view = viewOf(record, results);
   const refusal = derivedRefusal(operation, routine, view);
   const problem = refusal === undefined ? undefined : refusalProblem(contract, operation, refusal);
   if (problem) return { status: problem.status, body: problem };
-  const reply = { status: 200, body: derivedReply(contract, routine, view) };
-  const wrong = valueProblem(readersOf(contract).output(operation.name), reply.body);
-  if (wrong !== undefined) return { check: "reply-schema", detail: `reply: ${wrong}` };
+  const given = givenReply(routine, view);
+  const reader = readersOf(contract).output(operation.name);
+  const parsed = reader?.read(given);
+  if (!parsed?.ok) return { check: "reply-schema", detail: `reply: ${valueProblem(reader, given)}` };
+  const reply = { status: 200, body: reader?.alters ? parsed.value : given };
   const failure = routine?.accept?.({ ...view, reply: { status: 200, body: inCanonicalOrder(reply.body) } });
   if (failure || !hasAccount(operation)) return failure ?? reply;
   const before = new Map(record.reads.map(({ object, value }) => [object, value]));

@@ -18,12 +18,12 @@ export const derivedRefusal = (
     ([name, holds]) => Object.hasOwn(operation.refusals, name) && holds(unchanged),
   )?.[0];
 
-export function derivedReply(
+/** Before its schema is applied. A tester's view contains the server's reply, which is hidden so that it cannot be copied. */
+export const givenReply = (routine: AcceptanceRoutine | undefined, view: AcceptanceView): unknown =>
+  plainJson(routine?.reply?.({ ...view, reply: { status: 200, body: undefined } }), "the reply");
+
+export const derivedReply = (
   contract: ContractJson,
   routine: AcceptanceRoutine | undefined,
   view: AcceptanceView,
-): unknown {
-  // A tester's view contains the server's reply. Hide it, so that the function cannot copy it.
-  const body = routine?.reply?.({ ...view, reply: { status: 200, body: undefined } });
-  return normalizedValue(readersOf(contract).output(view.operation), plainJson(body, "the reply"));
-}
+): unknown => normalizedValue(readersOf(contract).output(view.operation), givenReply(routine, view));

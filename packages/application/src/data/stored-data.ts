@@ -12,7 +12,7 @@ import { LimitExceeded, type ReadObject } from "./object-reader.ts";
 import { ParsedObjects, type ParseObject } from "./parsed-objects.ts";
 import { NOTHING_LINKED, planOf } from "./plan.ts";
 import { factsOfTicket } from "./request-facts.ts";
-import { resolveScope, staticScope } from "./scope.ts";
+import { resolveScope, type Scope, staticScope } from "./scope.ts";
 
 /** Null: the object does not exist. Undefined: the caller does not have it. */
 type ReadBytes = (object: string) => string | null | undefined;
@@ -75,7 +75,7 @@ export class StoredData {
     inputText: string,
     read: ReadBytes,
     readNew?: ReadBytes,
-  ): Failed | { readonly kind: "resolved"; readonly access: readonly Declared[] } {
+  ): Failed | { readonly kind: "resolved"; readonly access: readonly Declared[]; readonly scope: Scope } {
     const operation = operationOf(this.#contract, ticket.operation);
     if (!operation) return { kind: "failed", reason: "thrown", detail: "the contract has no such operation" };
     const request = this.#requests.of(operation, inputText, ticket);
@@ -86,7 +86,7 @@ export class StoredData {
     const scope = resolveScope(request, request.facts, this.#reader(readAny));
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
-    return { kind: "resolved", access };
+    return { kind: "resolved", access, scope };
   }
 
   /** The index writes that follow from a handler's writes. They are complete once `read` has all of `reads`. */

@@ -13,6 +13,7 @@ import {
   refusalProblem,
   resolveScope,
   StoredData,
+  type StoredRead,
   userOf,
 } from "@redoubt/application";
 import {
@@ -109,7 +110,8 @@ export function testBoard(effect: AcceptanceTestEffect): Verdict {
   return outcome.pass ? { kind: "pass" } : { kind: "fail", check: outcome.check, detail: outcome.detail };
 }
 
-export function deriveBoard({ read, versions }: DeriveEffect): DerivedOutcome {
-  const outcome = deriveRead(board(), { ...read, reads: versions }, parsed.parse);
+export function deriveBoard({ read, versions, results }: DeriveEffect): DerivedOutcome {
+  const stored = { ...read, reads: versions, results: results as StoredRead["results"] };
+  const outcome = deriveRead(board(), stored, parsed.parse);
   return outcome.pass ? { kind: "reply", text: outcome.text } : { kind: "failed", ...outcome };
 }

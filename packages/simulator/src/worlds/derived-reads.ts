@@ -3,7 +3,13 @@ import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import type { ServerName } from "@redoubt/shared";
 import { servingBoard } from "../board/plan.ts";
 import type { ClientPlan } from "../cluster/clients.ts";
-import { DERIVED_READ_ADVERSARIES, earlierPoints, forgedReads, ignoredReads, loyalToFormer } from "../faults/derived-read-adversaries.ts";
+import {
+  DERIVED_READ_ADVERSARIES,
+  earlierPoints,
+  forgedReads,
+  ignoredReads,
+  loyalToFormer,
+} from "../faults/derived-read-adversaries.ts";
 import type { Stage } from "../faults/faults.ts";
 import { seededRandom } from "../random.ts";
 import { CALM } from "../runtime/network.ts";

@@ -129,7 +129,7 @@ function hopTextOf(hop: RequestHop, { regulator, client }: HopNames): HopText | 
   }
 }
 
-function readWords(hop: Extract<RequestHop, { kind: "read" | "readResult" }>, regulator: string): Words {
+function readWords(hop: Extract<RequestHop, { kind: "read" | "readResult" }>, regulator: string): HopText {
   if (hop.kind === "read")
     return {
       server: regulator,

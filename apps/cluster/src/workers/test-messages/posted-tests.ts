@@ -1,13 +1,13 @@
 /** The form in which changes travel to a test thread: as stored text, with handles in place of versions. */
-import { type ContractJson, operationOf, type StoredRecord } from "@redoubt/application";
+import { type ContractJson, operationOf, type StoredRead, type StoredRecord } from "@redoubt/application";
 import type { ReceivedVersions, SentVersions, VersionHandle, VersionUpdate } from "./thread-versions.ts";
 
 export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
   readonly reads: readonly VersionHandle[];
   /** The version before and the version after each write, in turn. */
   readonly writes: readonly VersionHandle[];
-  /** A derived read, whose reply is to be computed. */
-  readonly isRead?: true;
+  /** Set for a derived read, whose reply is to be computed. */
+  readonly results?: StoredRead["results"];
 }
 
 export interface PostedTests {

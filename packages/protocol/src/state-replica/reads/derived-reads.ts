@@ -80,18 +80,18 @@ export class DerivedReads {
 
   #start(replica: Replica, step: Step, open: OpenRound, read: DerivedRead, state: StateAtPoint, needs: Needs): void {
     const { index, input, applicationVersion } = read;
-    const data = this.#characters < WAITING_CHARACTERS_MAX ? replica.applications.of(applicationVersion)?.data : undefined;
+    const data =
+      this.#characters < WAITING_CHARACTERS_MAX ? replica.applications.of(applicationVersion)?.data : undefined;
     const versions: VersionAtPoint[] = [];
     let isComplete = true;
     let characters = input.length;
-    const resolved =
-      data?.resolve(read, input, (object) => {
-        const version = state(object, needs);
-        if (version) versions.push(version);
-        else isComplete = false;
-        characters += version?.bytes?.length ?? 0;
-        return version?.bytes;
-      });
+    const resolved = data?.resolve(read, input, (object) => {
+      const version = state(object, needs);
+      if (version) versions.push(version);
+      else isComplete = false;
+      characters += version?.bytes?.length ?? 0;
+      return version?.bytes;
+    });
     if (needs.size > 0) return;
     if (!resolved || !isComplete) this.#finish(step, open, index, DECLINED);
     else if (resolved.kind === "failed")
@@ -100,7 +100,9 @@ export class DerivedReads {
       const name = `${open.round.id}/${index}`;
       this.#deriving.set(name, { open, index, versions, characters });
       this.#characters += characters;
-      put(step, { kind: "derive", name, read, versions });
+      const { scope } = resolved;
+      const seen = scope ? versions.filter(({ object }) => scope.access.has(object)) : versions;
+      put(step, { kind: "derive", name, read, versions: seen, results: scope?.results, objectsRead: versions.length });
     }
   }
 

@@ -53,7 +53,14 @@ function entryOf(
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   return {
     kind: "quarantined",
-    ...{ requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest },
+    requestId,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
     attempt: 0,
     reason: "acceptance-test",
     check,
