@@ -61,7 +61,7 @@ class Drawing {
         this.#acknowledge(hop);
         return;
       case "readResult":
-        this.#mark(hop.server, hop.ms, ...readMarks[hop.result]);
+        this.#mark(hop.server, hop.ms, readMarks[hop.result][0], readMarks[hop.result][1]);
         return;
       case "tested":
         this.#mark(hop.server, hop.ms, lookOf(hop.verdict.kind), `Acceptance test ${verdictWords[hop.verdict.kind]}`);
