@@ -1,11 +1,11 @@
 "use client";
 /** Open circuits of the circuit breaker. They are shown first, because an administrator must act on them. */
 import { checkTitle } from "@redoubt/shared";
-import Link from "next/link";
 import type { ApplicationVersion, BreakerState } from "@/live/types";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
+import { AccentLink } from "@/ui/link";
 import { Time } from "@/ui/time";
 
 export interface BreakersProps {
@@ -38,9 +38,7 @@ export function Breakers({ breakers, versions }: BreakersProps) {
             .
           </>
         )}{" "}
-        <Link href="/incidents" className="text-accent underline-offset-2 hover:underline">
-          View incident
-        </Link>
+        <AccentLink href="/incidents">View incident</AccentLink>
       </Banner>
     );
   });

@@ -1,8 +1,8 @@
 "use client";
-import Link from "next/link";
 import type { ApplicationVersion } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
+import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 
@@ -15,12 +15,7 @@ export function ObjectsTable({ objects }: Pick<ApplicationVersion, "objects">) {
         {objects.map(({ type, title, schemaVersion, confidentialFields }) => (
           <Row key={type}>
             <RowHeader>
-              <Link
-                href={`/state?prefix=${encodeURIComponent(`${type}/`)}`}
-                className="underline-offset-2 hover:underline"
-              >
-                {inert(type)}
-              </Link>
+              <PlainLink href={`/state?prefix=${encodeURIComponent(`${type}/`)}`}>{inert(type)}</PlainLink>
             </RowHeader>
             <Cell className="text-ink-soft">{inert(title)}</Cell>
             <Cell numeric>{formatCount(schemaVersion)}</Cell>

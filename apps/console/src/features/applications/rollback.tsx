@@ -3,9 +3,10 @@
  * Rolls back one version. The effects are shown before the button, and the user must type the version's name, because
  * rollbacks are done in a hurry. The dialog's content is captured when it opens, and ignores live updates.
  */
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { ApplicationsStatus, ApplicationVersion } from "@/live/types";
 import { inert } from "@/text/inert";
@@ -52,15 +53,11 @@ export function Rollback({ status }: { status: ApplicationsStatus }) {
 
 function RollbackDialog({ offer: { from, to, sentence }, onClose }: { offer: Offer; onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const [typed, setTyped] = useState("");
   const reason = useReason();
   const [asked, setAsked] = useState(false);
   const rollback = useMutation(
-    trpc.applications.rollback.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.applications.pathKey() }),
-    }),
+    trpc.applications.rollback.mutationOptions(useRefresh(trpc.applications.pathKey(), onClose)),
   );
   const confirmation = confirmationOf(to);
   const isTyped = typed.trim() === confirmation;

@@ -2,8 +2,8 @@
 /** Exports all entries that match the filters to a file. */
 import { useMutation } from "@tanstack/react-query";
 import { Download } from "lucide-react";
-import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
+import { ErrorText } from "@/ui/error-text";
 import { Menu } from "@/ui/menu";
 import { type AuditFilters, filterInput } from "./filters";
 
@@ -28,11 +28,7 @@ export function ExportMenu({ filters }: { filters: AuditFilters }) {
   });
   return (
     <>
-      {write.isError && (
-        <p role="alert" className="text-bad text-xs">
-          {problemOf(write.error).sentence}
-        </p>
-      )}
+      <ErrorText error={write.error} />
       <Menu
         label="Export"
         trigger={

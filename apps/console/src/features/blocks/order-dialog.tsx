@@ -1,7 +1,8 @@
 "use client";
 /** Blocks a name manually, or adds it to the allow list. Both expire unless the user chooses otherwise. */
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
@@ -31,14 +32,10 @@ const texts = {
 export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () => void }) {
   const { title, description, label, hint, button } = texts[verb];
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const reason = useReason();
   const [host, setHost] = useState("");
   const [duration, setDuration] = useState<(typeof durations)[number]>(durations[1]);
-  const options = {
-    onSuccess: onClose,
-    onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.hosts.pathKey() }),
-  };
+  const options = useRefresh(trpc.hosts.pathKey(), onClose);
   const block = useMutation(trpc.hosts.block.mutationOptions(options));
   const allow = useMutation(trpc.hosts.allow.mutationOptions(options));
   const order = verb === "block" ? block : allow;

@@ -1,8 +1,9 @@
 "use client";
 /** Shows and changes how end users are sanctioned for a proved attack. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { Banner } from "@/ui/banner";
@@ -47,12 +48,11 @@ export function SanctionPolicy() {
 
 function PolicyDialog({ policy, onClose }: { policy: Policy; onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const reason = useReason();
   const change = useMutation(
     trpc.hosts.setPolicy.mutationOptions({
       onSuccess: ({ isApplied }) => isApplied && onClose(),
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.hosts.policy.queryKey() }),
+      onSettled: useRefresh(trpc.hosts.policy.queryKey()).onSettled,
     }),
   );
   return (

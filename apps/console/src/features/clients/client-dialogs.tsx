@@ -1,22 +1,19 @@
 "use client";
 /** Add a client, rotate its key, revoke it. `gcTime: 0` keeps a new key out of the cache once its dialog closes. */
 import { shellWord } from "@redoubt/shared";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
+import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { SecretDialog } from "../shell/secret-dialog";
 
-function useRefresh() {
-  const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  return { gcTime: 0, onSettled: () => void queryClient.invalidateQueries({ queryKey: trpc.clients.pathKey() }) };
-}
+const useOptions = (onSuccess?: () => void) => useBackgroundRefresh(useTRPC().clients.pathKey(), onSuccess);
 
 export function AddClientDialog({ onClose }: { onClose: () => void }) {
-  const add = useMutation(useTRPC().clients.add.mutationOptions(useRefresh()));
+  const add = useMutation(useTRPC().clients.add.mutationOptions(useOptions()));
   const [name, setName] = useState("");
   const [typedRoles, setTypedRoles] = useState("");
   const client = name.trim();
@@ -75,7 +72,7 @@ const gracePeriods = [
 ];
 
 export function RotateKeyDialog({ client, onClose }: ClientDialogProps) {
-  const rotate = useMutation(useTRPC().clients.rotate.mutationOptions(useRefresh()));
+  const rotate = useMutation(useTRPC().clients.rotate.mutationOptions(useOptions()));
   const [hours, setHours] = useState("0");
   if (rotate.data)
     return <SecretDialog title={`Key of ${client}`} kind="key" secret={rotate.data.key} onClose={onClose} />;
@@ -100,7 +97,7 @@ export function RotateKeyDialog({ client, onClose }: ClientDialogProps) {
 }
 
 export function RevokeClientDialog({ client, onClose }: ClientDialogProps) {
-  const revoke = useMutation(useTRPC().clients.revoke.mutationOptions({ ...useRefresh(), onSuccess: onClose }));
+  const revoke = useMutation(useTRPC().clients.revoke.mutationOptions(useOptions(onClose)));
   const [typed, setTyped] = useState("");
   return (
     <FormDialog

@@ -1,32 +1,20 @@
 "use client";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
+import { ReasonDialog } from "../shell/reason-dialog";
 
 export function ClearDialog({ node, onClose }: { node: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const reason = useReason();
-  const clear = useMutation(
-    trpc.detectors.clear.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.detectors.pathKey() }),
-    }),
-  );
-  const send = () => {
-    if (reason.isGiven()) clear.mutate({ node, reason: reason.text });
-  };
+  const clear = useMutation(trpc.detectors.clear.mutationOptions(useRefresh(trpc.detectors.pathKey(), onClose)));
   return (
-    <FormDialog
+    <ReasonDialog
       title={`Clear the suspicion of ${node}`}
       description="Confirms that you have reviewed all findings on this node, and resolves their incidents."
       action="Clear"
       sending={clear}
-      onSend={send}
+      onSend={(reason) => clear.mutate({ node, reason })}
       onClose={onClose}
-    >
-      <ReasonField reason={reason} />
-    </FormDialog>
+    />
   );
 }

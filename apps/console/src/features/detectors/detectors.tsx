@@ -1,14 +1,15 @@
 "use client";
 /** Intrusion detection systems of the nodes: what they found, and which of their files are followed. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
-import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { DetectorStatus, Suspicion } from "@/live/types";
 import { formatBytes, formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ErrorText } from "@/ui/error-text";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -108,12 +109,7 @@ function Suspicions({ suspicions }: { suspicions: readonly Suspicion[] }) {
 
 function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEnd: boolean }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const unfollow = useMutation(
-    trpc.detectors.unfollow.mutationOptions({
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.detectors.pathKey() }),
-    }),
-  );
+  const unfollow = useMutation(trpc.detectors.unfollow.mutationOptions(useRefresh(trpc.detectors.pathKey())));
   return (
     <>
       <Table label="Followed files" stacks>
@@ -146,11 +142,7 @@ function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEn
           ))}
         </tbody>
       </Table>
-      {unfollow.isError && (
-        <p role="alert" className="text-bad text-xs">
-          {problemOf(unfollow.error).sentence}
-        </p>
-      )}
+      <ErrorText error={unfollow.error} />
     </>
   );
 }

@@ -1,7 +1,8 @@
 "use client";
 import { DETECTORS, type Detector, shellWord } from "@redoubt/shared";
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
@@ -10,17 +11,11 @@ import { tools } from "./tools";
 
 export function FollowDialog({ onClose }: { onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const nodes = useQuery(trpc.cluster.nodes.queryOptions()).data ?? [];
   const [chosen, setChosen] = useState<string>();
   const [detector, setDetector] = useState<Detector>("aide");
   const [file, setFile] = useState(tools.aide.file);
-  const follow = useMutation(
-    trpc.detectors.follow.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.detectors.pathKey() }),
-    }),
-  );
+  const follow = useMutation(trpc.detectors.follow.mutationOptions(useRefresh(trpc.detectors.pathKey(), onClose)));
   const node = chosen ?? nodes[0]?.name;
   function choose(value: string) {
     const tool = DETECTORS.find((each) => each === value) ?? "aide";

@@ -1,16 +1,18 @@
 "use client";
 /** What happened, what the system did and what the user should do, followed by the causes in order. */
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import Link from "next/link";
 import { useState } from "react";
 import { severityTones } from "@/features/overview/event-text";
 import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { IncidentGroup } from "@/live/types";
 import { formatDuration } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button, buttonClasses } from "@/ui/button";
 import { useNow } from "@/ui/clock";
+import { PlainLink } from "@/ui/link";
 import { Badge, Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { SilenceDialog } from "../alerts/silence-dialog";
@@ -27,9 +29,7 @@ export function IncidentEntry({ incident }: { incident: IncidentGroup }) {
       </div>
       <div className="min-w-0">
         <h2 className="break-words font-semibold">
-          <Link href={`/incidents/${incidentId}`} className="underline-offset-2 hover:underline">
-            {inert(title)}
-          </Link>
+          <PlainLink href={`/incidents/${incidentId}`}>{inert(title)}</PlainLink>
         </h2>
         <p className="mt-0.5 break-words text-ink-soft">
           {inert(did)} {isOpen ? <span className="text-ink">{asks}</span> : sentenceOf(inert(end ?? ""))}
@@ -77,13 +77,8 @@ function Lasting({ incident: { openedAt, closedAt } }: { incident: IncidentGroup
 
 function Acknowledge({ incident: { incidentId, acknowledgedBy } }: { incident: IncidentGroup }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const mayAcknowledge = usePermission("incident.acknowledge");
-  const acknowledge = useMutation(
-    trpc.incidents.acknowledge.mutationOptions({
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.incidents.pathKey() }),
-    }),
-  );
+  const acknowledge = useMutation(trpc.incidents.acknowledge.mutationOptions(useRefresh(trpc.incidents.pathKey())));
   if (acknowledgedBy !== null) return <span className="text-ink-soft">Acknowledged by {inert(acknowledgedBy)}</span>;
   if (!mayAcknowledge) return null;
   return (

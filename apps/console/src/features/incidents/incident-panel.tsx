@@ -1,9 +1,9 @@
 "use client";
 /** The page of one incident, which its alert links to. */
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
+import { ParentLink } from "@/ui/link";
 import { PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { IncidentEntry } from "./incident-entry";
@@ -16,14 +16,7 @@ export function IncidentPanel({ incidentId }: { incidentId: string }) {
   });
   return (
     <>
-      <PageHeader
-        title={`Incident ${incidentId}`}
-        above={
-          <Link href="/incidents" className="text-ink-faint text-xs underline-offset-2 hover:underline">
-            Incidents
-          </Link>
-        }
-      />
+      <PageHeader title={`Incident ${incidentId}`} above={<ParentLink href="/incidents">Incidents</ParentLink>} />
       {data === undefined ? (
         <Unavailable error={error} what="the incident" />
       ) : (

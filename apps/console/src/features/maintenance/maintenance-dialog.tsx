@@ -1,6 +1,7 @@
 "use client";
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { toLocalInput } from "@/text/format";
 import { SelectField, TextField } from "@/ui/field";
@@ -15,18 +16,12 @@ const isoOf = (local: string): string | undefined => (local === "" ? undefined :
 
 export function MaintenanceDialog({ node: preset, onClose }: { node?: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
   const reason = useReason();
   const nodes = useQuery(trpc.cluster.nodes.queryOptions()).data ?? [];
   const [chosen, setChosen] = useState(preset);
   const [since, setSince] = useState("");
   const [until, setUntil] = useState(() => toLocalInput(Date.now() + 2 * hourMs));
-  const add = useMutation(
-    trpc.maintenance.add.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.maintenance.pathKey() }),
-    }),
-  );
+  const add = useMutation(trpc.maintenance.add.mutationOptions(useRefresh(trpc.maintenance.pathKey(), onClose)));
   const node = chosen ?? nodes[0]?.name;
   const send = () => {
     const end = isoOf(until);

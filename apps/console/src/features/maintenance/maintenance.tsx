@@ -1,13 +1,14 @@
 "use client";
 /** The maintenance windows of nodes, for node operators and for anyone who wonders why alerts are missing. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
-import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { MaintenanceWindow } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ErrorText } from "@/ui/error-text";
 import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -53,12 +54,7 @@ export function Maintenance({ className }: { className?: string }) {
 
 function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWindow[]; mayEnd: boolean }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const end = useMutation(
-    trpc.maintenance.end.mutationOptions({
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.maintenance.pathKey() }),
-    }),
-  );
+  const end = useMutation(trpc.maintenance.end.mutationOptions(useRefresh(trpc.maintenance.pathKey())));
   return (
     <>
       <Table label="Maintenance" stacks>
@@ -91,11 +87,7 @@ function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWi
           ))}
         </tbody>
       </Table>
-      {end.isError && (
-        <p role="alert" className="mt-2 text-bad text-xs">
-          {problemOf(end.error).sentence}
-        </p>
-      )}
+      <ErrorText error={end.error} className="mt-2" />
     </>
   );
 }

@@ -1,12 +1,12 @@
 "use client";
 /** The placement of object clusters: the lease holder, the replicas, and which replicas are joining or leaving. */
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { addressOfServer } from "@/features/state-explorer/search";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { PlacementGroup } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
+import { PlainLink } from "@/ui/link";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -69,9 +69,7 @@ function PlacementTable({ groups }: { groups: readonly PlacementGroup[] }) {
               {group.holder === "" ? (
                 <span className="text-ink-faint">none</span>
               ) : (
-                <Link href={addressOfServer(group.holder)} className="underline-offset-2 hover:underline">
-                  {group.holder}
-                </Link>
+                <PlainLink href={addressOfServer(group.holder)}>{group.holder}</PlainLink>
               )}
             </Cell>
             <Cell>

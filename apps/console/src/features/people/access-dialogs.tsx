@@ -1,12 +1,14 @@
 "use client";
 /** The dialogs in which an administrator changes an existing user's access. */
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
+import { type ReactNode, useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Person } from "@/live/types";
 import { SelectField } from "@/ui/field";
-import { ReasonField, useReason } from "../shell/reason-field";
-import { OrderFrame, useRefreshPeople } from "./order-frame";
+import { CommandLine } from "@/ui/hash";
+import { FormDialog, type FormDialogProps } from "../shell/form-dialog";
+import { ReasonDialog } from "../shell/reason-dialog";
 import { peopleCommand, roleOf, roleOptions } from "./words";
 
 interface AccessDialogProps {
@@ -14,19 +16,29 @@ interface AccessDialogProps {
   onClose: () => void;
 }
 
-const useOptions = (onClose: () => void) => ({ onSuccess: onClose, onSettled: useRefreshPeople() });
+type FrameProps = Omit<FormDialogProps, "children"> & { command: string; children?: ReactNode };
+
+const useOptions = (onClose: () => void) => useRefresh(useTRPC().people.pathKey(), onClose);
+
+function AccessDialog({ command, children, ...dialog }: FrameProps) {
+  return (
+    <FormDialog {...dialog} after={<CommandLine command={command} />}>
+      {children}
+    </FormDialog>
+  );
+}
 
 export function RoleDialog({ person: { email, role: before }, onClose }: AccessDialogProps) {
   const setRole = useMutation(useTRPC().people.setRole.mutationOptions(useOptions(onClose)));
   const [role, choose] = useState(before);
   return (
-    <OrderFrame
+    <AccessDialog
       title={`Role of ${email}`}
       description="Their sessions are revoked, and they log in again with the new role."
-      button="Change role"
+      action="Change role"
       command={peopleCommand("role", email, role)}
-      order={setRole}
-      onSubmit={() => setRole.mutate({ email, role })}
+      sending={setRole}
+      onSend={() => setRole.mutate({ email, role })}
       onClose={onClose}
     >
       <SelectField
@@ -35,39 +47,36 @@ export function RoleDialog({ person: { email, role: before }, onClose }: AccessD
         onChange={(event) => choose(roleOf(event.target.value))}
         options={roleOptions}
       />
-    </OrderFrame>
+    </AccessDialog>
   );
 }
 
 export function DisableDialog({ person: { email }, onClose }: AccessDialogProps) {
   const disable = useMutation(useTRPC().people.disable.mutationOptions(useOptions(onClose)));
-  const reason = useReason();
   return (
-    <OrderFrame
+    <ReasonDialog
       title={`Disable ${email}`}
       description="Their sessions are revoked, and they cannot log in until the account is enabled again. Their audit entries are kept."
-      button="Disable"
-      isDanger
-      command={peopleCommand("disable", email, "--reason", "…")}
-      order={disable}
-      onSubmit={() => reason.isGiven() && disable.mutate({ email, reason: reason.text })}
+      action="Disable"
+      look="danger"
+      after={<CommandLine command={peopleCommand("disable", email, "--reason", "…")} />}
+      sending={disable}
+      onSend={(reason) => disable.mutate({ email, reason })}
       onClose={onClose}
-    >
-      <ReasonField reason={reason} />
-    </OrderFrame>
+    />
   );
 }
 
 export function EnableDialog({ person: { email }, onClose }: AccessDialogProps) {
   const enable = useMutation(useTRPC().people.enable.mutationOptions(useOptions(onClose)));
   return (
-    <OrderFrame
+    <AccessDialog
       title={`Enable ${email}`}
       description="They can log in again with the password and second factor they had."
-      button="Enable"
+      action="Enable"
       command={peopleCommand("enable", email)}
-      order={enable}
-      onSubmit={() => enable.mutate({ email })}
+      sending={enable}
+      onSend={() => enable.mutate({ email })}
       onClose={onClose}
     />
   );
@@ -76,14 +85,14 @@ export function EnableDialog({ person: { email }, onClose }: AccessDialogProps) 
 export function SecondFactorDialog({ person: { email }, onClose }: AccessDialogProps) {
   const remove = useMutation(useTRPC().people.removeSecondFactor.mutationOptions(useOptions(onClose)));
   return (
-    <OrderFrame
+    <AccessDialog
       title={`Reset the second factor of ${email}`}
       description="For a user who has lost their device and recovery codes. They log in with their password alone until they set up a new second factor."
-      button="Reset"
-      isDanger
+      action="Reset"
+      look="danger"
       command={peopleCommand("reset-second-factor", email)}
-      order={remove}
-      onSubmit={() => remove.mutate({ email })}
+      sending={remove}
+      onSend={() => remove.mutate({ email })}
       onClose={onClose}
     />
   );
@@ -92,13 +101,13 @@ export function SecondFactorDialog({ person: { email }, onClose }: AccessDialogP
 export function LogOutDialog({ person: { email, sessions }, onClose }: AccessDialogProps) {
   const end = useMutation(useTRPC().people.endSessions.mutationOptions(useOptions(onClose)));
   return (
-    <OrderFrame
+    <AccessDialog
       title={`Log out ${email}`}
       description={`Revokes ${sessions.length === 1 ? "their session" : `all their ${sessions.length} sessions`}. They can log in again.`}
-      button="Log out"
+      action="Log out"
       command={peopleCommand("log-out", email)}
-      order={end}
-      onSubmit={() => end.mutate({ email })}
+      sending={end}
+      onSend={() => end.mutate({ email })}
       onClose={onClose}
     />
   );

@@ -3,14 +3,15 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { PasswordLink } from "@/live/types";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { SelectField, TextField } from "@/ui/field";
-import { CopyButton } from "@/ui/hash";
+import { CommandLine, CopyButton } from "@/ui/hash";
 import { Time } from "@/ui/time";
-import { OrderFrame, useRefreshPeople } from "./order-frame";
+import { FormDialog } from "../shell/form-dialog";
 import { peopleCommand, roleOf, roleOptions, validities } from "./words";
 
 type Validity = (typeof validities)[number];
@@ -28,24 +29,27 @@ function ValidityField({ value, onChange }: { value: Validity; onChange: (validi
 
 export function InviteDialog({ onClose }: { onClose: () => void }) {
   const trpc = useTRPC();
-  const refresh = useRefreshPeople();
   const [email, setEmail] = useState("");
   const [name, setName] = useState("");
   const [role, setRole] = useState(roleOf("viewer"));
   const [validity, setValidity] = useState<Validity>(validities[1]);
-  const invite = useMutation(trpc.people.invite.mutationOptions({ onSettled: refresh }));
+  const invite = useMutation(trpc.people.invite.mutationOptions(useRefresh(trpc.people.pathKey())));
   if (invite.data !== undefined) return <LinkShown made={invite.data} onClose={onClose} />;
   const address = email.trim();
   const called = address.split("@")[0] ?? "";
   const fault = invite.error === null ? undefined : problemOf(invite.error).fields.email;
   return (
-    <OrderFrame
+    <FormDialog
       title="Invite a user"
       description="Creates a link with which the user sets a password. Send it to them yourself; the cluster sends nothing."
-      button="Create link"
-      command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", validity.flag)}
-      order={invite}
-      onSubmit={() => invite.mutate({ email: address, name: name.trim() || called, role, forMs: validity.forMs })}
+      action="Create link"
+      after={
+        <CommandLine
+          command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", validity.flag)}
+        />
+      }
+      sending={invite}
+      onSend={() => invite.mutate({ email: address, name: name.trim() || called, role, forMs: validity.forMs })}
       onClose={onClose}
     >
       <div className="grid items-start gap-4 sm:grid-cols-2">
@@ -76,28 +80,27 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
         options={roleOptions}
       />
       <ValidityField value={validity} onChange={setValidity} />
-    </OrderFrame>
+    </FormDialog>
   );
 }
 
 export function PasswordLinkDialog({ email, onClose }: { email: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const refresh = useRefreshPeople();
   const [validity, setValidity] = useState<Validity>(validities[0]);
-  const link = useMutation(trpc.people.link.mutationOptions({ onSettled: refresh }));
+  const link = useMutation(trpc.people.link.mutationOptions(useRefresh(trpc.people.pathKey())));
   if (link.data !== undefined) return <LinkShown made={link.data} onClose={onClose} />;
   return (
-    <OrderFrame
+    <FormDialog
       title={`New password link for ${email}`}
       description="Setting a new password with this link revokes all their sessions. The old password works until then. Earlier links are revoked."
-      button="Create link"
-      command={peopleCommand("password", email, "--valid", validity.flag)}
-      order={link}
-      onSubmit={() => link.mutate({ email, forMs: validity.forMs })}
+      action="Create link"
+      after={<CommandLine command={peopleCommand("password", email, "--valid", validity.flag)} />}
+      sending={link}
+      onSend={() => link.mutate({ email, forMs: validity.forMs })}
       onClose={onClose}
     >
       <ValidityField value={validity} onChange={setValidity} />
-    </OrderFrame>
+    </FormDialog>
   );
 }
 

@@ -1,21 +1,21 @@
 "use client";
 /** The active console sessions, and where they come from. */
 import { useMutation } from "@tanstack/react-query";
-import { problemOf } from "@/live/problem";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Person } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ErrorText } from "@/ui/error-text";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
-import { useRefreshPeople } from "./order-frame";
 import { browserName } from "./words";
 
 export function SessionsTable({ people }: { people: readonly Person[] }) {
   const trpc = useTRPC();
   const mayEnd = usePermission("people.manage");
-  const end = useMutation(trpc.people.endSessions.mutationOptions({ onSettled: useRefreshPeople() }));
+  const end = useMutation(trpc.people.endSessions.mutationOptions(useRefresh(trpc.people.pathKey())));
   const sessions = people.flatMap(({ email, sessions: own }) => own.map((session) => ({ email, ...session })));
   return (
     <>
@@ -51,11 +51,7 @@ export function SessionsTable({ people }: { people: readonly Person[] }) {
           ))}
         </tbody>
       </Table>
-      {end.isError && (
-        <p role="alert" className="mt-2 text-bad text-xs">
-          {problemOf(end.error).sentence}
-        </p>
-      )}
+      <ErrorText error={end.error} className="mt-2" />
     </>
   );
 }

@@ -1,6 +1,7 @@
 /** The nodes' records, and the words for their roles. */
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { beatMs } from "@/live/freshness";
+import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 
@@ -31,9 +32,5 @@ export function rolesText(roles: readonly NodeRole[]): string {
 export const useNodeList = (): NodeList | undefined =>
   useQuery({ ...useTRPC().nodes.list.queryOptions(), refetchInterval: beatMs }).data;
 
-/** Options for a change of nodes. `gcTime: 0` keeps a join token out of the cache once its dialog closes. */
-export function useNodesRefresh() {
-  const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  return { gcTime: 0, onSettled: () => void queryClient.invalidateQueries({ queryKey: trpc.nodes.pathKey() }) };
-}
+/** Options for a change of nodes. */
+export const useNodesRefresh = () => useBackgroundRefresh(useTRPC().nodes.pathKey());

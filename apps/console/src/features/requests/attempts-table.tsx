@@ -1,10 +1,10 @@
 "use client";
 /** Every attempt and shadow run, with each tester's verdict. */
-import Link from "next/link";
 import { addressOfServer } from "@/features/state-explorer/search";
 import type { RequestHistory } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
+import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -48,9 +48,7 @@ function AttemptRow({ attempt, tests }: { attempt: Attempt; tests: readonly Test
         {epoch !== null && <span className="block font-normal text-ink-faint text-xs">epoch {formatCount(epoch)}</span>}
       </RowHeader>
       <Cell data-label="Executed by" className="whitespace-nowrap">
-        <Link href={addressOfServer(executionServer)} className="underline-offset-2 hover:underline">
-          {executionServer}
-        </Link>
+        <PlainLink href={addressOfServer(executionServer)}>{executionServer}</PlainLink>
         {alone && <span className="block text-ink-faint text-xs">in a worker of its own</span>}
       </Cell>
       <Cell data-label="After" numeric className="whitespace-nowrap">

@@ -1,12 +1,12 @@
 "use client";
 /** The button that cancels a pending request. Its dialog outlives the button, so that it can report a late command. */
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { Button } from "@/ui/button";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
+import { ReasonDialog } from "../shell/reason-dialog";
 import { usePermission } from "../shell/use-permission";
 
 export function CancelRequest({ requestId, isPending }: { requestId: string; isPending: boolean }) {
@@ -22,27 +22,20 @@ export function CancelRequest({ requestId, isPending }: { requestId: string; isP
 
 function CancelDialog({ requestId, onClose }: { requestId: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  const reason = useReason();
   const cancel = useMutation(
-    trpc.requests.cancel.mutationOptions({
-      onSuccess: onClose,
-      onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.requests.show.queryKey({ requestId }) }),
-    }),
+    trpc.requests.cancel.mutationOptions(useRefresh(trpc.requests.show.queryKey({ requestId }), onClose)),
   );
   return (
-    <FormDialog
+    <ReasonDialog
       title="Cancel this request"
       description="It gets no further attempt, and its client gets 409. Nobody is blamed. An attempt that has already reached the replicas may still take effect, which is then reported here."
       action="Cancel request"
       look="danger"
       leave="Close"
       sending={cancel}
-      onSend={() => reason.isGiven() && cancel.mutate({ requestId, reason: reason.text })}
+      onSend={(reason) => cancel.mutate({ requestId, reason })}
       onClose={onClose}
       after={<CommandLine command={`redoubt request cancel ${requestId.slice(0, 12)}`} />}
-    >
-      <ReasonField reason={reason} />
-    </FormDialog>
+    />
   );
 }

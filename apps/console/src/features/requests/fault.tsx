@@ -1,7 +1,7 @@
 "use client";
-import Link from "next/link";
 import type { RequestHistory } from "@/live/types";
 import { inert } from "@/text/inert";
+import { AccentLink } from "@/ui/link";
 import { Status } from "@/ui/status";
 import type { Tone } from "@/ui/tone";
 import { guiltWords, hopTones } from "./words";
@@ -42,14 +42,12 @@ export function Fault({ request, fault }: { request: RequestHistory; fault: Foun
       {(incidents.length > 0 || request.quarantine !== null) && (
         <p className="mt-3 flex flex-wrap gap-x-4 border-line border-t pt-3">
           {request.quarantine !== null && (
-            <Link href={`/quarantine/${request.requestId}`} className="text-accent underline-offset-2 hover:underline">
-              View evidence in quarantine
-            </Link>
+            <AccentLink href={`/quarantine/${request.requestId}`}>View evidence in quarantine</AccentLink>
           )}
           {incidents.map(({ incidentId, title }) => (
-            <Link key={incidentId} href="/incidents" className="text-accent underline-offset-2 hover:underline">
+            <AccentLink key={incidentId} href="/incidents">
               Incident: {inert(title)}
-            </Link>
+            </AccentLink>
           ))}
         </p>
       )}

@@ -1,10 +1,9 @@
 "use client";
-import Link from "next/link";
 import { useState } from "react";
 import type { LogPage } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Hash } from "@/ui/hash";
-import { NameLink } from "@/ui/link";
+import { NameLink, PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -33,9 +32,9 @@ export function LogTable({ page, label }: { page: LogPage; label: string }) {
               {requestId === null ? (
                 <span className="font-normal text-ink-faint">none</span>
               ) : (
-                <Link href={`/requests/${requestId}`} className="underline-offset-2 hover:underline">
+                <PlainLink href={`/requests/${requestId}`}>
                   <Hash value={requestId} digits={12} />
-                </Link>
+                </PlainLink>
               )}
             </RowHeader>
             <Cell className="whitespace-nowrap">{operation === null ? "–" : inert(operation)}</Cell>

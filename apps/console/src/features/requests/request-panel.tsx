@@ -1,6 +1,5 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -10,6 +9,7 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Facts } from "@/ui/facts";
 import { CommandLine, CopyButton, Hash } from "@/ui/hash";
+import { AccentLink, ParentLink } from "@/ui/link";
 import { PageHeader, Section } from "@/ui/page";
 import { Badge } from "@/ui/status";
 import { Time } from "@/ui/time";
@@ -38,11 +38,7 @@ export function RequestPanel({ requestId }: { requestId: string }) {
     <>
       <PageHeader
         title={data === undefined ? "Request" : inert(data.operation)}
-        above={
-          <Link href="/requests" className="text-ink-faint text-xs underline-offset-2 hover:underline">
-            Requests
-          </Link>
-        }
+        above={<ParentLink href="/requests">Requests</ParentLink>}
         sentence={
           <span className="flex items-center gap-1">
             <Hash value={requestId} digits={32} className="min-w-0 truncate" />
@@ -64,9 +60,7 @@ export function RequestPanel({ requestId }: { requestId: string }) {
       {data === undefined ? (
         <Unavailable error={error} what="the request">
           The regulator keeps the newest requests; versions and quarantined requests are kept longer.{" "}
-          <Link href="/requests" className="text-accent underline-offset-2 hover:underline">
-            See the newest
-          </Link>
+          <AccentLink href="/requests">See the newest</AccentLink>
         </Unavailable>
       ) : (
         <History request={data} />
@@ -155,12 +149,7 @@ function RequestFacts({ request }: { request: RequestHistory }) {
                   {quarantine.decidedBy !== null && ` by ${inert(quarantine.decidedBy)}`}
                   {quarantine.decidedAt !== null && `, ${formatTime(quarantine.decidedAt, null, undefined)}`}
                   {quarantine.decisionReason !== null && `: ${inert(quarantine.decisionReason)}`}{" "}
-                  <Link
-                    href={`/quarantine/${request.requestId}`}
-                    className="text-accent underline-offset-2 hover:underline"
-                  >
-                    View evidence
-                  </Link>
+                  <AccentLink href={`/quarantine/${request.requestId}`}>View evidence</AccentLink>
                 </span>,
               ],
             ] as const)),

@@ -1,11 +1,11 @@
 "use client";
-import Link from "next/link";
 import { addressOfObject } from "@/features/state-explorer/search";
 import { versionTones } from "@/features/state-explorer/version-tones";
 import type { RequestHistory } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Hash } from "@/ui/hash";
+import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -26,12 +26,7 @@ export function VersionsWritten({ versions, isPending }: Pick<RequestHistory, "v
         {versions.map(({ object, number, epoch, status, c1, slot, replicas }) => (
           <Row key={`${object} ${number}.${epoch}`}>
             <RowHeader className="max-w-56 truncate">
-              <Link
-                href={addressOfObject(object, { number, epoch, slot })}
-                className="underline-offset-2 hover:underline"
-              >
-                {inert(object)}
-              </Link>
+              <PlainLink href={addressOfObject(object, { number, epoch, slot })}>{inert(object)}</PlainLink>
             </RowHeader>
             <Cell data-label="Version" numeric className="whitespace-nowrap">
               {formatCount(number)} <span className="text-ink-faint">epoch {formatCount(epoch)}</span>

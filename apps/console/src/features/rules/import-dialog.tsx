@@ -7,7 +7,7 @@ import { type Fact, Facts } from "@/ui/facts";
 import { CheckField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
-import { useRefresh } from "./rule-parts";
+import { useRulesRefresh } from "./rule-parts";
 
 /** Slightly less than the administration API accepts in one call. */
 const bytesMax = 250 * 1024;
@@ -22,7 +22,7 @@ const titles = {
 export function ImportDialog({ onClose }: { onClose: () => void }) {
   const trpc = useTRPC();
   const preview = useMutation(trpc.rules.import.mutationOptions());
-  const apply = useMutation(trpc.rules.import.mutationOptions({ onSettled: useRefresh(), onSuccess: onClose }));
+  const apply = useMutation(trpc.rules.import.mutationOptions(useRulesRefresh(onClose)));
   const [problem, setProblem] = useState<string>();
   const [prune, setPrune] = useState(false);
   const order = preview.variables;

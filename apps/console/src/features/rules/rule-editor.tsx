@@ -14,7 +14,7 @@ import { PageHeader, Section } from "@/ui/page";
 import { BacktestResult } from "../backtest/backtest-result";
 import { ExpressionField, ExpressionReference } from "./expression-field";
 import { draftOf, predicateOf, type RuleDraft, saveOrderOf } from "./rule-draft";
-import { type Rule, ruleHref, useRefresh } from "./rule-parts";
+import { type Rule, ruleHref, useRulesRefresh } from "./rule-parts";
 
 const actions = [
   { value: "reject", label: "Reject", hint: "The request gets 403, or 429 if the rule has a rate." },
@@ -39,7 +39,7 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
   // The revision that was opened: saving fails if somebody else has changed the rule since.
   const [rule] = useState(current);
   const [draft, setDraft] = useState(() => draftOf(rule));
-  const [trpc, router, refresh] = [useTRPC(), useRouter(), useRefresh()];
+  const [trpc, router, refresh] = [useTRPC(), useRouter(), useRulesRefresh().onSettled];
   const save = useMutation(
     trpc.rules.save.mutationOptions({ onSuccess: ({ name }) => refresh().then(() => router.push(ruleHref(name))) }),
   );

@@ -4,9 +4,8 @@ import { useMutation } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
-import { FormDialog } from "../shell/form-dialog";
-import { ReasonField, useReason } from "../shell/reason-field";
-import { type Rule, useRefresh } from "./rule-parts";
+import { ReasonDialog } from "../shell/reason-dialog";
+import { type Rule, useRulesRefresh } from "./rule-parts";
 
 export type RuleOrder = Rule["mode"] | "remove";
 
@@ -19,18 +18,16 @@ const effects = {
 
 export function RuleOrderDialog({ rule, order, onClose }: { rule: Rule; order: RuleOrder; onClose: () => void }) {
   const trpc = useTRPC();
-  const options = { onSettled: useRefresh(), onSuccess: onClose };
+  const options = useRulesRefresh(onClose);
   const setMode = useMutation(trpc.rules.setMode.mutationOptions(options));
   const remove = useMutation(trpc.rules.remove.mutationOptions(options));
-  const reason = useReason();
   const { name, summary, backtest } = rule;
-  function send() {
-    if (!reason.isGiven()) return;
-    if (order === "remove") remove.mutate({ name, reason: reason.text });
-    else setMode.mutate({ name, mode: order, reason: reason.text });
+  function send(reason: string) {
+    if (order === "remove") remove.mutate({ name, reason });
+    else setMode.mutate({ name, mode: order, reason });
   }
   return (
-    <FormDialog
+    <ReasonDialog
       title={`${actions[order]} ${name}`}
       description={order === "enforce" ? `${summary}, from now on.` : effects[order]}
       action={actions[order]}
@@ -46,7 +43,6 @@ export function RuleOrderDialog({ rule, order, onClose }: { rule: Rule; order: R
           title={`In its backtest, it matched ${backtest.verified.matched} of ${backtest.verified.scanned} verified requests.`}
         />
       )}
-      <ReasonField reason={reason} />
-    </FormDialog>
+    </ReasonDialog>
   );
 }

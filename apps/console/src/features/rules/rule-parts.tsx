@@ -1,6 +1,6 @@
 "use client";
 /** What the rule list, a rule's page, the editor and the history share. */
-import { useQueryClient } from "@tanstack/react-query";
+import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
@@ -31,8 +31,4 @@ export function Expression({ text }: { text: string }) {
 }
 
 /** Reloads the rules and their history. */
-export function useRefresh(): () => Promise<void> {
-  const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  return () => queryClient.invalidateQueries({ queryKey: trpc.rules.pathKey() });
-}
+export const useRulesRefresh = (onSuccess?: () => void) => useRefresh(useTRPC().rules.pathKey(), onSuccess);

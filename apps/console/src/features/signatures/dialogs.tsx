@@ -10,6 +10,7 @@ import { SelectField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { BacktestResult } from "../backtest/backtest-result";
 import { FormDialog } from "../shell/form-dialog";
+import { ReasonDialog } from "../shell/reason-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
 import { modes, type Pausable, pausables, type Signature } from "./words";
 
@@ -59,7 +60,6 @@ export function BacktestDialog({ signature: { signatureId }, onClose }: Props) {
 export function ModeDialog({ signature, onClose }: Props) {
   const { signatureId, mayEnforce } = signature;
   const [mode, setMode] = useState(signature.mode);
-  const reason = useReason();
   const change = useMutation(
     useTRPC().signatures.setMode.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }),
   );
@@ -67,7 +67,7 @@ export function ModeDialog({ signature, onClose }: Props) {
     .filter(([value]) => mayEnforce || value !== "enforce")
     .map(([value, { title }]) => ({ value, label: title }));
   return (
-    <FormDialog
+    <ReasonDialog
       title={`Change the mode of ${signatureId}`}
       description={
         mayEnforce ? signature.reason : "Shadow runs have not confirmed this signature, so it cannot be enforced."
@@ -75,7 +75,7 @@ export function ModeDialog({ signature, onClose }: Props) {
       action="Change mode"
       isReady={mode !== signature.mode}
       sending={change}
-      onSend={() => reason.isGiven() && change.mutate({ signatureId, mode, reason: reason.text })}
+      onSend={(reason) => change.mutate({ signatureId, mode, reason })}
       onClose={onClose}
       after={<CommandLine command={`redoubt signatures mode ${signatureId} ${mode}`} />}
     >
@@ -87,29 +87,25 @@ export function ModeDialog({ signature, onClose }: Props) {
         onChange={(event) => setMode(event.target.value as Signature["mode"])}
       />
       {mode === "enforce" && mode !== signature.mode && <Backtest signatureId={signatureId} />}
-      <ReasonField reason={reason} />
-    </FormDialog>
+    </ReasonDialog>
   );
 }
 
 export function RemoveDialog({ signature: { signatureId }, onClose }: Props) {
-  const reason = useReason();
   const remove = useMutation(
     useTRPC().signatures.remove.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }),
   );
   return (
-    <FormDialog
+    <ReasonDialog
       title={`Remove ${signatureId}`}
       description="Matching requests are executed and tested as usual. Blocks stay, and a new attack can add the signature again."
       action="Remove"
       look="danger"
       sending={remove}
-      onSend={() => reason.isGiven() && remove.mutate({ signatureId, reason: reason.text })}
+      onSend={(reason) => remove.mutate({ signatureId, reason })}
       onClose={onClose}
       after={<CommandLine command={`redoubt signatures remove ${signatureId}`} />}
-    >
-      <ReasonField reason={reason} />
-    </FormDialog>
+    />
   );
 }
 

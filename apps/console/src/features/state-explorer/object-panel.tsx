@@ -1,7 +1,6 @@
 "use client";
 import { shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { useSearchParams } from "next/navigation";
 import { type ReactNode, useCallback, useEffect } from "react";
 import { AsOf } from "@/live/as-of";
@@ -12,6 +11,7 @@ import { formatCount, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
+import { AccentLink, ParentLink, PlainLink } from "@/ui/link";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
@@ -40,11 +40,7 @@ export function ObjectPanel({ object }: { object: string }) {
     <>
       <PageHeader
         title={<span className="break-all font-mono text-lg">{inert(object)}</span>}
-        above={
-          <Link href="/state" className="text-ink-faint text-xs underline-offset-2 hover:underline">
-            State
-          </Link>
-        }
+        above={<ParentLink href="/state">State</ParentLink>}
         sentence={`${object.startsWith("$") ? "A system object, managed by Redoubt. " : ""}Every stored version, with its provenance and each replica's checksum. Versions are never overwritten.`}
         actions={
           <span className="text-ink-faint text-xs">
@@ -54,10 +50,7 @@ export function ObjectPanel({ object }: { object: string }) {
       />
       {data === undefined ? (
         <Unavailable error={error} what="the object">
-          Names have the form type/key, such as account/1.{" "}
-          <Link href="/state" className="text-accent underline-offset-2 hover:underline">
-            See all objects
-          </Link>
+          Names have the form type/key, such as account/1. <AccentLink href="/state">See all objects</AccentLink>
         </Unavailable>
       ) : (
         <History history={data} place={place} />
@@ -183,13 +176,7 @@ function Figures({ history, names }: { history: StateHistory; names: readonly st
         {placement === null ? "–" : placement.cluster}
       </Figure>
       <Figure title="Lease holder">
-        {placement === null ? (
-          "–"
-        ) : (
-          <Link href={addressOfServer(placement.holder)} className="underline-offset-2 hover:underline">
-            {placement.holder}
-          </Link>
-        )}
+        {placement === null ? "–" : <PlainLink href={addressOfServer(placement.holder)}>{placement.holder}</PlainLink>}
       </Figure>
       <Figure
         title="Replicas"

@@ -1,6 +1,5 @@
 "use client";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { useRouter } from "next/navigation";
 import { type FormEvent, useState } from "react";
 import { beatMs } from "@/live/freshness";
@@ -11,6 +10,7 @@ import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
 import { Hash } from "@/ui/hash";
+import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -106,9 +106,7 @@ function ObjectsTable({ objects }: { objects: Answers["state"]["list"] }) {
         {objects.map(({ object, versions, head }) => (
           <Row key={object} className="hover:bg-hover/60">
             <RowHeader className="max-w-80 truncate">
-              <Link href={addressOfObject(object)} className="underline-offset-2 hover:underline">
-                {inert(object)}
-              </Link>
+              <PlainLink href={addressOfObject(object)}>{inert(object)}</PlainLink>
             </RowHeader>
             <Cell data-label="Versions" numeric>
               {formatCount(versions)}
@@ -120,9 +118,9 @@ function ObjectsTable({ objects }: { objects: Answers["state"]["list"] }) {
               {formatCount(head.epoch)}
             </Cell>
             <Cell data-label="Written by request">
-              <Link href={addressOfRequest(head.requestId)} className="underline-offset-2 hover:underline">
+              <PlainLink href={addressOfRequest(head.requestId)}>
                 <Hash value={head.requestId} />
-              </Link>
+              </PlainLink>
             </Cell>
             <Cell data-label="Decided" className="whitespace-nowrap">
               <Time iso={head.at} /> <Ago iso={head.at} className="ml-1.5 text-ink-faint text-xs" />

@@ -1,10 +1,10 @@
 "use client";
 /** Which versions were read, by whom, and what became of the reader's own changes. */
-import Link from "next/link";
 import type { FoundRead } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Hash } from "@/ui/hash";
+import { PlainLink } from "@/ui/link";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -26,9 +26,7 @@ export function ReadsTable({ reads, onPresence }: ReadsTableProps) {
         {reads.map((read) => (
           <Row key={`${read.requestId} ${read.executionServer} ${read.object}`} className="hover:bg-hover/60">
             <RowHeader className="max-w-64 truncate">
-              <Link href={addressOfObject(read.object)} className="underline-offset-2 hover:underline">
-                {inert(read.object)}
-              </Link>
+              <PlainLink href={addressOfObject(read.object)}>{inert(read.object)}</PlainLink>
             </RowHeader>
             <Cell data-label="Version read" numeric>
               {read.number === 0 ? "did not exist" : formatCount(read.number)}
@@ -37,9 +35,9 @@ export function ReadsTable({ reads, onPresence }: ReadsTableProps) {
               {inert(read.operation)}
             </Cell>
             <Cell data-label="Request">
-              <Link href={addressOfRequest(read.requestId)} className="underline-offset-2 hover:underline">
+              <PlainLink href={addressOfRequest(read.requestId)}>
                 <Hash value={read.requestId} />
-              </Link>
+              </PlainLink>
             </Cell>
             <Cell data-label="Its writes">
               {read.status === "read" ? (

@@ -1,12 +1,12 @@
 "use client";
 /** What is known of a request, above the versions that it made. */
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { useTRPC } from "@/live/trpc";
 import type { RequestHistory } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Facts } from "@/ui/facts";
 import { CopyButton, Hash } from "@/ui/hash";
+import { AccentLink } from "@/ui/link";
 import { Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
@@ -60,13 +60,9 @@ function Summary({ request }: { request: RequestHistory }) {
         />
       </div>
       <div className="flex flex-wrap content-start gap-x-5">
-        <Link href={addressOfRequest(request.requestId)} className="text-accent underline-offset-2 hover:underline">
-          Every hop, verdict and version
-        </Link>
+        <AccentLink href={addressOfRequest(request.requestId)}>Every hop, verdict and version</AccentLink>
         {request.log === "L1" && (
-          <Link href={`/quarantine/${request.requestId}`} className="text-accent underline-offset-2 hover:underline">
-            View evidence in quarantine
-          </Link>
+          <AccentLink href={`/quarantine/${request.requestId}`}>View evidence in quarantine</AccentLink>
         )}
       </div>
     </div>

@@ -1,6 +1,5 @@
 "use client";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -11,6 +10,7 @@ import { classes } from "@/ui/classes";
 import { useHydrated } from "@/ui/clock";
 import { SelectField, TextField } from "@/ui/field";
 import { Hash } from "@/ui/hash";
+import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -204,9 +204,7 @@ function VersionRow({ version }: { version: FoundVersion }) {
     <>
       <Row className={classes("hover:bg-hover/60", why !== undefined && "border-b-0")}>
         <RowHeader className="max-w-64 truncate">
-          <Link href={addressOfObject(version.object, version)} className="underline-offset-2 hover:underline">
-            {inert(version.object)}
-          </Link>
+          <PlainLink href={addressOfObject(version.object, version)}>{inert(version.object)}</PlainLink>
         </RowHeader>
         <Cell data-label="Version" numeric>
           {formatCount(version.number)}
@@ -218,9 +216,9 @@ function VersionRow({ version }: { version: FoundVersion }) {
           {formatCount(version.epoch)}
         </Cell>
         <Cell data-label="Request">
-          <Link href={addressOfRequest(version.requestId)} className="underline-offset-2 hover:underline">
+          <PlainLink href={addressOfRequest(version.requestId)}>
             <Hash value={version.requestId} />
-          </Link>
+          </PlainLink>
         </Cell>
         <Cell data-label="Executed by" className="whitespace-nowrap">
           {version.executionServer}

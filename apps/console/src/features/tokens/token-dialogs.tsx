@@ -1,7 +1,8 @@
 "use client";
 import { shellWord } from "@redoubt/shared";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
+import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
@@ -28,15 +29,10 @@ const lifetimes = [
   { value: "never", label: "Never" },
 ];
 
-/** `gcTime: 0` keeps a new token out of the cache once its dialog closes. */
-function useRefresh() {
-  const trpc = useTRPC();
-  const queryClient = useQueryClient();
-  return { gcTime: 0, onSettled: () => void queryClient.invalidateQueries({ queryKey: trpc.tokens.pathKey() }) };
-}
+const useOptions = (onSuccess?: () => void) => useBackgroundRefresh(useTRPC().tokens.pathKey(), onSuccess);
 
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
-  const create = useMutation(useTRPC().tokens.create.mutationOptions(useRefresh()));
+  const create = useMutation(useTRPC().tokens.create.mutationOptions(useOptions()));
   const [typed, setTyped] = useState("");
   const [role, setRole] = useState<(typeof roles)[number]>(roles[0]);
   const [days, setDays] = useState("90");
@@ -96,7 +92,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
 }
 
 export function RevokeTokenDialog({ name, onClose }: { name: string; onClose: () => void }) {
-  const revoke = useMutation(useTRPC().tokens.revoke.mutationOptions({ ...useRefresh(), onSuccess: onClose }));
+  const revoke = useMutation(useTRPC().tokens.revoke.mutationOptions(useOptions(onClose)));
   return (
     <FormDialog
       title={`Revoke ${name}`}
