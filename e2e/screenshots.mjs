@@ -11,7 +11,7 @@ import { callUntilAnswered, closeConnections } from "./cluster/http.mjs";
 import { pause, projectRoot, readPlace, redoubtJson } from "./cluster/place.mjs";
 import { attack, craftedBody } from "./support/attack.mjs";
 import { browserOptions } from "./support/browser.mjs";
-import { logIn, waitUntilLive } from "./support/log-in.mjs";
+import { logIn, openLive } from "./support/log-in.mjs";
 
 const SIZE = { width: 1440, height: 900 };
 const REQUESTS_PER_SECOND = 25;
@@ -114,41 +114,34 @@ async function takeAll(place, started) {
     // The scrub repairs it while the next pictures are taken.
     const object = `account/${SHOWN_CUSTOMER}`;
     await redoubtJson(place, ["state", "corrupt", "--server", "state-replica-2", "--object", object]);
-    await page.goto(`${started.console.url}/quarantine`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/quarantine`);
     await page
       .getByRole("row", { name: /ledger-sync/ })
       .getByRole("link")
       .click();
     await page.getByRole("button", { name: "Claim" }).click();
     await page.getByText(/^Claimed by/).waitFor();
-    await page.goto(`${started.console.url}/quarantine?state=all`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/quarantine?state=all`);
     await page.getByRole("row", { name: /kiosk-12/ }).waitFor();
     await pause(SETTLE_MS);
     await take(page, "quarantine");
     const { value: listed } = await redoubtJson(place, ["quarantine", "list"]);
     const { requestId } = listed.find((/** @type {{ client: string }} */ entry) => entry.client === "mobile-app");
-    await page.goto(`${started.console.url}/requests/${requestId}`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/requests/${requestId}`);
     await page.getByRole("table", { name: "Hops" }).waitFor();
     await take(page, "request");
     // Masters are compared at one and the same slot, which a busy machine hardly gives them under load.
     await load.abandon();
-    await page.goto(`${started.console.url}/masters`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/masters`);
     await page.getByText("All masters hold identical data.").waitFor();
     await take(page, "masters");
-    await page.goto(`${started.console.url}/servers/state-replica-2`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/servers/state-replica-2`);
     await page.getByRole("img", { name: /^Memory: / }).waitFor();
     await pause(SETTLE_MS);
     await take(page, "server");
-    await page.goto(`${started.console.url}/applications`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/applications`);
     await take(page, "applications");
-    await page.goto(`${started.console.url}/state/${encodeURIComponent(object)}`);
-    await waitUntilLive(page);
+    await openLive(page, `${started.console.url}/state/${encodeURIComponent(object)}`);
     await page.getByText("repaired", { exact: true }).first().waitFor({ timeout: SCRUB_LIMIT_MS });
     await pause(SETTLE_MS);
     await take(page, "state");

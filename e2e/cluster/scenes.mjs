@@ -17,15 +17,16 @@ const tokenOf = ({ data }) => readFileSync(join(data, "secrets", "admin-token"),
  * @param {string} procedure
  * @param {unknown} input
  * @param {"GET" | "POST"} method
+ * @param {number} [limitMs]
  * @returns {Promise<any>}
  */
-export async function administer(place, procedure, input, method) {
+export async function administer(place, procedure, input, method, limitMs = ANSWER_LIMIT_MS) {
   const body = JSON.stringify({ json: input });
   const query = method === "GET" ? `?input=${encodeURIComponent(body)}` : "";
   const response = await fetch(`http://127.0.0.1:${place.portBase + 2}/trpc/${procedure}${query}`, {
     method,
     headers: { authorization: `Bearer ${tokenOf(place)}`, "content-type": "application/json" },
-    signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
+    signal: AbortSignal.timeout(limitMs),
     ...(method === "POST" ? { body } : {}),
   });
   const answer = await response.json();

@@ -4,7 +4,7 @@ import { afterAll, expect } from "vitest";
 import { check, step } from "../cluster/harness.mjs";
 import { recordedLoad } from "../cluster/history.mjs";
 import { browserOptions } from "../support/browser.mjs";
-import { logIn, waitUntilLive } from "../support/log-in.mjs";
+import { logIn, openLive, waitUntilLive } from "../support/log-in.mjs";
 import { expectAccessible } from "../support/test.ts";
 import { ask, soon } from "../torture/administration.mjs";
 import { useHostCluster } from "./cluster/host-cluster.ts";
@@ -62,8 +62,7 @@ const nodesPage = step([lost], async () => {
   const page = await (await browser.newContext({ viewport: { width: 1440, height: 900 } })).newPage();
   page.setDefaultTimeout(LIMIT_MS);
   await logIn(page, cluster.access);
-  await page.goto(`${cluster.access.url}/nodes`);
-  await waitUntilLive(page);
+  await openLive(page, `${cluster.access.url}/nodes`);
   return page;
 });
 

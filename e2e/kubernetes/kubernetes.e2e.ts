@@ -14,7 +14,7 @@ import { ApiDescription } from "../conduit/description.mjs";
 import { checkLists } from "../conduit/lists.mjs";
 import { craftedBody } from "../support/attack.mjs";
 import { browserOptions } from "../support/browser.mjs";
-import { logIn, waitUntilLive } from "../support/log-in.mjs";
+import { logIn, openLive } from "../support/log-in.mjs";
 import { kubectl } from "./cluster/control-plane.ts";
 import { boot, cutPower } from "./cluster/nodes.ts";
 import { urls, useKubernetes } from "./cluster/test-cluster.ts";
@@ -141,8 +141,7 @@ describe("bank", () => {
       await page.goto(`${urls.admin}/nodes`);
       await expect(page.getByRole("row", { name: /redoubt-replica-1/ }).first()).toBeVisible({ timeout: 90_000 });
       await expect(page.getByRole("button", { name: /Add node|Rebalance|Remove/ })).toHaveCount(0);
-      await page.goto(`${urls.admin}/degrees`);
-      await waitUntilLive(page);
+      await openLive(page, `${urls.admin}/degrees`);
       const row = page.getByRole("rowgroup", { name: "State replicas" });
       await row.getByLabel("State replicas: size").selectOption(String(count));
       await row.getByRole("button", { name: "Preview" }).click();

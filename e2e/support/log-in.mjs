@@ -25,3 +25,12 @@ export async function logIn(page, { url, email, password }) {
 export async function waitUntilLive(page) {
   await page.getByRole("banner").getByText("Live", { exact: true }).waitFor({ timeout: LIMIT_MS });
 }
+
+/**
+ * @param {import("@playwright/test").Page} page
+ * @param {string} url
+ */
+export async function openLive(page, url) {
+  await page.goto(url);
+  await waitUntilLive(page);
+}

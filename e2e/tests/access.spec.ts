@@ -1,6 +1,6 @@
 import { callUntilAnswered, send } from "../cluster/http.mjs";
 import { redoubtJson } from "../cluster/place.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 test("@long a client is added, found with its requests, given a new key and revoked", async ({ page, run }) => {
@@ -13,8 +13,7 @@ test("@long a client is added, found with its requests, given a new key and revo
     await expect(page.getByText(key)).toHaveCount(0);
     return key;
   };
-  await page.goto("/clients");
-  await waitUntilLive(page);
+  await openLive(page, "/clients");
   await page.getByRole("button", { name: "Add client…" }).click();
   await dialog.getByLabel("Name").fill("Web Shop");
   await dialog.getByRole("button", { name: "Add client" }).click();
@@ -56,8 +55,7 @@ test("@long an API token works through the console's address with its own role u
   const call = async (token: string, procedure: string) =>
     (await fetch(`${run.console.url}/api/trpc/${procedure}`, { headers: { authorization: `Bearer ${token}` } })).status;
   const dialog = page.getByRole("dialog");
-  await page.goto("/tokens");
-  await waitUntilLive(page);
+  await openLive(page, "/tokens");
   await page.getByRole("button", { name: "Create token…" }).click();
   await dialog.getByLabel("Name").fill("grafana");
   await dialog.getByRole("button", { name: "Create token" }).click();
@@ -93,8 +91,7 @@ test("@long an object's value needs the permission and a reason, and masks confi
 }) => {
   const { json } = await callUntilAnswered(run.client, "balance", { customer: 950 });
   const dialog = page.getByRole("dialog");
-  await page.goto("/state/account%2F950");
-  await waitUntilLive(page);
+  await openLive(page, "/state/account%2F950");
   await page.getByRole("button", { name: "Show value" }).click();
   await dialog.getByLabel("Reason").fill("support case 17");
   await dialog.getByRole("button", { name: "Show value" }).click();

@@ -1,6 +1,6 @@
 import type { Page } from "@playwright/test";
 import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { openMessenger } from "../support/messenger.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
@@ -26,8 +26,7 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
 test("a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({ page, run }) => {
   const receiver = await openWebhookReceiver();
   try {
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     await page.getByLabel("Channel").selectOption("Webhook");
     await page.getByLabel("Webhook URL").fill(receiver.url);
     await page.getByRole("button", { name: "Subscribe" }).click();
@@ -75,8 +74,7 @@ test("a webhook gets only its code until it is verified, then tests and alerts, 
 test("a chat service gets messages in its own format, and is retried after a rate limit", async ({ page }) => {
   const discord = await openMessenger();
   try {
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     await page.getByLabel("Channel").selectOption("Discord");
     await page.getByLabel("Webhook URL").fill(discord.url);
     await page.getByRole("button", { name: "Subscribe" }).click();

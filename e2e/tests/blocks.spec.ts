@@ -2,7 +2,7 @@ import { call } from "../cluster/http.mjs";
 import { redoubtJson } from "../cluster/place.mjs";
 import { attack, reworded } from "../support/attack.mjs";
 import { tabTo } from "../support/keyboard.ts";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive, waitUntilLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const hostile = `<img src=x onerror="document.title='owned'">\u202e`;
@@ -25,8 +25,7 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
     await dialog.getByRole("button", { name: verb }).click();
     await expect(dialog).toHaveCount(0);
   };
-  await page.goto("/blocks");
-  await waitUntilLive(page);
+  await openLive(page, "/blocks");
 
   await attack(run, run.client.url, { client: "walter", address: "127.9.0.58", body: reworded("walter") });
   const walter = blocked.getByRole("row", { name: /^walter/ });
@@ -74,8 +73,7 @@ test("a network is blocked, found by the filters and unblocked; a refused block 
   const names = page.getByRole("table", { name: "Blocked" }).getByRole("rowheader");
   const dialog = page.getByRole("dialog");
   await redoubtJson(run, ["hosts", "block", "user:7", "--for", "10m"]);
-  await page.goto("/blocks");
-  await waitUntilLive(page);
+  await openLive(page, "/blocks");
   await page.getByRole("button", { name: "Block…" }).click();
   await dialog.getByLabel("Reason").fill("a scanning network");
   await dialog.getByLabel("Client, address or network").fill("127.0.0.0/8");
@@ -111,8 +109,7 @@ test("a network is blocked, found by the filters and unblocked; a refused block 
 
 test("the policy for end users is switched and audited", async ({ page }) => {
   const dialog = page.getByRole("dialog");
-  await page.goto("/blocks");
-  await waitUntilLive(page);
+  await openLive(page, "/blocks");
   await expect(page.getByText("The policy is gradual.")).toBeVisible();
   for (const policy of ["strict", "gradual"]) {
     await page.getByRole("button", { name: `Switch to ${policy}…` }).click();

@@ -2,7 +2,7 @@ import type { Page } from "@playwright/test";
 import { serversOf, status } from "../cluster/cluster.mjs";
 import { redoubtJson } from "../cluster/place.mjs";
 import { tabTo } from "../support/keyboard.ts";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive, waitUntilLive } from "../support/log-in.mjs";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { order } from "../torture/administration.mjs";
@@ -15,8 +15,7 @@ test("execution servers go from 3 to 5 and back, after a preview and only on App
   const degree = async () => (await status(run)).degrees["execution-server"];
   const row = page.getByRole("rowgroup", { name: "Execution servers" });
   const wanted = row.getByLabel("Execution servers: size");
-  await page.goto("/degrees");
-  await waitUntilLive(page);
+  await openLive(page, "/degrees");
   await expect.poll(degree).toMatchObject({ wanted: 3, live: 3 });
 
   const replicas = rowOf(page, "State replicas");
@@ -117,8 +116,7 @@ for (const [component, title] of [
     test.setTimeout(6 * changeLimitMs);
     const group = rowOf(page, title);
     const dead = `${component}-1`;
-    await page.goto("/degrees");
-    await waitUntilLive(page);
+    await openLive(page, "/degrees");
     await served(run, async () => {
       await group.previewByKeyboard(5);
       await expect(group.plan.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
@@ -152,8 +150,7 @@ for (const [component, title] of [
     const group = rowOf(page, title);
     const primary = async () =>
       serversOf(await status(run)).find((server) => server.component === component && server.role === "primary");
-    await page.goto("/degrees");
-    await waitUntilLive(page);
+    await openLive(page, "/degrees");
     await served(run, async () => {
       await group.changeByMouse(2);
       await group.isChanged(2);

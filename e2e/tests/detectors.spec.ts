@@ -5,7 +5,7 @@ import type { Page } from "@playwright/test";
 import { serversOf, status } from "../cluster/cluster.mjs";
 import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
 import { AIDE_MISSING, watchFolder } from "../support/aide.ts";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
@@ -42,8 +42,7 @@ test("@long an AIDE finding raises an alert and puts its node under suspicion un
     const { subscriptionId } = await addSubscription(run, receiver.url);
     await expect.poll(() => receiver.received.length).toBe(1);
     await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
-    await page.goto("/nodes");
-    await waitUntilLive(page);
+    await openLive(page, "/nodes");
     await follow(page, "node-2", file);
     const followed = page.getByRole("table", { name: "Followed files" }).getByRole("row").filter({ hasText: file });
     await expect(followed).toContainText("the file does not exist yet");

@@ -1,4 +1,4 @@
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
 /** Covers the cluster's first full minute and the next one. */
@@ -8,8 +8,7 @@ test("@long health history has charts, text summaries and tables, and the URL ke
   page,
 }) => {
   test.setTimeout(2 * FIRST_MINUTES_MS);
-  await page.goto("/nodes");
-  await waitUntilLive(page);
+  await openLive(page, "/nodes");
   const health = page.getByRole("region", { name: "Health over time" });
   const chart = health.getByRole("img", { name: /^CPU: node-1 at most [\d.]+ %/ });
   await expect(async () => {

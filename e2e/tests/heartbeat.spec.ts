@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 test("@long a heartbeat is set up in the console, shows a failure, and is turned off", async ({ page }) => {
@@ -11,8 +11,7 @@ test("@long a heartbeat is set up in the console, shows a failure, and is turned
   await once(monitor, "listening");
   const origin = `http://127.0.0.1:${(monitor.address() as AddressInfo).port}`;
   try {
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     await page.getByRole("button", { name: "Set up heartbeat…" }).click();
     const dialog = page.getByRole("dialog");
     const send = async (address: string) => {

@@ -1,7 +1,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { startXmppServer } from "../../tooling/test/xmpp-server.mjs";
 import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { openOtherAddress } from "../support/other-address.ts";
 import { expect, test } from "../support/test.ts";
 
@@ -53,8 +53,7 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
   const server = await startXmppServer({ "redoubt@localhost": PASSWORD, [ADA]: PASSWORD });
   const heard = server.kept(ADA);
   try {
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     await expect(page.getByText("work only on the cluster’s own machine")).toBeVisible();
     await nameConsole(page, other.url);
     await expect(setUpRow(page, "Console address")).toContainText(other.url);

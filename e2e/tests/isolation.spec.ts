@@ -1,12 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
 const SERVER = "execution-server-2";
 
 test("a server is isolated from the Nodes page, and its complete archive can be downloaded @long", async ({ page }) => {
-  await page.goto("/nodes");
-  await waitUntilLive(page);
+  await openLive(page, "/nodes");
   await page.getByRole("button", { name: "Isolate a server…" }).click();
   const dialog = page.getByRole("dialog", { name: "Isolate a server" });
   await dialog.getByLabel("Server").selectOption(SERVER);

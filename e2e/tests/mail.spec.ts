@@ -1,4 +1,4 @@
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { openMailServer } from "../support/mail-server.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
@@ -10,8 +10,7 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
 }) => {
   const server = await openMailServer();
   try {
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     await page.getByRole("button", { name: "Set up the mail server" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Security").selectOption("Opportunistic TLS");

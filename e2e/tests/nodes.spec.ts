@@ -1,6 +1,6 @@
 import type { Locator, Page } from "@playwright/test";
 import { recordedProcesses, serversOf, status } from "../cluster/cluster.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
 
@@ -15,8 +15,7 @@ test("a killed replica and master show as down and then as up, without a reload"
     throw new Error(`${victim}: pid ${server?.pid} not recorded`);
   const { pid } = recorded;
 
-  await page.goto("/nodes");
-  await waitUntilLive(page);
+  await openLive(page, "/nodes");
   const row = page.getByRole("table", { name: "Servers" }).getByRole("row", { name: new RegExp(`^${victim}\\b`) });
   const state = row.getByRole("cell").first();
   await expect(state).toHaveText("up");

@@ -1,6 +1,6 @@
 import { Load } from "../cluster/bank.mjs";
 import { serversOf, status } from "../cluster/cluster.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive, waitUntilLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
 const groups = {
@@ -19,8 +19,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   context,
   run,
 }) => {
-  await page.goto("/");
-  await waitUntilLive(page);
+  await openLive(page, "/");
   const whole = page.getByText("Every group tolerates the faults it is designed for.");
   await expect(whole).toBeVisible();
   const state = await status(run);

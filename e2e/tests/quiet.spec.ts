@@ -1,7 +1,7 @@
 import type { Page } from "@playwright/test";
 import { killAndAwaitReplacement, status } from "../cluster/cluster.mjs";
 import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
 
@@ -58,8 +58,7 @@ test("@long no alert is sent for a node under maintenance or for a silenced serv
     if (!worked || !silenced || !other) throw new Error("three execution servers expected");
     expect([silenced.node, other.node]).not.toContain(worked.node);
 
-    await page.goto("/nodes");
-    await waitUntilLive(page);
+    await openLive(page, "/nodes");
     await planMaintenance(page, worked.node);
     const node = page
       .getByRole("table", { name: "Nodes" })

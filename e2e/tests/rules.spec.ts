@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { call, callUntilAnswered } from "../cluster/http.mjs";
 import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 test("@long a rule is written, backtested and enforced, then exported, removed and imported", async ({ page, run }) => {
@@ -20,8 +20,7 @@ test("@long a rule is written, backtested and enforced, then exported, removed a
     await expect(dialog).toHaveCount(0);
   };
 
-  await page.goto("/rules");
-  await waitUntilLive(page);
+  await openLive(page, "/rules");
   await page.getByRole("link", { name: "New rule" }).click();
   await page.getByLabel("Name", { exact: true }).fill("large-deposits");
   const expression = page.getByRole("textbox", { name: "Expression" });

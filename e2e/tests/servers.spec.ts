@@ -1,6 +1,6 @@
 import type { Page } from "@playwright/test";
 import { serversOf, status } from "../cluster/cluster.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 async function search(page: Page, text: string): Promise<void> {
@@ -21,8 +21,7 @@ const fact = (page: Page, title: string) =>
 test("@long a server is found by name, stopped and started, and a stop that would lose the quorum is refused", async ({
   page,
 }) => {
-  await page.goto("/");
-  await waitUntilLive(page);
+  await openLive(page, "/");
   await search(page, "state-replica");
   await expect(page.getByRole("alert").filter({ hasText: "Several names match: server state-replica-" })).toBeVisible();
   await search(page, "replica-2");
@@ -32,8 +31,7 @@ test("@long a server is found by name, stopped and started, and a stop that woul
   await expect(fact(page, "State")).toContainText("down");
   await expect(page.getByRole("list", { name: "Recent events" })).toContainText("state-replica-2 is down");
 
-  await page.goto("/servers/state-replica-1");
-  await waitUntilLive(page);
+  await openLive(page, "/servers/state-replica-1");
   await act(page, "Stop", "state-replica-1");
   const dialog = page.getByRole("dialog");
   await expect(dialog.getByRole("alert")).toContainText("would stop serving requests");
@@ -59,8 +57,7 @@ test("@long a server is rejuvenated and isolated from its node's page, and both 
   test.setTimeout(240_000);
   const name = "execution-server-3";
   const pidOf = async () => serversOf(await status(run)).find((each) => each.name === name && each.state === "up")?.pid;
-  await page.goto(`/servers/${name}`);
-  await waitUntilLive(page);
+  await openLive(page, `/servers/${name}`);
   const node = (await fact(page, "Node").textContent()) ?? "";
   await fact(page, "Node").getByRole("link").click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText(node);

@@ -1,11 +1,10 @@
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
 const BYTES_MAX = 200_000;
 
 test("the first page after the log-in takes at most 200 KB of JavaScript, compressed as sent", async ({ page }) => {
-  await page.goto("/");
-  await waitUntilLive(page);
+  await openLive(page, "/");
   const scripts = await page.evaluate(() =>
     (performance.getEntriesByType("resource") as PerformanceResourceTiming[])
       .filter(({ name }) => new URL(name).pathname.endsWith(".js"))

@@ -1,7 +1,7 @@
 import type { Page } from "@playwright/test";
 import { serversOf, status } from "../cluster/cluster.mjs";
 import { call, callUntilAnswered } from "../cluster/http.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
 const replicas = ["state-replica-1", "state-replica-2", "state-replica-3"];
@@ -30,8 +30,7 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
 
   // Search from any page by a prefix of the request ID, then follow the link to the versions that it wrote.
   const box = page.getByRole("searchbox", { name: "Search", exact: true });
-  await page.goto("/masters");
-  await waitUntilLive(page);
+  await openLive(page, "/masters");
   await page.keyboard.press("/");
   await expect(box).toBeFocused();
   await page.keyboard.type(`${requestId.slice(0, 12)}\n`);
@@ -59,8 +58,7 @@ test("@long a new version is found by object, request and server, with its trace
       .filter({ has: page.getByTitle(requestId) });
 
   // The newest versions are live: this one appears on a page that is open already.
-  await page.goto("/state?show=versions");
-  await waitUntilLive(page);
+  await openLive(page, "/state?show=versions");
   await page.evaluate(() => Reflect.set(window, "loadedOnce", true));
   const requestId = await deposit();
   expect(requestId).toMatch(/^[0-9a-f]{64}$/);
@@ -139,8 +137,7 @@ test("@long a pending request is cancelled from its page, and the result agrees 
   for (const pid of pids) process.kill(pid, "SIGSTOP");
   try {
     const waiting = await call(run.client, "deposit", input, idempotencyKey);
-    await page.goto(`/requests/${waiting.headers["redoubt-request-id"]}`);
-    await waitUntilLive(page);
+    await openLive(page, `/requests/${waiting.headers["redoubt-request-id"]}`);
     await page.getByRole("button", { name: "Cancel request…" }).click();
     await dialog.getByLabel("Reason").fill("it is stuck");
     const sent = page.waitForRequest(/requests\.cancel/);

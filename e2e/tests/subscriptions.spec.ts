@@ -1,5 +1,5 @@
 import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
 
@@ -9,8 +9,7 @@ test("a subscription is edited in place, and a new address has to be verified", 
     const { subscriptionId } = await addSubscription(run, receiver.url);
     await expect.poll(() => receiver.received.length).toBe(1);
     await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
-    await page.goto("/alerts");
-    await waitUntilLive(page);
+    await openLive(page, "/alerts");
     const row = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: receiver.url });
     const dialog = page.getByRole("dialog", { name: "Edit subscription" });
 

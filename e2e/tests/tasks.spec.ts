@@ -2,7 +2,7 @@ import type { Locator, Page } from "@playwright/test";
 import { redoubtJson } from "../cluster/place.mjs";
 import { setMailServer } from "../cluster/scenes.mjs";
 import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { openMailServer } from "../support/mail-server.ts";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
@@ -183,8 +183,7 @@ test(`@long ten operator tasks take at most ${CLICKS_MAX} clicks each, starting 
   const clicks: Record<string, number> = {};
   for (const [name, work] of Object.entries({ ...aboutTrouble, ...aboutOrder })) {
     await test.step(name, async () => {
-      await page.goto("/");
-      await waitUntilLive(page);
+      await openLive(page, "/");
       const operator = new Operator(page, run);
       await work(operator);
       clicks[name] = operator.clicks;

@@ -2,7 +2,7 @@ import type { Page } from "@playwright/test";
 import { send } from "../cluster/http.mjs";
 import { redoubtJson } from "../cluster/place.mjs";
 import { attack, reworded } from "../support/attack.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const figure = (page: Page, title: string) =>
@@ -22,8 +22,7 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   page,
   run,
 }) => {
-  await page.goto("/");
-  await waitUntilLive(page);
+  await openLive(page, "/");
   await page.getByRole("button", { name: "the last 24 hours" }).click();
   await expect(page).toHaveURL("/?range=24h");
   await page.reload();

@@ -1,7 +1,6 @@
 /** Queries the administration API in-process, because polling every few milliseconds must be cheap. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { until } from "../cluster/place.mjs";
+import { administer } from "../cluster/scenes.mjs";
 
 /** @typedef {import("../cluster/place.mjs").Place} Place */
 /** @typedef {{ name: string, pid: number | null, state: string, component: string, role: string, node: string }} ServerNow */
@@ -17,10 +16,7 @@ const POLL_MS = 100;
  * @param {unknown} [input]
  * @returns {Promise<any>} rejects when the manager does not answer or refuses
  */
-export function ask(place, procedure, input) {
-  const query = input === undefined ? "" : `?input=${encodeURIComponent(JSON.stringify({ json: input }))}`;
-  return call(place, `${procedure}${query}`, {});
-}
+export const ask = (place, procedure, input) => administer(place, procedure, input, "GET", ANSWER_LIMIT_MS);
 
 /**
  * Has something changed.
@@ -29,27 +25,7 @@ export function ask(place, procedure, input) {
  * @param {unknown} input
  * @returns {Promise<any>} rejects when the manager does not answer or refuses
  */
-export const order = (place, procedure, input) =>
-  call(place, procedure, { method: "POST", body: JSON.stringify({ json: input }) }, ORDER_LIMIT_MS);
-
-/**
- * @param {Place} place
- * @param {string} procedure
- * @param {RequestInit} init
- * @param {number} [limitMs]
- * @returns {Promise<any>}
- */
-async function call({ data, portBase }, procedure, init, limitMs = ANSWER_LIMIT_MS) {
-  const token = readFileSync(join(data, "secrets", "admin-token"), "utf8").trim();
-  const response = await fetch(`http://127.0.0.1:${portBase + 2}/trpc/${procedure}`, {
-    ...init,
-    headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
-    signal: AbortSignal.timeout(limitMs),
-  });
-  const answer = await response.json();
-  if (answer.error !== undefined) throw new Error(`${procedure}: ${answer.error.json?.message ?? response.status}`);
-  return answer.result.data.json;
-}
+export const order = (place, procedure, input) => administer(place, procedure, input, "POST", ORDER_LIMIT_MS);
 
 /**
  * @param {Place} place

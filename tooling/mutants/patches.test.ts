@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { projectRoot } from "../setup/workspaces.mjs";
+import { testFolder } from "../test/test-folder.test-support.ts";
 import { applyPatch, parsePatch, readMutants } from "./patches.mjs";
 
 const mutants = readMutants(join(projectRoot, "tooling/mutants/patches"));
@@ -20,13 +20,9 @@ describe("a patch", () => {
   const patch = (text: string) => parsePatch("broken", `A title\nworld ordinary 1-2\nfile source.ts\n${text}`);
 
   const inFolder = (source: string, text: string): string => {
-    const folder = mkdtempSync(join(tmpdir(), "redoubt-patch-"));
-    try {
-      writeFileSync(join(folder, "source.ts"), source);
-      return applyPatch(folder, patch(text)).get(join(folder, "source.ts")) ?? "";
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
-    }
+    const folder = testFolder();
+    writeFileSync(join(folder, "source.ts"), source);
+    return applyPatch(folder, patch(text)).get(join(folder, "source.ts")) ?? "";
   };
 
   test("replaces whole lines, with context, at the beginning and in the middle", () => {

@@ -1,18 +1,17 @@
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { testFolder } from "../test/test-folder.test-support.ts";
 import { withLock } from "./lock.mjs";
 
 let folder: string;
 let path: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "redoubt-lock-"));
+  folder = testFolder();
   path = join(folder, "deep", "setup.lock");
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 function ignoreWait(): void {}
 

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { testFolder } from "../test/test-folder.test-support.ts";
 import { buildTargets } from "./build.mjs";
 import { entryFor, missingOptionals } from "./complete-lock.mjs";
 import { isInstalledAsLocked } from "./install.mjs";
@@ -11,9 +11,8 @@ import { projectRoot, readManifest } from "./workspaces.mjs";
 let root: string;
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), "redoubt-setup-"));
+  root = testFolder();
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 function write(path: string, content: unknown): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });

@@ -1,17 +1,16 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { countMutants } from "./mutants.mjs";
 import { partsNamed, partsToRun, readFlags } from "./plan.mjs";
 import { currentCommit, readResults, recordResult, resultTable, statusOn, UNKNOWN_COMMIT } from "./results.mjs";
+import { testFolder } from "./test-folder.test-support.ts";
 
 let folder = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "redoubt-results-"));
+  folder = testFolder();
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const namesOf = (parts: { name: string }[]) => parts.map(({ name }) => name);
 

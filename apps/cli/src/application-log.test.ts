@@ -1,15 +1,14 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testFolder } from "../../../tooling/test/test-folder.test-support.ts";
 import { ApplicationLog } from "./application-log.ts";
 
 const line = (text: string, fields: object = {}): string =>
   `${JSON.stringify({ msg: "application output", operation: "open", requestId: "a", number: 1, text, ...fields })}\n`;
 
 test("new output, errors and warnings are read once each, across servers, partial lines and rotation", () => {
-  const folder = mkdtempSync(join(tmpdir(), "redoubt-logs-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder();
   const [first, second] = [join(folder, "execution-server-1.log"), join(folder, "execution-server-2.log")];
   writeFileSync(first, line("of an earlier run"));
   const log = new ApplicationLog(folder);

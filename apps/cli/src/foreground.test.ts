@@ -1,8 +1,8 @@
 import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { testFolder } from "../../../tooling/test/test-folder.test-support.ts";
 import { watchCluster } from "./foreground.ts";
 
 let data: string;
@@ -11,14 +11,13 @@ const recordAgent = (record: object) => writeFileSync(join(data, "run", "node-1.
 const watch = (signal = interrupted.signal) => watchCluster(data, signal, 5);
 
 beforeEach(() => {
-  data = mkdtempSync(join(tmpdir(), "redoubt-folder-"));
+  data = testFolder();
   mkdirSync(join(data, "run"));
   recordAgent({ pid: process.pid });
   interrupted = new AbortController();
 });
 afterEach(() => {
   interrupted.abort();
-  rmSync(data, { recursive: true, force: true });
 });
 
 test("a cluster is stopped when another command marks it as ending", async () => {

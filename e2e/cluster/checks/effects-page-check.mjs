@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import { chromium } from "@playwright/test";
 import { browserOptions } from "../../support/browser.mjs";
-import { logIn, waitUntilLive } from "../../support/log-in.mjs";
+import { logIn, openLive } from "../../support/log-in.mjs";
 
 /**
  * Expects two failed deliveries of `placed`, which has no destination. Discards the first and retries the second.
@@ -23,8 +23,7 @@ export async function useEffectsPage(place, access, receivers, webhookUrl) {
     /** @param {string} name */
     const press = (name) => page.getByRole("button", { name, exact: true }).click();
     await logIn(page, access);
-    await page.goto(`${access.url}/effects`);
-    await waitUntilLive(page);
+    await openLive(page, `${access.url}/effects`);
     await page.getByRole("link", { name: "2 failed of placed" }).click();
     const deliveries = page.getByRole("table", { name: "Deliveries" });
     await deliveries.getByText("No webhook destination is configured for placed.").nth(1).waitFor();

@@ -1,6 +1,6 @@
 import { call, callUntilAnswered } from "../../cluster/http.mjs";
 import { redoubtJson } from "../../cluster/place.mjs";
-import { waitUntilLive } from "../../support/log-in.mjs";
+import { openLive } from "../../support/log-in.mjs";
 import type { BrowserRun } from "../../support/run.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 import { ask, order } from "../../torture/administration.mjs";
@@ -38,8 +38,7 @@ test("@long 200 held requests are released in their order, each with its result"
   await page.goto("/");
   await expect(page.getByText(`${count} requests stopped by a rule`)).toBeVisible();
 
-  await page.goto("/quarantine?finding=rule");
-  await waitUntilLive(page);
+  await openLive(page, "/quarantine?finding=rule");
   await page.getByLabel("Group by").selectOption("Cause");
   const rows = page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: "payroll" });
   await expect(rows).toHaveText([/200.*Stopped by a rule.*held until/]);
@@ -87,8 +86,7 @@ test("@long with the two-person rule turned on in the console, a release waits f
   const held = await call(run.client, "deposit", { customer: first, account: "checking", amount: 4321 });
   await order(run, "rules.remove", { name: rule.name, reason: "it is held" });
   try {
-    await page.goto("/quarantine");
-    await waitUntilLive(page);
+    await openLive(page, "/quarantine");
     await section.getByRole("button", { name: "Change…" }).click();
     await dialog.getByLabel("Screening rule").check();
     await dialog.getByLabel("Reason").fill("four eyes on money");

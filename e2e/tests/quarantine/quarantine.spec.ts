@@ -3,7 +3,7 @@ import { ApplicationFolders, HELD_STATEMENTS } from "../../cluster/application-f
 import { redoubtJson } from "../../cluster/place.mjs";
 import { attack, endTrialOfImports, reworded } from "../../support/attack.mjs";
 import { tabTo } from "../../support/keyboard.ts";
-import { waitUntilLive } from "../../support/log-in.mjs";
+import { openLive } from "../../support/log-in.mjs";
 import type { BrowserRun } from "../../support/run.ts";
 import { expect, test } from "../../support/test.ts";
 
@@ -18,8 +18,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
   run,
 }) => {
   const client = "mallory";
-  await page.goto("/quarantine");
-  await waitUntilLive(page);
+  await openLive(page, "/quarantine");
   await page.evaluate(() => Reflect.set(window, "loadedOnce", true));
 
   const row = rowOf(page, client);
@@ -124,8 +123,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   });
 
   const list = await context.newPage();
-  await list.goto("/quarantine?state=all");
-  await waitUntilLive(list);
+  await openLive(list, "/quarantine?state=all");
   await test.step("a confirmation shows on the other page without a reload", async () => {
     await decision.getByLabel("Reason").clear();
     await decision.getByRole("button", { name: "Confirm attack" }).click();
@@ -162,8 +160,7 @@ async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
   const serving = versions.getByRole("row").filter({ hasText: "serves" });
   const dialog = page.getByRole("dialog", { name: "Roll back to version 1" });
   try {
-    await page.goto("/applications");
-    await waitUntilLive(page);
+    await openLive(page, "/applications");
     await expect(serving).toContainText("bank 1");
     await expect(page.getByText("No version to go back to")).toBeVisible();
     await redoubtJson(run, ["app", "deploy", folders.make(2, [])], { limitMs: deployLimitMs });
@@ -197,8 +194,7 @@ test("a request is reviewed and a version is rolled back with the keyboard alone
   const decision = page.getByRole("complementary", { name: "Decision" });
   const reply = await attack(run, run.client.url, { client, address: "127.9.0.27", body: reworded(client) });
   expect(reply.status, reply.text).toBe(403);
-  await page.goto("/");
-  await waitUntilLive(page);
+  await openLive(page, "/");
 
   await tabTo(page, page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Quarantine/ }));
   await page.keyboard.press("Enter");
@@ -244,8 +240,7 @@ test("held requests show their deadline; one is rejected, and one is released an
         const reply = await attack(run, run.client.url, { client, address, body: reworded(client) });
         expect(reply.status, reply.text).toBe(202);
       }
-      await list.goto("/quarantine?state=all");
-      await waitUntilLive(list);
+      await openLive(list, "/quarantine?state=all");
       for (const client of ["peggy", "victor"]) await expect(rowOf(list, client)).toContainText(/New.*held until \d/);
     });
     await test.step("a confirmed request is no longer shown as held on either page", async () => {

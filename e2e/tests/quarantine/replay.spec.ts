@@ -4,7 +4,7 @@ import { balance } from "../../cluster/bank.mjs";
 import { call } from "../../cluster/http.mjs";
 import { redoubtJson } from "../../cluster/place.mjs";
 import { attack, reworded } from "../../support/attack.mjs";
-import { waitUntilLive } from "../../support/log-in.mjs";
+import { openLive } from "../../support/log-in.mjs";
 import type { BrowserRun } from "../../support/run.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 import { ask } from "../../torture/administration.mjs";
@@ -29,8 +29,7 @@ async function observe(run: BrowserRun) {
 
 async function loadCandidate(page: Page, run: BrowserRun, folder: string): Promise<void> {
   const { value } = await redoubtJson(run, ["app", "check", folder]);
-  await page.goto("/applications");
-  await waitUntilLive(page);
+  await openLive(page, "/applications");
   const bundle = page.getByRole("listitem").filter({ hasText: value.hash.slice(0, 10) });
   await bundle.getByRole("button", { name: "Load as candidate" }).click();
   await expect(bundle).toContainText("Candidate for replays");
@@ -61,8 +60,7 @@ test("@long a quarantined request is replayed on a corrected version without eff
   const { requestId } = (await ask(run, "quarantine.list", { client })).items[0];
   try {
     await loadCandidate(page, run, corrected);
-    await page.goto(`/quarantine/${requestId}`);
-    await waitUntilLive(page);
+    await openLive(page, `/quarantine/${requestId}`);
     await test.step("on the current version it fails, and would create money", async () => {
       await replayOn(page, "current");
       await expect(replay).toContainText("failed the check “the total stays the same”");

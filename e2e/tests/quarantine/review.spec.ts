@@ -1,7 +1,7 @@
 import { call } from "../../cluster/http.mjs";
 import { redoubtJson } from "../../cluster/place.mjs";
 import { attack, reworded } from "../../support/attack.mjs";
-import { waitUntilLive } from "../../support/log-in.mjs";
+import { openLive } from "../../support/log-in.mjs";
 import type { BrowserRun } from "../../support/run.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 import { ask } from "../../torture/administration.mjs";
@@ -29,8 +29,7 @@ test("one payload from four clients is one review and one incident: released, re
     await dialog.getByRole("button", { name: action }).click();
     await expect(dialog).toHaveCount(0);
   };
-  await page.goto("/quarantine");
-  await waitUntilLive(page);
+  await openLive(page, "/quarantine");
   await expect(row).toContainText(clients.join(", "));
   const incidents = async () => {
     const all: { subjects: string[] }[] = await ask(run, "incidents.groups", { limit: 100 });
@@ -62,8 +61,7 @@ test("one payload from four clients is one review and one incident: released, re
     await expectAccessible(page, "a review on a phone");
   });
   await test.step("one decision confirms all four", async () => {
-    await page.goto("/quarantine?state=all");
-    await waitUntilLive(page);
+    await openLive(page, "/quarantine?state=all");
     await row.getByRole("checkbox").check();
     await page.getByRole("button", { name: "Confirm attack…" }).click();
     await expect(dialog).toContainText("Confirm attack in 4 requests?");

@@ -1,28 +1,11 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import pg from "pg";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { DatabaseLoader, DatabaseMoment, inOrder } from "./dump.ts";
 import { MigrationError, migrationsDirectory } from "./migrate.ts";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./testing/test-postgres.ts";
+import { query, usePostgres } from "./testing/postgres.test-support.ts";
 
-let postgres: TestPostgres;
-
-beforeAll(async () => {
-  postgres = await startTestPostgres();
-}, startTimeoutMs);
-
-afterAll(() => postgres.stop(), startTimeoutMs);
-
-async function query<Row extends pg.QueryResultRow>(url: string, text: string, values: unknown[] = []): Promise<Row[]> {
-  const client = new pg.Client({ connectionString: url });
-  await client.connect();
-  try {
-    return (await client.query<Row>(text, values)).rows;
-  } finally {
-    await client.end();
-  }
-}
+const postgres = usePostgres();
 
 const ODD = `a"b\\c,(d)\n\t'é{}`;
 

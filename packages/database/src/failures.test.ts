@@ -5,22 +5,19 @@ import { PrismaClient } from "./generated/manager/client.ts";
 import { type ManagerStore, openManagerStore } from "./manager/store.ts";
 import { migrateDeploy, migrationsDirectory } from "./migrate.ts";
 import { poolAdapter } from "./prisma-adapter.ts";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./testing/test-postgres.ts";
+import { query, usePostgres } from "./testing/postgres.test-support.ts";
+import { startTimeoutMs } from "./testing/test-postgres.ts";
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let url: string;
 let store: ManagerStore;
 
 beforeAll(async () => {
-  postgres = await startTestPostgres();
   url = await postgres.database("manager");
   store = openManagerStore(url);
 }, startTimeoutMs);
 
-afterAll(async () => {
-  await store.close();
-  await postgres.stop();
-}, startTimeoutMs);
+afterAll(() => store.close(), startTimeoutMs);
 
 async function failureOf(work: Promise<unknown>): Promise<unknown> {
   return work.then(
@@ -31,12 +28,10 @@ async function failureOf(work: Promise<unknown>): Promise<unknown> {
 
 /** As when Postgres is killed: every other connection is cut, in the middle of whatever it does. */
 async function cutConnections(): Promise<void> {
-  const client = new pg.Client({ connectionString: url });
-  await client.connect();
-  await client.query(
+  await query(
+    url,
     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname = current_database()",
   );
-  await client.end();
 }
 
 test("lost connections are replaced, and losing idle ones does not crash the process", async () => {

@@ -4,23 +4,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import pg from "pg";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { isTransient } from "./failures.ts";
 import { MigrationError, migrateDeploy, migrationsDirectory, type SchemaName } from "./migrate.ts";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./testing/test-postgres.ts";
+import { query, usePostgres } from "./testing/postgres.test-support.ts";
+import { startTimeoutMs } from "./testing/test-postgres.ts";
 
 const run = promisify(execFile);
 const schemas: SchemaName[] = ["master", "manager", "auth"];
 const prismaProgram = fileURLToPath(new URL("../../../node_modules/prisma/build/index.js", import.meta.url));
 
-let postgres: TestPostgres;
-
-beforeAll(async () => {
-  postgres = await startTestPostgres();
-}, startTimeoutMs);
-
-afterAll(() => postgres.stop(), startTimeoutMs);
+const postgres = usePostgres();
 
 /** Prisma's own command, as a developer runs it; rejects when it exits with an error. */
 async function prisma(schema: SchemaName, url: string, ...parameters: string[]): Promise<string> {
@@ -32,12 +26,10 @@ async function prisma(schema: SchemaName, url: string, ...parameters: string[]):
 }
 
 async function tableNames(url: string): Promise<string[]> {
-  const client = new pg.Client({ connectionString: url });
-  await client.connect();
-  const { rows } = await client.query<{ name: string }>(
+  const rows = await query<{ name: string }>(
+    url,
     "SELECT table_name AS name FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 1",
   );
-  await client.end();
   return rows.map(({ name }) => name);
 }
 

@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { steps } from "../../check/steps.mjs";
 import { openProject } from "../../lint/project.mjs";
 import { projectRoot } from "../../setup/workspaces.mjs";
+import { testFolder } from "../../test/test-folder.test-support.ts";
 import { loadProgram } from "./cli-page.mjs";
 import { withUnit } from "./limits.mjs";
 import { stalePages } from "./pages.mjs";
@@ -23,8 +23,7 @@ const staleAfter = (before: string, after: string) =>
   );
 
 test("the step of npm run check passes with current pages and fails with a stale one", () => {
-  const root = mkdtempSync(join(tmpdir(), "redoubt-pages-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = testFolder();
   for (const { path, text } of files) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), text);

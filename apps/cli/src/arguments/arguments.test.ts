@@ -1,9 +1,9 @@
 /** What the commands receive for the arguments that people type. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testFolder } from "../../../../tooling/test/test-folder.test-support.ts";
 import { buildProgram } from "../program.ts";
 
 const all = (command: Command): Command[] => [command, ...command.commands.flatMap(all)];
@@ -47,8 +47,7 @@ test.each(["audit list", "audit export", "state list"])("%s takes dates, and no 
 });
 
 test.each(["utf8", "utf16le"] as const)("a file in %s may have a byte-order mark", async (encoding) => {
-  const folder = mkdtempSync(join(tmpdir(), "redoubt-arguments-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = testFolder();
   writeFileSync(join(folder, "head.json"), '\ufeff{"number":7}', encoding);
   expect(await parse("audit", "verify", "--head", join(folder, "head.json"))).toMatchObject({ head: { number: 7 } });
 });

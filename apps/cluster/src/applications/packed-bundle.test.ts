@@ -1,8 +1,8 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { testFolder } from "../../../../tooling/test/test-folder.test-support.ts";
 import { BUNDLE_FILES, type BundleFile, bundleHash, loadApplication, sha256 } from "./load-application.ts";
 import { packBundle, unpackBundle } from "./packed-bundle.ts";
 
@@ -20,9 +20,8 @@ const hash = hashOf(files);
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "redoubt-packed-"));
+  folder = testFolder();
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 test("a bundle survives packing, also when it arrives twice at once, and replaces a damaged copy", async () => {
   await Promise.all([1, 2].map(() => unpackBundle(gzipped(files), hash, folder)));

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { beforeEach, expect, test } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { readArchive } from "./archive-reader.ts";
 import { type Content, writeArchive } from "./archive-writer.ts";
 import { ABOUT_FILE, type About, BACKUP_FORMAT } from "./format.ts";
@@ -17,13 +17,11 @@ const about: About = {
 };
 const BUNDLE = `applications/${"a".repeat(64)}/execution-worker-of-the-bank.mjs`;
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let file: string;
 beforeEach(() => {
-  scratch = temporaryDirectory();
   file = join(scratch.path, "saved.backup");
 });
-afterEach(() => scratch.remove());
 
 async function write(first: object = about): Promise<void> {
   async function* contents(): AsyncGenerator<Content> {

@@ -2,8 +2,8 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { expect, onTestFinished, test } from "vitest";
-import { temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { testFolder } from "../../../../tooling/test/test-folder.test-support.ts";
 import { collect } from "./byte-reader.ts";
 import { type BackupKey, decrypt, encrypt, readKeyFile } from "./encryption.ts";
 
@@ -58,9 +58,8 @@ test("chunks cannot be changed, swapped, dropped or appended", async () => {
 });
 
 test("a key file may end with line breaks, but must not consist of them", () => {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  const file = join(scratch.path, "key");
+  const scratch = testFolder();
+  const file = join(scratch, "key");
   writeFileSync(file, `${"k".repeat(44)}\r\n`);
   expect(readKeyFile(file).secret.toString()).toBe("k".repeat(44));
   writeFileSync(file, "\n".repeat(44));

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { openJournal, readJournalDirectory } from "../adapters/journal/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../adapters/testing/wait.ts";
 import { collect } from "../archive/byte-reader.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
@@ -21,16 +21,14 @@ import {
 const REPLICA = "nodes/node-1/state-replica-1";
 const JOURNAL = `${REPLICA}/journal`;
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let data: string;
 const at = (name: string): string => join(data, name);
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   data = join(scratch.path, "data");
   await writeStoredCluster(data);
 });
-afterEach(() => scratch.remove());
 
 function check() {
   const held = new HeldFiles(data);

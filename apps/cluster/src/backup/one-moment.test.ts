@@ -4,11 +4,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { isStopped } from "../adapters/supervisor/process-identity.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { recordProcess } from "../runtime/record-process.ts";
 import { atOneMoment } from "./one-moment.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let children: ChildProcess[];
 
 /** Writes to a file as fast as it can. */
@@ -22,7 +22,6 @@ async function start(name: string): Promise<number> {
 }
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   writeFileSync(join(scratch.path, "count"), "");
   children = [];
 });
@@ -31,7 +30,6 @@ afterEach(async () => {
     child.kill("SIGKILL");
     await once(child, "exit");
   }
-  scratch.remove();
 });
 
 test("servers with durable state are paused during the work, others are not, and all resume", async () => {

@@ -1,19 +1,17 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { beforeEach, expect, test } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { prune } from "./prune.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 const at = (name: string): string => join(scratch.path, name);
 const recorded = (...names: string[]) => names.map((name) => ({ file: at(name), bytes: 4 }));
 const left = (): string => readdirSync(scratch.path).sort().join(" ");
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   for (const name of ["a", "b", "c", "new"]) writeFileSync(at(name), "1234");
 });
-afterEach(() => scratch.remove());
 
 test.each([
   [1, "new"],

@@ -9,23 +9,21 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { beforeEach, expect, test } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
 import { put } from "./stored-cluster.test-support.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 const at = (name: string): string => join(scratch.path, name);
 const everything = (): string[] => readdirSync(scratch.path, { recursive: true }).map(String).sort();
 
 /** The data folder is a link, and so is its folder `nodes`. */
 beforeEach(() => {
-  scratch = temporaryDirectory();
   for (const folder of ["volume/lost+found", "disk/node-1"]) mkdirSync(at(folder), { recursive: true });
   symlinkSync(at("volume"), at("data"));
   symlinkSync(at("disk"), at("volume/nodes"));
 });
-afterEach(() => scratch.remove());
 
 function restoreSomething(data = at("data")): RestoreTarget {
   const target = new RestoreTarget(data);

@@ -1,26 +1,24 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { beforeEach, expect, test, vi } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { checkTargetFolder } from "../archive/backup-places.ts";
 import { dropPostgresEnvironment } from "../env.ts";
 import { backup, restore } from "./commands.ts";
 import { put, writeStoredCluster } from "./stored-cluster.test-support.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 const at = (name: string): string => join(scratch.path, name);
 const ignore = (): void => undefined;
 const { signal } = new AbortController();
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   put(scratch.path, "used/file", "");
   writeFileSync(at("text"), "no backup");
   writeFileSync(at("archive"), gzipSync("no backup"));
   symlinkSync(at("unmounted"), at("dangling"));
 });
-afterEach(() => scratch.remove());
 
 test.each([
   ["text", "new", "text is not a Redoubt backup"],

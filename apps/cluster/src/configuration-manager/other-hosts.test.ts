@@ -5,8 +5,8 @@ import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import type { NodeRecord } from "@redoubt/shared";
 import { pino } from "pino";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { beforeEach, expect, test } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { BUNDLE_FILES, type BundleFile, bundleHash, sha256 } from "../applications/load-application.ts";
 import { isIntactBundle, unpackBundle } from "../applications/packed-bundle.ts";
 import { archiveFile, writeDescription } from "../isolation/archives.ts";
@@ -21,7 +21,7 @@ import { Agents } from "./nodes/agents.ts";
 import { ArchiveIndex } from "./isolation/archive-index.ts";
 
 const NODES = ["b", "c"];
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let agents: Agents;
 let hosts: Map<string, Calls>;
 let down: Set<string>;
@@ -29,7 +29,6 @@ let down: Set<string>;
 const pathOn = (node: string, ...path: string[]): string => join(scratch.path, node, ...path);
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   down = new Set();
   hosts = new Map();
   agents = new Agents({ send: (to, message) => hosts.get(to)?.take("manager", message) });
@@ -42,7 +41,6 @@ beforeEach(() => {
     hosts.set(node, calls);
   }
 });
-afterEach(() => scratch.remove());
 
 test("the end of a log is the same through an agent as on its host", async () => {
   const lines = Array.from({ length: 3_000 }, (_, number) => `${number} ${"x".repeat(200)}`);

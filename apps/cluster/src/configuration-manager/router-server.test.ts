@@ -12,6 +12,7 @@ import {
   type TokenMaker,
   tokenMaker,
 } from "../../fixtures/recording-port.ts";
+import { deferred } from "../adapters/testing/wait.ts";
 import { roles } from "./api/actor.ts";
 import { permissions } from "./api/permissions.ts";
 import { type AdministrationServer, startAdministrationServer } from "./api/server.ts";
@@ -115,10 +116,7 @@ const ended = (socket: Socket) => new Promise<void>((resolve) => socket.once("di
 
 describe("while the manager reads its records", () => {
   it("serves the cluster status, reports other calls as unavailable, and serves them afterwards", async () => {
-    let open: () => void = () => undefined;
-    const opened = new Promise<void>((resolve) => {
-      open = resolve;
-    });
+    const [opened, open] = deferred();
     await server.close();
     server = await startAdministrationServer({ ...options(), opened });
     const client = clientWith(adminToken);

@@ -1,16 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { expect, it } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { ARCHIVES_MAX, writeDescription, listArchives, freeSpace, surplus } from "./archives.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 
-let folder: TemporaryDirectory;
-beforeEach(async () => {
-  folder = await temporaryDirectory();
-});
-afterEach(() => folder.remove());
+const folder = useScratch();
 
 const archiveOf = (number: number, bytes = 10): IsolationArchive => ({
   archiveId: `execution-server-1-${number}`,

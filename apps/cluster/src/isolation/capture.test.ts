@@ -4,16 +4,15 @@ import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { archiveFile, listArchives } from "./archives.ts";
 import { capture } from "./capture.ts";
 
 const TOKEN = "a-token-of-the-administrator";
 
-let data: TemporaryDirectory;
+const data = useScratch();
 let pid: number;
 beforeEach(async () => {
-  data = await temporaryDirectory();
   // The strings in memory are built at run time, so that the program's source text cannot match them.
   const program = `const secret = process.argv[1];
     globalThis.kept = [Buffer.from("an implant " + "that sleeps " + process.pid), Buffer.from(secret)];
@@ -25,7 +24,6 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   process.kill(pid, "SIGKILL");
-  await data.remove();
 });
 
 function write(path: string, text: string): void {

@@ -2,15 +2,11 @@ import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { expect, it } from "vitest";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { SecretBlanker, secretsIn } from "./secrets.ts";
 
-let folder: TemporaryDirectory;
-beforeEach(async () => {
-  folder = await temporaryDirectory();
-});
-afterEach(() => folder.remove());
+const folder = useScratch();
 
 async function blankedText(pieces: readonly Buffer[], secrets: readonly Buffer[]): Promise<Buffer> {
   const done: Buffer[] = [];

@@ -2,18 +2,18 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { NO_PRIVATE_MOUNTS, openPrivateMounts } from "../../../../tooling/test/private-mounts.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { readProcessIdentity } from "../adapters/supervisor/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { recordProcess } from "../runtime/record-process.ts";
 import { buildFile } from "./build.ts";
 import { lockFolder } from "./folder-lock.ts";
 import { stopCluster } from "./start.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 const lock = (): string => join(scratch.path, "run", "launch.lock");
 const ignore = (): void => undefined;
 
@@ -26,11 +26,6 @@ async function holder(purpose: string): Promise<{ pid: number; ended: Promise<un
   writeFileSync(lock(), JSON.stringify({ ...readProcessIdentity(pid), purpose }));
   return { pid, ended: once(child, "exit") };
 }
-
-beforeEach(() => {
-  scratch = temporaryDirectory();
-});
-afterEach(() => scratch.remove());
 
 test("a second start is refused while the first is under way, and names it", async () => {
   const first = await holder("up");

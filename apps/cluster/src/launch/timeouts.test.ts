@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { deferred } from "../adapters/testing/wait.ts";
 import { timeoutUsed, stillAt, whileReporting } from "./timeouts.ts";
 
 beforeEach(() => {
@@ -16,10 +17,7 @@ test("time in which the machine was overloaded counts for a tenth", () => {
 
 test("a slow start reports its progress every 30 seconds, and the cause on a busy machine", async () => {
   const said: string[] = [];
-  let prepare: (value: string) => void = () => undefined;
-  const prepared = new Promise<string>((resolve) => {
-    prepare = resolve;
-  });
+  const [prepared, prepare] = deferred<string>();
   const work = whileReporting(
     "preparing the cluster",
     (line) => said.push(line),

@@ -9,7 +9,7 @@ import {
   ProcessSupervisor,
   readProcessRecord,
 } from "../adapters/supervisor/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../adapters/testing/wait.ts";
 import { AgentsKeeper, agentsInCare } from "./agents-keeper.ts";
 
@@ -31,7 +31,7 @@ test("only the nearest live predecessor is responsible for an exited agent", () 
 test("no agent is responsible for the agent of a single-node cluster", () =>
   expect(agentsInCare("node-1", ["node-1"], gone("node-1"))).toEqual([]));
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let supervisor: ProcessSupervisor;
 let keeper: AgentsKeeper;
 let failures: unknown[];
@@ -48,7 +48,6 @@ const startAgent = (node: string): Promise<ProcessRecord> =>
   });
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   failures = [];
   refuses = false;
   supervisor = new ProcessSupervisor({
@@ -72,7 +71,6 @@ afterEach(async () => {
   keeper.close();
   supervisor.close();
   await endLeftovers(run(), { graceMs: 0 });
-  scratch.remove();
 });
 
 test("an agent that has exited is restarted", async () => {

@@ -1,23 +1,21 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { emptyJournal } from "./empty-journal.ts";
 
 const SEGMENT = "0000000001.segment";
-let root: TemporaryDirectory;
+const root = useScratch();
 let data: string;
 let journal: string;
 
 beforeEach(async () => {
-  root = await temporaryDirectory();
   data = join(root.path, "data");
   journal = dataLayout(data).journal("node-1", "state-replica-1");
   mkdirSync(dirname(journal), { recursive: true });
 });
-afterEach(() => root.remove());
 
 function fill(folder: string): string {
   mkdirSync(folder, { recursive: true });

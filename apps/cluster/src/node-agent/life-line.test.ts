@@ -1,22 +1,20 @@
 import type { Server } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../adapters/testing/wait.ts";
 import { LifeLine, offerLifeLine } from "./life-line.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let breaks = 0;
 const line = new LifeLine(() => breaks++);
 const path = () => join(scratch.path, "a");
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   breaks = 0;
 });
 afterEach(() => {
   line.close();
-  scratch.remove();
 });
 
 /** The returned function closes the socket and its connections, as the kernel does at process exit. */

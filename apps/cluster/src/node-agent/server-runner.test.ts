@@ -1,6 +1,7 @@
 import type { ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ProcessRecord, ProcessSupervisor } from "../adapters/supervisor/index.ts";
+import { deferred } from "../adapters/testing/wait.ts";
 import { ServerRunner } from "./server-runner.ts";
 
 /** The manager certifies itself, so that nothing here waits for a certificate. */
@@ -116,10 +117,7 @@ describe("a server's next process", () => {
 describe("an isolated server", () => {
   it("stays frozen until it is captured, despite other commands, and is then replaced immediately", async () => {
     const { incarnation } = runner.report;
-    let kept: () => void = () => undefined;
-    const keeping = new Promise<void>((resolve) => {
-      kept = resolve;
-    });
+    const [keeping, kept] = deferred();
     const isolated = runner.isolate(incarnation, () => keeping);
     expect(runner.report.state).toBe("isolated");
     runner.shutDown(incarnation);

@@ -4,7 +4,7 @@ import type { Checkpoint, CheckpointedEffect, CheckpointedInput, CommonInput, Da
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Journal, type JournalOptions, locateRecord, openJournal } from "../adapters/journal/index.ts";
 import { faultyDisk } from "../adapters/testing/faulty-disk.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../adapters/testing/wait.ts";
 import { Driver } from "./driver.ts";
 import { recordCodec } from "./record-codec.ts";
@@ -90,12 +90,11 @@ class Adder {
   }
 }
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let directory: string;
 let running: { readonly driver: Driver<Input, Effect>; readonly journal: Journal }[] = [];
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   directory = join(scratch.path, "journal");
 });
 
@@ -104,7 +103,6 @@ afterEach(async () => {
     await driver.stop();
     await journal.close();
   }
-  scratch.remove();
 });
 
 async function start(options: Partial<JournalOptions> = {}, everyRecords = 1_000) {

@@ -2,15 +2,14 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { keepCode, loadBundle, mapStacks } from "./load-bundle.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let file: string;
 const prepareStackTrace = Error.prepareStackTrace;
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   file = join(scratch.path, "program.cjs");
   const source = join(scratch.path, "program.ts");
   writeFileSync(
@@ -36,7 +35,6 @@ export const later = () => importModule("node:os");
 });
 afterEach(() => {
   Error.prepareStackTrace = prepareStackTrace;
-  scratch.remove();
 });
 
 interface Program {

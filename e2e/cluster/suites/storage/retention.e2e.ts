@@ -5,7 +5,7 @@ import { chromium } from "@playwright/test";
 import { afterAll, beforeAll, expect } from "vitest";
 import { attack } from "../../../support/attack.mjs";
 import { browserOptions } from "../../../support/browser.mjs";
-import { logIn, waitUntilLive } from "../../../support/log-in.mjs";
+import { logIn, openLive } from "../../../support/log-in.mjs";
 import { ask, order, soon } from "../../../torture/administration.mjs";
 import { assertAnswered, deposited, Load, sumOfBalances } from "../../bank.mjs";
 import { checkMasters } from "../../checks/state-checks.mjs";
@@ -134,8 +134,7 @@ const shown = check("the console shows why history is kept, and changes a limit"
   try {
     const page = await browser.newPage();
     await logIn(page, cluster.access);
-    await page.goto(`${cluster.access.url}/retention`);
-    await waitUntilLive(page);
+    await openLive(page, `${cluster.access.url}/retention`);
     await page.getByText("An open incident needs it: Quarantined").waitFor();
     await page.getByRole("table", { name: "Disks" }).getByText("node-1, node-2").waitFor();
     await page.getByRole("button", { name: "Change limits…" }).click();

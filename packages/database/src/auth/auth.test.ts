@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../testing/test-postgres.ts";
+import { usePostgres } from "../testing/postgres.test-support.ts";
+import { startTimeoutMs } from "../testing/test-postgres.ts";
 import { type AuthClient, AuthReader, createAuthClient } from "./index.ts";
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let client: AuthClient;
 let reader: AuthReader;
 
@@ -10,15 +11,11 @@ const now = new Date("2026-01-02T03:04:05.678Z");
 const later = (seconds: number) => new Date(now.getTime() + seconds * 1000);
 
 beforeAll(async () => {
-  postgres = await startTestPostgres();
   client = createAuthClient(await postgres.database("auth"));
   reader = new AuthReader(client);
 }, startTimeoutMs);
 
-afterAll(async () => {
-  await client.$disconnect();
-  await postgres.stop();
-}, startTimeoutMs);
+afterAll(() => client.$disconnect(), startTimeoutMs);
 
 async function logIn(id: string, fields: { role?: string; banned?: boolean; banExpires?: Date }): Promise<void> {
   await client.user.create({ data: { id, name: id, email: `${id}@example.org`, ...fields } });

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../testing/test-postgres.ts";
+import { usePostgres } from "../testing/postgres.test-support.ts";
+import { startTimeoutMs } from "../testing/test-postgres.ts";
 import { type AuthClient, createAuthClient, LogInEvents, listenForLogIns } from "./index.ts";
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let url: string;
 let client: AuthClient;
 let events: LogInEvents;
@@ -11,16 +12,12 @@ const at = (time: string) => new Date(`2026-01-02T${time}Z`);
 const browser = "a browser\0\uD800";
 
 beforeAll(async () => {
-  postgres = await startTestPostgres();
   url = await postgres.database("auth");
   client = createAuthClient(url);
   events = new LogInEvents(client);
 }, startTimeoutMs);
 
-afterAll(async () => {
-  await client.$disconnect();
-  await postgres.stop();
-}, startTimeoutMs);
+afterAll(() => client.$disconnect(), startTimeoutMs);
 
 beforeEach(async () => {
   await client.logInEvent.deleteMany();

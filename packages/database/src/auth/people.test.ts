@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../testing/test-postgres.ts";
+import { usePostgres } from "../testing/postgres.test-support.ts";
+import { startTimeoutMs } from "../testing/test-postgres.ts";
 import { type AuthClient, AuthPeople, createAuthClient } from "./index.ts";
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let client: AuthClient;
 let people: AuthPeople;
 
@@ -11,15 +12,11 @@ const now = new Date("2026-01-02T03:04:05.678Z");
 const later = (seconds: number) => new Date(now.getTime() + seconds * 1000);
 
 beforeAll(async () => {
-  postgres = await startTestPostgres();
   client = createAuthClient(await postgres.database("auth"));
   people = new AuthPeople(client);
 }, startTimeoutMs);
 
-afterAll(async () => {
-  await client.$disconnect();
-  await postgres.stop();
-}, startTimeoutMs);
+afterAll(() => client.$disconnect(), startTimeoutMs);
 
 beforeEach(async () => {
   await client.user.deleteMany();

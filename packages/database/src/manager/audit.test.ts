@@ -1,19 +1,13 @@
 import pg from "pg";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../testing/test-postgres.ts";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { usePostgres } from "../testing/postgres.test-support.ts";
 import type { AuditSearch } from "./audit.ts";
 import { auditHash } from "./audit-chain.ts";
 import { type ManagerStore, openManagerStore } from "./store.ts";
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let store: ManagerStore;
 let intruder: pg.Client;
-
-beforeAll(async () => {
-  postgres = await startTestPostgres();
-}, startTimeoutMs);
-
-afterAll(() => postgres.stop(), startTimeoutMs);
 
 beforeEach(async () => {
   const url = await postgres.database("manager");

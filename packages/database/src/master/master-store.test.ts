@@ -1,7 +1,7 @@
-import pg from "pg";
 import { beforeAll, describe, expect, test } from "vitest";
 import { batch, digest, slotRow } from "../testing/master-batches.test-support.ts";
 import { provideMasterStores } from "../testing/master-stores.test-support.ts";
+import { query } from "../testing/postgres.test-support.ts";
 import type { MasterStore } from "./master-store.ts";
 import { requestPrefix } from "./rows.ts";
 
@@ -49,12 +49,10 @@ describe("applying decided slots", () => {
     const { store, url } = await newStore();
     await store.applySlots(batch(1n, 30n));
     const before = await store.digest();
-    const client = new pg.Client({ connectionString: url });
-    await client.connect();
-    await client.query(
+    await query(
+      url,
       `UPDATE "ObjectHead" SET "c1" = set_bit("c1", 3, 1 - get_bit("c1", 3)) WHERE "object" = 'account/2'`,
     );
-    await client.end();
     const after = await store.digest();
     expect(after.digest).not.toBe(before.digest);
     const differing = Object.keys(before.tables).filter((table) => before.tables[table] !== after.tables[table]);

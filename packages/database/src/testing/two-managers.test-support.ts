@@ -1,7 +1,8 @@
 /** Two managers on one database, as after a fail-over that the old one has not noticed yet. */
 import { afterAll, beforeAll } from "vitest";
 import { type ManagerStore, openManagerStore } from "../manager/store.ts";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./test-postgres.ts";
+import { usePostgres } from "./postgres.test-support.ts";
+import { startTimeoutMs } from "./test-postgres.ts";
 
 export interface TwoManagers {
   readonly store: ManagerStore;
@@ -10,16 +11,14 @@ export interface TwoManagers {
 
 /** Shared by all tests of a file. The stores exist only while a test runs. */
 export function useTwoManagers(): TwoManagers {
-  let postgres: TestPostgres | undefined;
+  const postgres = usePostgres();
   const stores: ManagerStore[] = [];
   beforeAll(async () => {
-    postgres = await startTestPostgres();
     const url = await postgres.database("manager");
     stores.push(openManagerStore(url), openManagerStore(url));
   }, startTimeoutMs);
   afterAll(async () => {
     for (const store of stores) await store.close();
-    await postgres?.stop();
   }, startTimeoutMs);
   const storeAt = (index: number): ManagerStore => {
     const store = stores[index];

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { chmodSync, copyFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { beforeEach, describe, expect, it } from "vitest";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority } from "../testing/test-authority.ts";
 import {
   createCertificateAuthority,
@@ -17,15 +17,12 @@ import {
   parsePeerIdentity,
 } from "./index.ts";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let directory: string;
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   directory = join(scratch.path, "ca");
 });
-
-afterEach(() => scratch.remove());
 
 describe("certificate authority", () => {
   it("is unchanged after reopening, keeps its key private, and never expires", async () => {

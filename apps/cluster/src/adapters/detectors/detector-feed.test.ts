@@ -1,9 +1,9 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Detector, type DetectorReport, FINDINGS_PER_REPORT_MAX } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { waitUntil } from "../testing/wait.ts";
 import { DetectorFeeds } from "./detector-feeds.ts";
 import { createLineReader } from "./formats.ts";
@@ -12,12 +12,11 @@ let folder: string;
 let feeds: DetectorFeeds;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "redoubt-detectors-"));
+  folder = testFolder();
   feeds = new DetectorFeeds(folder, () => undefined);
 });
 afterEach(() => {
   feeds.close();
-  rmSync(folder, { recursive: true });
 });
 
 const report = (): DetectorReport | undefined => feeds.reports[0];

@@ -2,16 +2,15 @@ import {
   appendFileSync,
   copyFileSync,
   mkdirSync,
-  mkdtempSync,
   renameSync,
   rmSync,
   truncateSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { FileFollower, type Position } from "./file-follower.ts";
 
 let folder: string;
@@ -22,13 +21,12 @@ let skipped: number;
 let open: FileFollower[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "redoubt-follower-"));
+  folder = testFolder();
   file = join(folder, "eve.json");
   [lines, tooLong, skipped, open] = [[], 0, 0, []];
 });
 afterEach(async () => {
   for (const follower of open) await follower.close();
-  rmSync(folder, { recursive: true });
 });
 
 function follow(position?: Position): FileFollower {

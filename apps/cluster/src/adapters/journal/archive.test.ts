@@ -3,16 +3,13 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { useJournalFolder } from "../testing/journal-folder.test-support.ts";
 import { waitUntil } from "../testing/wait.ts";
-import { type Journal, type JournalDisk, type JournalOptions, openJournal, realDisk } from "./index.ts";
+import { type Journal, type JournalDisk, openJournal, realDisk } from "./index.ts";
 
 const SEGMENT_BYTES = 16_384;
-const folder = useJournalFolder();
+const folder = useJournalFolder(SEGMENT_BYTES);
+const { open } = folder;
 
 const payload = (index: number): Buffer => Buffer.alloc(60 + (index % 200), `record ${index} `);
-
-async function open(options: Partial<JournalOptions> = {}): Promise<Journal> {
-  return folder.opened(await openJournal({ directory: folder.directory, segmentBytes: SEGMENT_BYTES, ...options }));
-}
 
 async function fill(journal: Journal, through: number): Promise<void> {
   for (let index = journal.records; index < through - 1; index++) journal.append(payload(index));

@@ -3,14 +3,11 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { faultyDisk } from "../testing/faulty-disk.ts";
 import { useJournalFolder } from "../testing/journal-folder.test-support.ts";
-import { waitUntil } from "../testing/wait.ts";
-import { type Journal, type JournalOptions, locateRecord, openJournal } from "./index.ts";
+import { deferred, waitUntil } from "../testing/wait.ts";
+import { type Journal, locateRecord } from "./index.ts";
 
 const folder = useJournalFolder();
-
-async function open(options: Partial<JournalOptions> = {}): Promise<Journal> {
-  return folder.opened(await openJournal({ directory: folder.directory, segmentBytes: 65_536, ...options }));
-}
+const { open } = folder;
 
 function append(journal: Journal, count: number): Promise<unknown> {
   for (let index = 1; index < count; index++) journal.append(Buffer.alloc(100, journal.records));
@@ -102,10 +99,8 @@ describe("checkpoints of a journal", () => {
   it("is not saved until every record that it covers is durable", async () => {
     const { disk, faults } = faultyDisk();
     const journal = await open({ disk });
-    let openGate = () => {};
-    faults.syncGate = new Promise((resolve) => {
-      openGate = resolve;
-    });
+    const [gate, openGate] = deferred();
+    faults.syncGate = gate;
     journal.append(Buffer.alloc(100, 1), "written");
     const saving = journal.saveCheckpoint("owner", { through: 1, parts: parts("through 1") });
     await waitUntil(() => journal.pendingBytes === 0, "the record is written");

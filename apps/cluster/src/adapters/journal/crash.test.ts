@@ -1,20 +1,14 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { crashTestPayload, seededRandom } from "../testing/crash-test-payload.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { readLines, spawnTypescript } from "../testing/typescript-child.ts";
 import { openJournal } from "./index.ts";
 
 const CHILD = new URL("../testing/journal-crash-child.ts", import.meta.url);
 const ROUNDS = 6;
-let scratch: TemporaryDirectory;
-
-beforeEach(() => {
-  scratch = temporaryDirectory();
-});
-
-afterEach(() => scratch.remove());
+const scratch = useScratch();
 
 /** Runs the child until it has acknowledged `count` records, kills it, and returns all it acknowledged. */
 async function runAndKill(directory: string, seed: number, count: number): Promise<number[]> {

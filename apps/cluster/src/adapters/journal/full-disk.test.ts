@@ -13,17 +13,12 @@ const CHILD = new URL("../testing/journal-limit-child.ts", import.meta.url);
 const folder = useJournalFolder();
 
 function openOn(disk: ReturnType<typeof faultyDisk>["disk"], told: string[], options: Partial<JournalOptions> = {}) {
-  return openJournal({
-    directory: folder.directory,
-    segmentBytes: 65_536,
+  return folder.open({
     disk,
     retryDelayMs: 5,
     onShortage: (error) => told.push(error ? "full" : "room"),
     onFailure: (error) => told.push(`failed: ${error.message}`),
     ...options,
-  }).then((journal) => {
-    folder.opened(journal);
-    return journal;
   });
 }
 

@@ -2,14 +2,11 @@ import { readdirSync, rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { faultyDisk } from "../testing/faulty-disk.ts";
 import { useJournalFolder } from "../testing/journal-folder.test-support.ts";
-import { waitUntil } from "../testing/wait.ts";
-import { type Durability, type Journal, type JournalOptions, openJournal, readJournalDirectory } from "./index.ts";
+import { deferred, waitUntil } from "../testing/wait.ts";
+import { type Durability, type Journal, openJournal, readJournalDirectory } from "./index.ts";
 
 const folder = useJournalFolder();
-
-async function open(options: Partial<JournalOptions> = {}): Promise<Journal> {
-  return folder.opened(await openJournal({ directory: folder.directory, segmentBytes: 65_536, ...options }));
-}
+const { open } = folder;
 
 function payload(index: number, length = 20 + (index % 300)): Buffer {
   return Buffer.alloc(length, `record ${index} `);
@@ -74,10 +71,8 @@ describe("Journal", () => {
   it("makes what is queued during a sync durable with one write and one sync", async () => {
     const { disk, faults } = faultyDisk();
     const journal = await open({ disk });
-    let openGate = () => {};
-    faults.syncGate = new Promise((resolve) => {
-      openGate = resolve;
-    });
+    const [gate, openGate] = deferred();
+    faults.syncGate = gate;
     const first = append(journal, payload(0));
     await waitUntil(() => journal.pendingBytes === 0, "the first record is written");
     const rest = Array.from({ length: 100 }, (_, index) => append(journal, payload(index, 50)));
@@ -91,10 +86,8 @@ describe("Journal", () => {
   it("acknowledges a written record while the disk does not sync, and a synced one only after", async () => {
     const { disk, faults } = faultyDisk();
     const journal = await open({ disk });
-    let openGate = () => {};
-    faults.syncGate = new Promise((resolve) => {
-      openGate = resolve;
-    });
+    const [gate, openGate] = deferred();
+    faults.syncGate = gate;
     let isSynced = false;
     const synced = append(journal, payload(0)).then(() => {
       isSynced = true;

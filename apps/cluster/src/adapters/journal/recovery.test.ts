@@ -9,22 +9,19 @@ import {
   writeSync,
 } from "node:fs";
 import { basename, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { beforeEach, describe, expect, it } from "vitest";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { JournalDamagedError, locateRecord, openJournal, type RecordLocation, readJournalDirectory } from "./index.ts";
 import { RECORD_HEADER_BYTES, segmentFileName } from "./segments/segment-format.ts";
 
 const SEGMENT_BYTES = 8_192;
 const RECORD_BYTES = RECORD_HEADER_BYTES + 104;
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let directory: string;
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   directory = join(scratch.path, "journal");
 });
-
-afterEach(() => scratch.remove());
 
 /** Appends records one batch after another (so that each relies on the ones before) and returns their numbers. */
 async function write(count: number, from = 0, batch = 1): Promise<number[]> {

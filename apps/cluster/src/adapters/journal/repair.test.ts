@@ -1,7 +1,7 @@
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { waitUntil } from "../testing/wait.ts";
 import { archiveFileName } from "./archive-format.ts";
 import { type Journal, type JournalOptions, locateRecord, openJournal } from "./index.ts";
@@ -15,20 +15,18 @@ import {
 
 const SEGMENT_BYTES = 65_536;
 const COUNT = 600;
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let directory: string;
 let journal: Journal;
 
 const payload = (index: number): Buffer => Buffer.alloc(100 + (index % 200), `record ${index} `);
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   directory = join(scratch.path, "journal");
 });
 
 afterEach(async () => {
   await journal.close();
-  scratch.remove();
 });
 
 /** A journal of three segments; the last record is in the third. */

@@ -4,13 +4,13 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect, type TLSSocket } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
 import { waitUntil } from "../testing/wait.ts";
 import { CONNECTIONS_PER_PEER_MAX, type LinkServer, listenForLinks, PeerLinks, Revocations } from "./index.ts";
 
 const ADDRESS = "127.0.1.3";
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let authority: TestAuthority;
 let server: LinkServer;
 let revocations: Revocations;
@@ -20,7 +20,6 @@ const links: PeerLinks[] = [];
 const sockets: TLSSocket[] = [];
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   authority = await createTestAuthority(join(scratch.path, "ca"));
   revocations = new Revocations();
   frames = [];
@@ -42,7 +41,6 @@ afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
   for (const each of links.splice(0)) await each.close();
   await server.close();
-  scratch.remove();
 });
 
 /** A connection made by hand, as an attacker would. */

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
 import { waitUntil } from "../testing/wait.ts";
 import {
@@ -15,18 +15,16 @@ import {
 } from "./index.ts";
 
 const ADDRESS = "127.0.1.2";
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let authority: TestAuthority;
 const cleanUps: (() => Promise<void>)[] = [];
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   authority = await createTestAuthority(join(scratch.path, "ca"));
 });
 
 afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
-  scratch.remove();
 });
 
 function withAuthority(identity: TestIdentity) {

@@ -1,14 +1,10 @@
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { limitLog } from "./log-files.ts";
 
-let scratch: TemporaryDirectory;
-beforeEach(() => {
-  scratch = temporaryDirectory();
-});
-afterEach(() => scratch.remove());
+const scratch = useScratch();
 
 test("a large log is rotated while it is being written, and the previous rotation is dropped", async () => {
   const path = join(scratch.path, "server.log");

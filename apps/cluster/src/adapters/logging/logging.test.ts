@@ -1,8 +1,8 @@
-import fs, { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import fs, { openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Writable } from "node:stream";
 import { describe, expect, it, vi } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { createLogger } from "./index.ts";
 import { linesTo } from "./logger.ts";
 
@@ -40,7 +40,7 @@ describe("createLogger", () => {
   });
 
   it("continues while the disk is full, and writes the pending lines when there is space", () => {
-    const folder = mkdtempSync(join(tmpdir(), "redoubt-log-"));
+    const folder = testFolder();
     const file = openSync(join(folder, "log"), "a");
     const full = vi.spyOn(fs, "writeSync").mockImplementation(() => {
       throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
@@ -57,7 +57,6 @@ describe("createLogger", () => {
     } finally {
       full.mockRestore();
       fs.closeSync(file);
-      rmSync(folder, { recursive: true });
     }
   });
 

@@ -1,19 +1,15 @@
 import { join } from "node:path";
 import pg from "pg";
-import { afterEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { DatabaseKeeper, type DatabaseState } from "./database-keeper.ts";
 import { makeTestFolder, removeTestFolder } from "./test-folders.ts";
 
 const timeoutMs = 120_000;
-const cleanups: (() => Promise<void>)[] = [];
-
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-}, timeoutMs);
+const afterTest = (end: () => Promise<void>) => onTestFinished(end, timeoutMs);
 
 async function newKeeper(): Promise<{ keeper: DatabaseKeeper; states: DatabaseState[]; dataDirectory: string }> {
   const directory = await makeTestFolder();
-  cleanups.push(() => removeTestFolder(directory));
+  afterTest(() => removeTestFolder(directory));
   const dataDirectory = join(directory, "pg");
   const states: DatabaseState[] = [];
   const keeper = new DatabaseKeeper({
@@ -21,7 +17,7 @@ async function newKeeper(): Promise<{ keeper: DatabaseKeeper; states: DatabaseSt
     embedded: { dataDirectory, port: 0 },
     onState: (state) => states.push(state),
   });
-  cleanups.push(() => keeper.stop({ leaveRunning: false }));
+  afterTest(() => keeper.stop({ leaveRunning: false }));
   return { keeper, states, dataDirectory };
 }
 

@@ -5,28 +5,24 @@ import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import pg from "pg";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { processesWorkingIn, signalProcess, waitForEnd } from "./processes.ts";
 import { type RunningPostgres, type StartPostgresOptions, startPostgres } from "./start-postgres.ts";
 import { makeTestFolder, removeTestFolder } from "./test-folders.ts";
 import { postgresUserIds } from "./unprivileged-user.ts";
 
 const timeoutMs = 120_000;
-const cleanups: (() => Promise<void>)[] = [];
-
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-}, timeoutMs);
+const afterTest = (end: () => Promise<void>) => onTestFinished(end, timeoutMs);
 
 async function temporaryDirectory(): Promise<string> {
   const directory = await makeTestFolder();
-  cleanups.push(() => removeTestFolder(directory));
+  afterTest(() => removeTestFolder(directory));
   return directory;
 }
 
 async function start(options: Partial<StartPostgresOptions> & { dataDirectory: string }): Promise<RunningPostgres> {
   const running = await startPostgres({ port: 0, databases: ["bank"], ...options });
-  cleanups.push(async () => {
+  afterTest(async () => {
     await running.stop();
     if (running.dataDirectory !== options.dataDirectory) await removeTestFolder(running.dataDirectory);
   });

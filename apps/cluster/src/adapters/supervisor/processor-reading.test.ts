@@ -1,14 +1,10 @@
 import { mkdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { ProcessorReader, threadWaitedMs } from "./processor-reading.ts";
 
-let proc: TemporaryDirectory;
-beforeEach(async () => {
-  proc = await temporaryDirectory();
-});
-afterEach(() => proc.remove());
+const proc = useScratch();
 
 function write(path: string, text: string): void {
   const file = join(proc.path, path);

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { useScratch } from "../testing/scratch.test-support.ts";
 import { readLines, spawnTypescript } from "../testing/typescript-child.ts";
 import { waitUntil } from "../testing/wait.ts";
 import {
@@ -22,7 +22,7 @@ import {
 } from "./index.ts";
 
 const PATH = "/usr/bin:/bin";
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let runDirectory: string;
 let supervisor: ProcessSupervisor;
 let ends: { readonly name: string; readonly end: ProcessEnd }[];
@@ -36,7 +36,6 @@ function newSupervisor(): ProcessSupervisor {
 }
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   runDirectory = join(scratch.path, "run");
   ends = [];
   supervisor = newSupervisor();
@@ -45,7 +44,6 @@ beforeEach(() => {
 afterEach(async () => {
   supervisor.close();
   await endLeftovers(runDirectory, { graceMs: 0 });
-  scratch.remove();
 });
 
 function startShell(

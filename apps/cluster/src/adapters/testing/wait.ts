@@ -13,3 +13,12 @@ export async function waitUntil(
     await pause(5);
   }
 }
+
+/** A promise and the function that resolves it. */
+export function deferred<Value = void>(): [Promise<Value>, (value: Value) => void] {
+  let settle: (value: Value) => void = () => undefined;
+  const promise = new Promise<Value>((resolve) => {
+    settle = resolve;
+  });
+  return [promise, settle];
+}

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { startXmppServer } from "../../../../../tooling/test/xmpp-server.mjs";
 import { hasProsody, startProsody } from "../testing/debian-prosody.ts";
 import { waitUntil } from "../testing/wait.ts";
@@ -8,10 +8,7 @@ import { xmppSettingsSchema } from "./xmpp-settings.ts";
 const PASSWORDS = { "redoubt@localhost": "secret", "ada@localhost": "secret" };
 const START_MS = 60_000;
 const MISSING = "Debian's Prosody is not installed (apt install prosody), or this is not root";
-const ends: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const end of ends.splice(0).reverse()) await end();
-}, START_MS);
+const afterTest = (end: () => Promise<void>) => onTestFinished(end, START_MS);
 
 interface Person {
   readonly account: XmppAccount;
@@ -24,7 +21,7 @@ async function logIn(server: string, name: string, answer: XmppAnswer = async ()
     heard.push(`${from}: ${text}`);
     return answer(from, text);
   });
-  ends.push(() => account.close());
+  afterTest(() => account.close());
   await account.open();
   return { account, heard };
 }
@@ -40,7 +37,7 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
     async ({ skip }) => {
       if (!isHere) return skip(MISSING);
       const { server, stop } = await start(PASSWORDS);
-      ends.push(stop);
+      afterTest(stop);
       const redoubt = await logIn(server, "redoubt", async () => "It is yours.");
       const ada = await logIn(server, "ada");
       // A client's name can contain anything, including characters that XML forbids.
@@ -64,10 +61,10 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
       if (!isHere) return skip(MISSING);
       const passwords = { "anna@localhost": "grüße", "boris@localhost": "пароль€", "jörg@localhost": "grüße" };
       const { server, stop } = await start(passwords);
-      ends.push(stop);
+      afterTest(stop);
       for (const [name, password] of Object.entries(passwords)) {
         const account = new XmppAccount({ account: name, password, server }, async () => undefined);
-        ends.push(() => account.close());
+        afterTest(() => account.close());
         await expect(account.open(), name).resolves.toBeUndefined();
       }
       return undefined;
@@ -80,10 +77,10 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
     async ({ skip }) => {
       if (!isHere) return skip(MISSING);
       const { server, stop } = await start(PASSWORDS);
-      ends.push(stop);
+      afterTest(stop);
       const settings = { account: "redoubt@localhost", password: "wrong", server };
       const account = new XmppAccount(settings, async () => undefined);
-      ends.push(() => account.close());
+      afterTest(() => account.close());
       await expect(account.open()).rejects.toThrow("not-authorized");
       expect(account.problem).toContain("not-authorized");
       const outcome = await account.send({ id: "1", to: "ada@localhost", text: "lost?" });
@@ -96,7 +93,7 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
 
 test("an account logs in again automatically after its server restarts", async () => {
   const { server, disconnectAll, stop } = await startXmppServer(PASSWORDS);
-  ends.push(stop);
+  afterTest(stop);
   const { account } = await logIn(server, "redoubt");
   expect(account.problem).toBeNull();
   disconnectAll();
@@ -106,12 +103,12 @@ test("an account logs in again automatically after its server restarts", async (
 
 test("a server without TLS gets neither password nor message, unless it is this machine", async () => {
   const { server, stop } = await startXmppServer(PASSWORDS);
-  ends.push(stop);
+  afterTest(stop);
   // The same server, at an address that is not recognised as local.
   const elsewhere = server.replace("127.0.0.1", "0.0.0.0");
   const settings = { account: "redoubt@localhost", password: "secret", server: elsewhere };
   const account = new XmppAccount(settings, async () => undefined);
-  ends.push(() => account.close());
+  afterTest(() => account.close());
   await expect(account.open()).rejects.toThrow("the server offers no TLS");
 });
 

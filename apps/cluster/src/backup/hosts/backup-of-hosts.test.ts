@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { openCertificateAuthority } from "../../adapters/certificates/certificate-authority.ts";
 import { type RunningPostgres, startPostgres } from "../../adapters/postgres/index.ts";
 import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import * as operations from "../../archive/host-operations.ts";
 import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
@@ -27,7 +28,7 @@ const NOTE = "größer ".repeat(PIECE_BYTES / 3);
 
 let shared: TemporaryDirectory;
 let postgres: RunningPostgres;
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let hosts: Awaited<ReturnType<typeof startHosts>>;
 let file: string;
 
@@ -68,13 +69,11 @@ afterAll(async () => {
   shared.remove();
 });
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   hosts = await startHosts(scratch.path, urlsOf("source"));
   file = join(scratch.path, "saved.backup");
 });
 afterEach(async () => {
   await hosts.close();
-  scratch.remove();
 });
 
 function backUp(allowsDegraded = false) {

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/test/promtool.ts";
 import { Metrics } from "../../adapters/metrics/index.ts";
 import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { type BackupSchedule, readBackupState, type RunRecord, writeRunRecord } from "../../archive/backup-records.ts";
 import type { Actor, AuditCompletion, AuditRecord } from "../api/actor.ts";
 import { addBackupMetrics } from "./backup-metrics.ts";
@@ -17,7 +17,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const admin: Actor = { name: "admin", role: "admin", via: "local" };
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let data: string;
 let schedule: BackupSchedule;
 let backups: Backups;
@@ -44,7 +44,6 @@ function startManager(): void {
 
 beforeEach(() => {
   vi.useFakeTimers({ now: START, toFake: ["Date"] });
-  scratch = temporaryDirectory();
   data = join(scratch.path, "data");
   mkdirSync(data);
   schedule = { folder: join(scratch.path, "backups"), keep: 2, intervalSeconds: 3_600, dailyAt: null, keyFile: null };
@@ -53,7 +52,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.useRealTimers();
-  scratch.remove();
 });
 
 function writeRun(changes: Partial<RunRecord>, error?: string | null): void {

@@ -1,6 +1,6 @@
 import type { HealthReportMessage, ServerHealthMessage } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
@@ -14,7 +14,7 @@ const placed = [
   { server: MASTER, component: "state-master" as const, node: "node-1" },
 ];
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let memory: MemoryFile;
 let registry: Registry;
 let reports: JournalReports;
@@ -22,7 +22,6 @@ let answer: PlacementAnswer;
 const degrees = { isChanging: false };
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   memory = new MemoryFile(scratch.path);
   registry = new Registry({ nodes: [{ name: "node-1", address: "127.0.1.1" }] } as ClusterFile, memory);
   registry.expect(placed);
@@ -35,7 +34,6 @@ beforeEach(() => {
 afterEach(() => {
   registry.close();
   memory.write();
-  scratch.remove();
 });
 
 /** Every replica calls itself a member. Returns the servers that are not up. */

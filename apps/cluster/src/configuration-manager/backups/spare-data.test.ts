@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { recordOwnProcess } from "../../adapters/supervisor/index.ts";
 import { takeLock } from "../../adapters/supervisor/process-lock.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { SpareData, type SpareDataParts } from "./spare-data.ts";
 
 const PLACED = ["state-replica-1", "state-master-1", "traffic-regulator-1"];
@@ -23,7 +23,7 @@ const SPARE = [
   "postgres/master-4/cluster/PG_VERSION",
 ];
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 const at = (name: string): string => join(scratch.path, name);
 const existing = (): string[] => [...KEPT, ...SPARE].filter((name) => existsSync(at(name)));
 
@@ -43,10 +43,8 @@ const sweep = (changes: Partial<SpareDataParts> = {}): Promise<void> =>
   }).sweep();
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   for (const name of [...KEPT, ...SPARE, "nodes/node-1/membership.json", "nodes/README"]) put(name);
 });
-afterEach(() => scratch.remove());
 
 test("the journals and databases of removed servers are deleted, and nothing else", async () => {
   await sweep();

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import type { DrillLeft } from "../storage/drill-record.ts";
 import { readMessages, appendMessage } from "./drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-runs.ts";
@@ -37,11 +37,10 @@ let data: string;
 let done: string[];
 const memory: DrillRunsParts["memory"] = { value: {}, write: () => undefined };
 beforeEach(() => {
-  data = mkdtempSync(join(tmpdir(), "redoubt-drill-runs-"));
+  data = testFolder();
   mkdirSync(join(data, "drills"));
   done = [];
 });
-afterEach(() => rmSync(data, { recursive: true }));
 
 /** The successor of the manager that started the run. The drill's process has exited. */
 function nextManager(): DrillRuns {

@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import type { MailMessage, MailOutcome } from "../../adapters/mail/index.ts";
 import { type HttpRequest, openHttpReceiver } from "../../adapters/testing/http-receiver.ts";
+import { deferred } from "../../adapters/testing/wait.ts";
 import { Effects } from "./effects.ts";
 import type { SystemReply } from "./system-requests.ts";
 
@@ -196,10 +197,7 @@ it("delivers other effects while one destination hangs", async () => {
 
 /** Makes mail to `stuck…` hang until the returned function is called. */
 function hangForStuck(): () => void {
-  let release = (): void => undefined;
-  const released = new Promise<void>((resolve) => {
-    release = resolve;
-  });
+  const [released, release] = deferred();
   cluster.sendMail.mockImplementation(async ({ to }) => {
     if (to.startsWith("stuck")) await released;
     return { kind: "sent", reply: "250" };

@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { freePort } from "../../adapters/testing/free-port.ts";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { createTestAuthority } from "../../adapters/testing/test-authority.ts";
 import { acceptForwarded, forwardAdministration, type RelayParts } from "./administration-relay.ts";
 
@@ -12,8 +12,7 @@ const MANAGER = "configuration-manager";
 const BODY = "x".repeat(2_000_000);
 
 async function callThrough(backup: string, active: string, target: string | undefined): Promise<string> {
-  const scratch = temporaryDirectory();
-  const authority = await createTestAuthority(join(scratch.path, "ca"));
+  const authority = await createTestAuthority(join(testFolder(), "ca"));
   const api = createServer((request, response) => request.pipe(response.setHeader("connection", "close")));
   await once(api.listen(0, "127.0.0.1"), "listening");
   const [relayPort, backupPort] = await Promise.all([freePort(), freePort()]);
@@ -31,7 +30,6 @@ async function callThrough(backup: string, active: string, target: string | unde
   onTestFinished(async () => {
     await Promise.all(listeners.map((listener) => listener.close()));
     api.close();
-    scratch.remove();
   });
   return (await fetch(`http://127.0.0.1:${backupPort}`, { method: "POST", body: BODY })).text();
 }

@@ -1,17 +1,13 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { StateSeal, StateWriter } from "./sealed-state.ts";
 import { SharedFiles } from "./shared-files.ts";
 
 const seal = new StateSeal("membership key");
-let scratch: TemporaryDirectory;
-beforeEach(() => {
-  scratch = temporaryDirectory();
-});
-afterEach(() => scratch.remove());
+const scratch = useScratch();
 
 test("sealed state is unreadable, and opens only under its own name and key", () => {
   const sealed = seal.seal("files", "a password");

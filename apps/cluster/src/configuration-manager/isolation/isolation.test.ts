@@ -1,7 +1,7 @@
 import type { ManagerOpening, ManagerStore } from "@redoubt/database";
 import type { IncidentFact } from "@redoubt/protocol";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { beforeEach, describe, expect, it } from "vitest";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { writeDescription } from "../../isolation/archives.ts";
 import type { Actor } from "../api/actor.ts";
 import type { ServerView } from "../membership/registry.ts";
@@ -12,7 +12,7 @@ import type { IsolationPolicy } from "./types.ts";
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const ask = { reason: "a closer look", force: false };
 
-let folder: TemporaryDirectory;
+const folder = useScratch();
 let servers: ServerView[];
 let tolerated: number;
 /** Server, incarnation, and who requested the archive; undefined if it was shut down without one. */
@@ -21,7 +21,6 @@ let incidents: IncidentFact[];
 let isolation: Isolation;
 
 beforeEach(async () => {
-  folder = await temporaryDirectory();
   const names = ["execution-server-1", "execution-server-2", "state-replica-1", "state-master-1"];
   servers = names.map((server) => {
     const report = { state: "running", incarnation: "1.a" };
@@ -41,7 +40,6 @@ beforeEach(async () => {
     discard: (server, incarnation, archive) => discarded.push([server, incarnation, archive?.by]),
   });
 });
-afterEach(() => folder.remove());
 
 /** Simulates the node agent's capture. */
 async function keep(server: string, change: { failure?: string; leftOut?: string[] } = {}): Promise<void> {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { placeServers, type WantedCounts } from "@redoubt/protocol";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { ReviewedToken } from "../../adapters/kubernetes/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { createTestAuthority } from "../../adapters/testing/test-authority.ts";
 import type { PlacedServer } from "../membership/orders.ts";
 import { NodeRecords } from "../nodes/node-records.ts";
@@ -15,7 +15,7 @@ import { POD_JOIN_LIMIT_MS, Pods } from "./pods.ts";
 const release = { namespace: "shop", prefix: "r", clusterDomain: "cluster.local" };
 const OWN = "r-manager-1";
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let nodes: NodeRecords;
 let pods: Pods;
 let placement: PlacedServer[];
@@ -32,7 +32,6 @@ function want(replicas: number): void {
 }
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   await createTestAuthority(join(scratch.path, "ca"));
   const host = { address: "m", bind: "0.0.0.0", roles: ["configuration-manager" as const] };
   const cluster = { nodes: [{ name: OWN, address: "m", port: 7409 }], host, slotsPerNode: 1 };
@@ -68,7 +67,6 @@ beforeEach(async () => {
 });
 afterEach(() => {
   vi.useRealTimers();
-  scratch.remove();
 });
 
 describe("scaling", () => {

@@ -1,6 +1,6 @@
 import type { ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { loadedBy } from "../applications/loading.ts";
 import { Registry } from "../membership/registry.ts";
@@ -11,7 +11,7 @@ const ALL = [1, 2, 3];
 const NODES = ALL.map((n) => ({ name: `node-${n}`, address: `127.0.1.${n}`, port: 1 }));
 const BOOTED = ["e-1 a", "e-2 a", "e-3 a"];
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let memory: MemoryFile;
 let registry: Registry;
 let list: ExecutionList;
@@ -78,7 +78,6 @@ function pass(seconds: number, { agents = [], servers = [] }: { agents?: number[
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"] });
-  scratch = temporaryDirectory();
   startManager();
   pass(1, { agents: ALL, servers: ALL });
   startManager();
@@ -86,7 +85,6 @@ beforeEach(() => {
 afterEach(() => {
   registry.close();
   vi.useRealTimers();
-  scratch.remove();
 });
 
 test("a new manager keeps all servers and blames no node while only the agents are silent", () => {

@@ -1,9 +1,9 @@
 /** What many nodes cost the manager. bench/README.md quotes the figures, which `--reporter verbose` shows. */
 import { DEFAULT_NODE_ROLES, type HealthReportMessage, type NodeRecord } from "@redoubt/shared";
 import { expect, onTestFinished, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { DEFAULT_FRAME_BYTES_MAX } from "../../adapters/link/frames.ts";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "../../runtime/wire.ts";
 import { Registry } from "./registry.ts";
@@ -37,8 +37,7 @@ function cpuMsOf(rounds: number, work: (round: number) => void): number {
 }
 
 async function managerOf(count: number) {
-  const scratch = temporaryDirectory();
-  const memory = new MemoryFile(scratch.path);
+  const memory = new MemoryFile(testFolder());
   const { privateKeyPem: signingKey, publicKeyPem: key } = await generateEvidenceKeyPair();
   memory.value.joinedNodes = Array.from({ length: count - 1 }, (_, index): NodeRecord => {
     const [name, address] = [`host-${index + 2}`, `10.0.0.${index + 2}`];
@@ -49,7 +48,6 @@ async function managerOf(count: number) {
   onTestFinished(() => {
     registry.close();
     memory.write();
-    scratch.remove();
   });
   const sent: { to: string; kind: string; bytes: number }[] = [];
   const send = (to: string, message: WireMessage): void =>

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { DirectoryMessage, MembershipMessage } from "@redoubt/shared";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { createCertificateAuthority } from "../../adapters/certificates/certificate-authority.ts";
 import { generateEvidenceKeyPair, generateLinkKeyPair, type KeyPairPem } from "../../adapters/certificates/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { isSignedMembership } from "../../runtime/membership-file.ts";
 import { MemoryFile } from "../storage/memory.ts";
@@ -36,16 +36,14 @@ const cluster: ClusterFile = {
   startedAt: 0,
 };
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let keys: KeyPairPem;
 let sent: { to: string; message: MembershipMessage | DirectoryMessage }[];
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   keys = await generateEvidenceKeyPair();
   sent = [];
 });
-afterEach(() => scratch.remove());
 
 async function newMembership(): Promise<{
   membership: Membership;

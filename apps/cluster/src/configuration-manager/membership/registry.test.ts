@@ -1,6 +1,6 @@
 import type { HealthReportMessage, ServerHealthMessage, ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { MemoryFile } from "../storage/memory.ts";
@@ -13,13 +13,12 @@ const cluster = {
 } as unknown as ClusterFile;
 const placed = [{ server: "execution-server-1", component: "execution-server" as const, node: "node-1" }];
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let memory: MemoryFile;
 let registry: Registry;
 let reported: string[];
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   memory = new MemoryFile(scratch.path);
   reported = [];
   registry = newRegistry();
@@ -27,7 +26,6 @@ beforeEach(() => {
 afterEach(() => {
   registry.close();
   memory.write();
-  scratch.remove();
 });
 
 function newRegistry(): Registry {

@@ -2,16 +2,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LATENCY_BINS, latencyBinOf } from "@redoubt/protocol";
 import { quarantineReasons } from "@redoubt/shared";
-import { afterEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/test/promtool.ts";
 import { clusterMetrics, type MetricsParts } from "./metrics.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { REFUSAL_REASONS } from "./request-metrics.ts";
-
-const ends: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const end of ends.splice(0)) await end();
-});
 
 const server = (name: string, state: string, pid: number) => ({
   server: name,
@@ -60,7 +55,7 @@ const parts = (incidents: () => Promise<readonly { severity: string }[]>, change
 
 async function page(of: MetricsParts): Promise<string> {
   const served = await serveMetrics(clusterMetrics(of), 0);
-  ends.push(served.close);
+  onTestFinished(served.close);
   const response = await fetch(served.url);
   expect(response.status).toBe(200);
   return response.text();
@@ -105,7 +100,7 @@ test.each([
 
 test("nothing else is served", async () => {
   const served = await serveMetrics(clusterMetrics(parts(async () => [])), 0);
-  ends.push(served.close);
+  onTestFinished(served.close);
   expect((await fetch(served.url, { method: "POST" })).status).toBe(405);
   expect((await fetch(new URL("/", served.url))).status).toBe(404);
 });

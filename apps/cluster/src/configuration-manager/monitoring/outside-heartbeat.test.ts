@@ -1,10 +1,10 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { type HeartbeatParts, OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { heartbeatSettingsSchema } from "./types.ts";
 
@@ -19,7 +19,7 @@ async function setUp() {
   await once(monitor, "listening");
   const origin = `http://127.0.0.1:${(monitor.address() as AddressInfo).port}`;
   const parts: HeartbeatParts = {
-    secretsFolder: mkdtempSync(join(tmpdir(), "redoubt-heartbeat-")),
+    secretsFolder: testFolder(),
     database: { answering: () => (state.hasDatabase ? Promise.resolve(null as never) : Promise.reject(new Error())) },
     incidents: {
       report: async ({ title }) => void state.incidents.push(title),
@@ -31,7 +31,6 @@ async function setUp() {
   onTestFinished(() => {
     heartbeat.close();
     monitor.close();
-    rmSync(parts.secretsFolder, { recursive: true });
   });
   const settings = { address: `${origin}/ping/secret-token`, intervalSeconds: 60 };
   return { state, parts, heartbeat, origin, settings, file: join(parts.secretsFolder, "heartbeat.json") };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CallMessage, CallReplyMessage } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { z } from "zod";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { serveFiles } from "../../node-agent/served-files.ts";
 import { CALL_BYTES_MAX, Calls, OPEN_CALLS_MAX } from "../../runtime/calls/calls.ts";
 import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
@@ -14,7 +14,7 @@ import { Agents } from "./agents.ts";
 
 type Message = CallMessage | CallReplyMessage;
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let agents: Agents;
 let agent: Calls;
 /** Messages for which this holds are kept in `held` instead of being delivered. */
@@ -29,7 +29,6 @@ function carry(message: Message, deliver: (message: Message) => void): void {
 }
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   isHeld = () => false;
   held = [];
   agents = new Agents({
@@ -41,7 +40,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.useRealTimers();
-  scratch.remove();
 });
 
 describe("a call to an agent", () => {

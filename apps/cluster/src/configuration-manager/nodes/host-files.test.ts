@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { writePrivate } from "../../node-agent/fetched-files.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { secondManagerHostProblem } from "../../runtime/databases.ts";
@@ -9,9 +9,8 @@ import { filesFor } from "./host-files.ts";
 const OF_MANAGERS = ["ca/key.pem", "cluster.json", "secrets/admin-token", "secrets/auth-secret", "secrets/user-key"];
 
 function firstHost(databases: Record<string, string>) {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  const data = scratch.path;
+  const scratch = testFolder();
+  const data = scratch;
   for (const path of [...OF_MANAGERS, "secrets/console-first-admin.json"]) writePrivate(join(data, path), path);
   writePrivate(join(data, "secrets/databases.json"), JSON.stringify(databases));
   const pathsFor = (component: Parameters<typeof filesFor>[1][number]["component"]): string[] =>

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { DEFAULT_NODE_ROLES, type NodeRecord } from "@redoubt/shared";
 import { pino } from "pino";
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { Actor } from "../api/actor.ts";
 import type { NodeView, ServerView } from "../membership/registry.ts";
@@ -31,15 +31,11 @@ const cluster = {
   settings: {},
 } as unknown as ClusterFile;
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let signingKey: string;
 beforeAll(async () => {
   signingKey = (await generateEvidenceKeyPair()).privateKeyPem;
 });
-beforeEach(() => {
-  scratch = temporaryDirectory();
-});
-afterEach(() => scratch.remove());
 
 /** The manager's real records and placement, with agents and masters that carry out commands immediately. */
 class World {

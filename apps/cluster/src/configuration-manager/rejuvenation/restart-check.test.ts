@@ -1,8 +1,8 @@
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Component, SERVER_COMPONENTS } from "@redoubt/shared";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "../../applications/load-application.ts";
 import { restartProblem } from "../../node-agent/requests/restart-problem.ts";
@@ -14,8 +14,7 @@ import { Rejuvenation, type RejuvenationParts } from "./rejuvenation.ts";
 
 /** A data folder with everything that is read at a start. */
 async function prepare() {
-  const data = mkdtempSync(join(tmpdir(), "redoubt-restart-"));
-  onTestFinished(() => rmSync(data, { recursive: true }));
+  const data = testFolder();
   const write = (file: string, text: string): void => {
     mkdirSync(dirname(join(data, file)), { recursive: true });
     writeFileSync(join(data, file), text);

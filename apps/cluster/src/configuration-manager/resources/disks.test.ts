@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import {
@@ -7,6 +6,7 @@ import {
   openPrivateMounts,
   type PrivateMounts,
 } from "../../../../../tooling/test/private-mounts.ts";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import type { ServerView } from "../membership/registry.ts";
 import { MemoryFile } from "../storage/memory.ts";
@@ -21,7 +21,7 @@ let disks: Disks;
 
 beforeEach(async ({ skip }) => {
   skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
-  folder = mkdtempSync(join(tmpdir(), "redoubt-disks-"));
+  folder = testFolder();
   mkdirSync(join(folder, "small"));
   mounts = await openPrivateMounts();
   mounts.mount("-t", "tmpfs", "-o", "size=1g,nr_inodes=100", "tmpfs", join(folder, "small"));
@@ -39,7 +39,6 @@ beforeEach(async ({ skip }) => {
 afterEach(() => {
   if (mounts === undefined) return;
   mounts.close();
-  rmSync(folder, { recursive: true });
 });
 
 const remount = (options: string) => mounts?.mount("-o", `remount,${options}`, join(folder, "small"));

@@ -1,9 +1,9 @@
 import { mkdirSync, promises } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { replaceFileCall } from "../../adapters/testing/file-faults.test-support.ts";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import type { ServerView } from "../membership/registry.ts";
 import { Disks } from "./disks.ts";
@@ -11,11 +11,10 @@ import { Disks } from "./disks.ts";
 test.for(["stat", "statfs"] as const)(
   "a disk that hangs in %s is unwritable until it responds, and gets one call",
   async (call) => {
-    const scratch = temporaryDirectory();
-    onTestFinished(() => scratch.remove());
-    mkdirSync(dataLayout(scratch.path).journal("node-1", "state-replica-1"), { recursive: true });
+    const scratch = testFolder();
+    mkdirSync(dataLayout(scratch).journal("node-1", "state-replica-1"), { recursive: true });
     const server = { server: "state-replica-1", component: "state-replica", node: "node-1" } as ServerView;
-    const disks = new Disks({ data: scratch.path, registry: { servers: [server] } });
+    const disks = new Disks({ data: scratch, registry: { servers: [server] } });
     await disks.check();
     const [before] = disks.status;
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
@@ -42,10 +41,9 @@ test.for(["stat", "statfs"] as const)(
 );
 
 test("a database folder that cannot be read does not stop the check", async () => {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  mkdirSync(join(dataLayout(scratch.path).postgres("auth"), "location"), { recursive: true });
-  const disks = new Disks({ data: scratch.path, registry: { servers: [] } });
+  const scratch = testFolder();
+  mkdirSync(join(dataLayout(scratch).postgres("auth"), "location"), { recursive: true });
+  const disks = new Disks({ data: scratch, registry: { servers: [] } });
   await disks.check();
   expect(disks.status).toHaveLength(1);
 });

@@ -1,6 +1,6 @@
 import type { HealthReportMessage, ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { Registry } from "../membership/registry.ts";
 import { type AgentMessageParts, takeAgentMessage } from "../agent-messages.ts";
@@ -11,13 +11,12 @@ import { ProcessControl, type ProcessControlParts } from "./process-control.ts";
 const SERVER = "execution-server-1";
 const ignore = () => undefined;
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let memory: MemoryFile;
 let parts: AgentMessageParts;
 let orders: unknown[];
 
 beforeEach(() => {
-  scratch = temporaryDirectory();
   memory = new MemoryFile(scratch.path);
   orders = [];
   const registry = new Registry(
@@ -51,7 +50,6 @@ beforeEach(() => {
 afterEach(() => {
   parts.registry.close();
   memory.write();
-  scratch.remove();
 });
 
 function report(serial: string, agent: Pick<HealthReportMessage, "startedAt" | "sequence">): void {

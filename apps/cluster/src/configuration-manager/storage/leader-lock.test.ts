@@ -1,5 +1,6 @@
 import { createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import { freePort } from "../../adapters/testing/free-port.ts";
 import { LeaderLock, type LeaderLockParts } from "./leader-lock.ts";
 
 const locks: LeaderLock[] = [];
@@ -7,14 +8,6 @@ const locks: LeaderLock[] = [];
 afterEach(async () => {
   await Promise.all(locks.splice(0).map((lock) => lock.leave()));
 });
-
-async function freePort(): Promise<number> {
-  const probe = createServer();
-  await new Promise<void>((resolve) => probe.listen(0, "127.0.0.1", resolve));
-  const address = probe.address();
-  await new Promise((resolve) => probe.close(resolve));
-  return typeof address === "object" && address !== null ? address.port : 0;
-}
 
 function lockAt(port: number, parts: Partial<LeaderLockParts> = {}): LeaderLock {
   const lock = new LeaderLock({

@@ -6,7 +6,7 @@ import type { CallMessage, CallReplyMessage, ServerComponent, ServerOrder } from
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { createLogger } from "../../adapters/logging/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority } from "../../adapters/testing/test-authority.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import type { AuditRecord } from "../../configuration-manager/api/actor.ts";
@@ -33,7 +33,7 @@ const MANAGER = "configuration-manager-1";
 const ADMIN = { name: "local", role: "admin", via: "local" } as const;
 const log = createLogger({ name: "test", level: "error" });
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let authority: TestAuthority;
 let manager: Awaited<ReturnType<typeof startManager>>;
 
@@ -91,7 +91,6 @@ async function startManager(data: string) {
 }
 
 beforeEach(async () => {
-  scratch = temporaryDirectory();
   const data = join(scratch.path, "a");
   authority = await createTestAuthority(dataLayout(data).authority);
   manager = await startManager(data);
@@ -100,7 +99,6 @@ afterEach(async () => {
   vi.useRealTimers();
   for (const stop of manager.stops) await stop();
   manager.memory.write();
-  scratch.remove();
 });
 
 const invite = (name: string, roles?: ServerComponent[]) => manager.joining.invite({ name, roles }, ADMIN).token;

@@ -1,16 +1,15 @@
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { expect, test } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { LogOutput } from "./log-output.ts";
 
 test("only new and complete lines are copied, also after a rotation", () => {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  const file = join(scratch.path, "a.log");
+  const scratch = testFolder();
+  const file = join(scratch, "a.log");
   writeFileSync(file, "of the previous container\n");
   const written: string[] = [];
-  const output = new LogOutput(scratch.path, (lines) => written.push(String(lines)));
+  const output = new LogOutput(scratch, (lines) => written.push(String(lines)));
   appendFileSync(file, "one\ntw");
   output.copy();
   appendFileSync(file, "o\n");

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { portsOf } from "../../runtime/ports.ts";
@@ -37,9 +37,8 @@ test("an interruption ends a probe at once", async () => {
 });
 
 test("a console that answers 500 fails the start after four minutes, however busy the machine is", async () => {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  recordProcess(dataLayout(scratch.path).run, "node-1", process.pid);
+  const scratch = testFolder();
+  recordProcess(dataLayout(scratch).run, "node-1", process.pid);
   vi.useFakeTimers({ toFake: ["performance"] });
   onTestFinished(() => void vi.useRealTimers());
   const { port, url } = await serve((_request, response) => {
@@ -47,7 +46,7 @@ test("a console that answers 500 fails the start after four minutes, however bus
     response.writeHead(500).end();
   });
   const cluster = { portBase: port - portsOf(0).console } as ClusterFile;
-  await expect(awaitReady(cluster, scratch.path, () => undefined, NEVER, ["console"])).rejects.toThrow(
+  await expect(awaitReady(cluster, scratch, () => undefined, NEVER, ["console"])).rejects.toThrow(
     `the console was not ready within 250 s (${url}login gave status 500)`,
   );
 });

@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
+import { testFolder } from "../../../../../tooling/test/test-folder.test-support.ts";
 import { replaceFileCall } from "../../adapters/testing/file-faults.test-support.ts";
-import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { SegmentArchiver } from "./archive-segments.ts";
 
@@ -10,9 +10,8 @@ const DROPPED = "0000000001.segment.dropped";
 const KEPT = "0000000002.segment";
 
 function stage(sharedFolder?: string) {
-  const scratch = temporaryDirectory();
-  onTestFinished(() => scratch.remove());
-  const [data, folder] = [join(scratch.path, "data"), sharedFolder ?? join(scratch.path, "archive")];
+  const scratch = testFolder();
+  const [data, folder] = [join(scratch, "data"), sharedFolder ?? join(scratch, "archive")];
   const journal = dataLayout(data).journal("node-1", "state-replica-1");
   mkdirSync(journal, { recursive: true });
   writeFileSync(join(journal, KEPT), "new");

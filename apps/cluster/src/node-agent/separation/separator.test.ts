@@ -22,7 +22,7 @@ import {
   ProcessSupervisor,
   readProcessIdentity,
 } from "../../adapters/supervisor/index.ts";
-import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import { dataLayout, SERVER_ENTRY } from "../../runtime/data-layout.ts";
 import { writeKeys } from "../../runtime/identity-files.ts";
@@ -47,7 +47,7 @@ const REPLICA: ServerOrder = {
   settings: {},
 };
 
-let scratch: TemporaryDirectory;
+const scratch = useScratch();
 let data: string;
 let dist: string;
 let journal: string;
@@ -59,7 +59,6 @@ function put(file: string, text: string, mode = 0o600): void {
 
 /** A folder as an earlier release left it, below one that only its owner can enter. */
 beforeEach(() => {
-  scratch = temporaryDirectory();
   data = join(scratch.path, "it's a \\ #folder");
   dist = join(scratch.path, "redoubt/apps/cluster/dist");
   journal = dataLayout(data).journal("node-1", REPLICA.server);
@@ -73,7 +72,6 @@ beforeEach(() => {
 
 afterEach(async () => {
   await endLeftovers(join(data, "run"));
-  scratch.remove();
 });
 
 const separator = (programs: Partial<SandboxPrograms> = {}, isOff = false): Separator =>

@@ -1,25 +1,22 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connectClient } from "../../connection.ts";
-import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../../testing/test-postgres.ts";
+import { usePostgres } from "../../testing/postgres.test-support.ts";
+import { startTimeoutMs } from "../../testing/test-postgres.ts";
 import { fencedUrl, type LeaseClaim, LeaseStore } from "./lease.ts";
 import { openManagerStore } from "../store.ts";
 
 const HOUR_MS = 3_600_000;
 const WRITES_AFTER_TAKEOVER = `SELECT FROM "ManagerWrite" w JOIN "ManagerLease" l ON l.epoch > w.epoch AND l."acquiredAt" <= w.at`;
 
-let postgres: TestPostgres;
+const postgres = usePostgres();
 let url: string;
 let leases: LeaseStore;
 beforeAll(async () => {
-  postgres = await startTestPostgres();
   url = await postgres.database("manager");
   leases = new LeaseStore(url);
   await Promise.all([leases.install(), leases.install()]);
 }, startTimeoutMs);
-afterAll(async () => {
-  await leases.close();
-  await postgres.stop();
-});
+afterAll(() => leases.close());
 
 const claim = (server: string, changes: Partial<LeaseClaim> = {}) =>
   leases.claim({ server, node: "it's a node", lastsMs: HOUR_MS, reachesMajority: true, delayMs: HOUR_MS, ...changes });
