@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { administer } from "./administration.ts";
+import { testFolder } from "../../../tooling/test/test-folder.test-support.ts";
+import { administer, apiOf } from "./administration.ts";
 
 /** A manager that is killed during its first request, and its successor. */
 describe("a manager that crashes during a request", () => {
@@ -23,7 +23,7 @@ describe("a manager that crashes during a request", () => {
     manager = createServer(answer);
     await new Promise<void>((resolve) => manager.listen(0, "127.0.0.1", resolve));
     const url = `http://127.0.0.1:${(manager.address() as AddressInfo).port}`;
-    data = mkdtempSync(join(tmpdir(), "redoubt-manager-"));
+    data = testFolder();
     for (const folder of ["run", "secrets"]) mkdirSync(join(data, folder));
     const endpoints = { administration: [{ server: "configuration-manager-1", url, primary: true }] };
     writeFileSync(join(data, "run", "endpoints.json"), JSON.stringify(endpoints));
@@ -33,7 +33,6 @@ describe("a manager that crashes during a request", () => {
   afterEach(async () => {
     manager.closeAllConnections();
     await new Promise((resolve) => manager.close(resolve));
-    rmSync(data, { recursive: true, force: true });
   });
 
   test("gets the query again, or its successor does", async () => {
@@ -42,7 +41,7 @@ describe("a manager that crashes during a request", () => {
   });
 
   test("does not get a mutation again, because it may have taken effect", async () => {
-    const stopped = administer(data, ({ degrees }) => degrees.stop.mutate({ changeId: "change-1" }));
+    const stopped = apiOf(data).degrees.stop.mutate({ changeId: "change-1" });
     await expect(stopped).rejects.toThrow(/is not responding/);
     expect(methods).toEqual(["POST"]);
   });

@@ -98,8 +98,23 @@ export async function administer<Value>(
   work: (administration: Administration, access: Access) => Promise<Value>,
 ): Promise<Value> {
   const access = accessOf(data);
+  return explained(access, () => work(connect(access), access));
+}
+
+/** The API of that cluster, for a command that makes a single call. Its errors are those of `administer`. */
+export function apiOf(data: string): Administration {
+  const access = accessOf(data);
+  const wrap = <Part extends object>(part: Part): Part =>
+    new Proxy(part, {
+      get: (_, name) => wrap(Reflect.get(part, name) as object),
+      apply: (_, self, input) => explained(access, () => Reflect.apply(part as () => Promise<unknown>, self, input)),
+    });
+  return wrap(connect(access));
+}
+
+async function explained<Value>(access: Access, work: () => Promise<Value>): Promise<Value> {
   try {
-    return await work(connect(access), access);
+    return await work();
   } catch (error) {
     if (error instanceof CommandFailure) throw error;
     throw new CommandFailure(explain(error, access), isUsage(error) ? 2 : 1);

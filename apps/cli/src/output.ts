@@ -23,6 +23,8 @@ export const note = (text: string): void =>
 /** For Redoubt's own text that refers to the manual. */
 export const printAdvice = (text: string): void => print(withManualPaths(text, INSTALLATION_ROOT));
 export const printJson = (value: unknown): void => write(JSON.stringify(value));
+export const printResult = (json: boolean, value: unknown, text: string): void =>
+  json ? printJson(value) : print(text);
 
 export function printTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): void {
   const table = new Table({

@@ -100,8 +100,12 @@ export function buildProgram(): Command {
  * argument.
  */
 function allowWords(program: Command, group: string, defaultCommand: string): void {
-  const commands = program.commands.find((command) => command.name() === group)?.commands;
-  commands?.find((command) => command.name() === defaultCommand)?.allowExcessArguments();
+  const parent = program.commands.find((command) => command.name() === group);
+  const child = parent?.commands.find((command) => command.name() === defaultCommand);
+  child?.allowExcessArguments().hook("preAction", ({ args: [word] }) => {
+    const names = parent?.commands.map((command) => command.name()).join(", ");
+    if (word !== undefined) parent?.error(`error: unknown command '${word}': one of ${names} expected`);
+  });
 }
 
 /** Gives every request ID argument the same parser. */

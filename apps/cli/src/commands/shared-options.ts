@@ -23,6 +23,14 @@ export function withCommonOptions(command: Command): Command {
     .option("--json", "print the result as one line of JSON", false);
 }
 
+/** Adds a command whose first `action` appends the common options, so that the help lists them after its own. */
+export function subcommand(parent: Command, usage: string, description: string): Command {
+  const command = parent.command(usage).description(description);
+  const action = command.action.bind(command);
+  command.action = (handler) => withCommonOptions(Object.assign(command, { action })).action(handler);
+  return command;
+}
+
 const databaseAt = (text: string, previous: Record<string, string>): Record<string, string> => {
   const match = /^([a-z]+(?:-\d+)?)=(.+)$/.exec(text);
   if (!match) throw new InvalidArgumentError("name=URL expected, such as manager=postgresql://user@host/database");

@@ -1,9 +1,9 @@
 /** `redoubt people`: manages console users without a browser, which also helps when nobody can log in. */
 import { type Role, roles } from "@redoubt/shared";
 import { Argument, type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
+import { note, print, printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, duration, subcommand, withCommonOptions } from "../shared-options.ts";
 import { registerConsoleAddress } from "./console-address.ts";
 import { registerSignOn } from "./sign-on.ts";
 
@@ -15,13 +15,13 @@ interface LinkOptions extends CommonOptions {
 
 export function registerPeople(program: Command): void {
   const people = program.command("people").description("manage console users, their roles and sessions");
-  withCommonOptions(
-    people.command("list").description("list users with their role, second factor and sessions"),
-  ).action(async (options: CommonOptions) => {
-    const all = await administer(options.data, (administration) => administration.people.list.query());
-    if (options.json) return printJson(all);
-    printTable(["e-mail", "name", "role", "state", "second factor", "logged in"], all.map(rowOf));
-  });
+  subcommand(people, "list", "list users with their role, second factor and sessions").action(
+    async (options: CommonOptions) => {
+      const all = await apiOf(options.data).people.list.query();
+      if (options.json) return printJson(all);
+      printTable(["e-mail", "name", "role", "state", "second factor", "logged in"], all.map(rowOf));
+    },
+  );
   registerLinks(people);
   registerSignOn(people);
   registerConsoleAddress(people);
@@ -41,27 +41,21 @@ function registerLinks(people: Command): void {
   const validOption = () =>
     new Option("--valid <time>", "how long the link is valid, such as 2h or 7d (default: 1d)").argParser(duration);
   const validity = ({ valid }: LinkOptions) => (valid === undefined ? {} : { forMs: valid });
-  withCommonOptions(
-    people
-      .command("invite <email>")
-      .description("invite a user and print a link for setting their password")
-      .addOption(new Option("--role <role>", "role of the user").choices([...roles]).default("viewer"))
-      .option("--name <name>", "display name (default: the part of the address before the @)")
-      .addOption(validOption()),
-  ).action(async (email: string, options: LinkOptions & { role: Role; name?: string }) => {
-    const { role, name = email.split("@")[0] ?? email } = options;
-    const person = { email, role, name, ...validity(options) };
-    printLink(await administer(options.data, ({ people: orders }) => orders.invite.mutate(person)), options);
-  });
-  withCommonOptions(
-    people
-      .command("password <email>")
-      .description("print a password reset link; the old password works until the link is used")
-      .addOption(validOption()),
-  ).action(async (email: string, options: LinkOptions) => {
-    const order = { email, ...validity(options) };
-    printLink(await administer(options.data, ({ people: orders }) => orders.link.mutate(order)), options);
-  });
+  subcommand(people, "invite <email>", "invite a user and print a link for setting their password")
+    .addOption(new Option("--role <role>", "role of the user").choices([...roles]).default("viewer"))
+    .option("--name <name>", "display name (default: the part of the address before the @)")
+    .addOption(validOption())
+    .action(async (email: string, options: LinkOptions & { role: Role; name?: string }) => {
+      const { role, name = email.split("@")[0] ?? email } = options;
+      const person = { email, role, name, ...validity(options) };
+      printLink(await apiOf(options.data).people.invite.mutate(person), options);
+    });
+  subcommand(people, "password <email>", "print a password reset link; the old password works until the link is used")
+    .addOption(validOption())
+    .action(async (email: string, options: LinkOptions) => {
+      const order = { email, ...validity(options) };
+      printLink(await apiOf(options.data).people.link.mutate(order), options);
+    });
 }
 
 function printLink(made: PasswordLink, { json }: CommonOptions): void {
@@ -76,31 +70,22 @@ function registerAccess(people: Command): void {
   const order = (command: Command, work: (administration: Administration, email: string) => Promise<Person>): void => {
     withCommonOptions(command).action(async (email: string, options: CommonOptions) => {
       const person = await administer(options.data, (administration) => work(administration, email));
-      if (options.json) printJson(person);
-      else print(`${person.email} is ${person.state}, ${person.role}`);
+      printResult(options.json, person, `${person.email} is ${person.state}, ${person.role}`);
     });
   };
-  withCommonOptions(
-    people
-      .command("role <email>")
-      .description("change a user's role; they must log in again")
-      .addArgument(new Argument("<role>").choices([...roles])),
-  ).action(async (email: string, role: Role, options: CommonOptions) => {
-    const person = await administer(options.data, ({ people: orders }) => orders.setRole.mutate({ email, role }));
-    if (options.json) printJson(person);
-    else print(`${person.email} is ${person.role}`);
-  });
-  withCommonOptions(
-    people
-      .command("disable <email>")
-      .description("disable a user and end their sessions")
-      .option("--reason <text>", "reason to record in the audit log", "disabled from the command line"),
-  ).action(async (email: string, options: CommonOptions & { reason: string }) => {
-    const { reason } = options;
-    const person = await administer(options.data, ({ people: orders }) => orders.disable.mutate({ email, reason }));
-    if (options.json) printJson(person);
-    else print(`${person.email} is disabled`);
-  });
+  subcommand(people, "role <email>", "change a user's role; they must log in again")
+    .addArgument(new Argument("<role>").choices([...roles]))
+    .action(async (email: string, role: Role, options: CommonOptions) => {
+      const person = await apiOf(options.data).people.setRole.mutate({ email, role });
+      printResult(options.json, person, `${person.email} is ${person.role}`);
+    });
+  subcommand(people, "disable <email>", "disable a user and end their sessions")
+    .option("--reason <text>", "reason to record in the audit log", "disabled from the command line")
+    .action(async (email: string, options: CommonOptions & { reason: string }) => {
+      const { reason } = options;
+      const person = await apiOf(options.data).people.disable.mutate({ email, reason });
+      printResult(options.json, person, `${person.email} is disabled`);
+    });
   order(people.command("enable <email>").description("enable a disabled user"), ({ people: orders }, email) =>
     orders.enable.mutate({ email }),
   );
@@ -110,11 +95,10 @@ function registerAccess(people: Command): void {
       .description("remove a user's second factor; they log in with their password alone until they set up a new one"),
     ({ people: orders }, email) => orders.removeSecondFactor.mutate({ email }),
   );
-  withCommonOptions(people.command("log-out <email>").description("end all sessions of a user")).action(
+  subcommand(people, "log-out <email>", "end all sessions of a user").action(
     async (email: string, options: CommonOptions) => {
-      const answer = await administer(options.data, ({ people: orders }) => orders.endSessions.mutate({ email }));
-      if (options.json) printJson({ email, ...answer });
-      else print(`revoked ${answer.ended} sessions of ${email}`);
+      const answer = await apiOf(options.data).people.endSessions.mutate({ email });
+      printResult(options.json, { email, ...answer }, `revoked ${answer.ended} sessions of ${email}`);
     },
   );
 }

@@ -1,8 +1,8 @@
 /** `redoubt token`: tokens for the administration API. */
 import { type Command, Option } from "commander";
-import { administer } from "../../administration.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { apiOf } from "../../administration.ts";
+import { note, print, printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, duration, subcommand } from "../shared-options.ts";
 
 const roles = ["viewer", "operator", "reviewer", "admin", "auditor"] as const;
 
@@ -13,32 +13,24 @@ interface CreateOptions extends CommonOptions {
 
 export function registerTokens(program: Command): void {
   const token = program.command("token").description("manage API tokens for scripts and monitoring");
-  withCommonOptions(
-    token
-      .command("create <name>")
-      .description("create a token; it is shown only once")
-      .addOption(new Option("--role <role>", "role of the token").choices(roles).default("viewer"))
-      .addOption(
-        new Option("--expires <time>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
-          text === "never" ? text : duration(text),
-        ),
+  subcommand(token, "create <name>", "create a token; it is shown only once")
+    .addOption(new Option("--role <role>", "role of the token").choices(roles).default("viewer"))
+    .addOption(
+      new Option("--expires <time>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
+        text === "never" ? text : duration(text),
       ),
-  ).action(create);
-  withCommonOptions(token.command("list").description("list tokens with their expiry and last use")).action(list);
-  withCommonOptions(token.command("revoke <name>").description("revoke a token")).action(
-    async (name: string, { data, json }: CommonOptions) => {
-      const revoked = await administer(data, (administration) => administration.tokens.revoke.mutate({ name }));
-      if (json) printJson(revoked);
-      else print(`token ${name} is revoked`);
-    },
-  );
+    )
+    .action(create);
+  subcommand(token, "list", "list tokens with their expiry and last use").action(list);
+  subcommand(token, "revoke <name>", "revoke a token").action(async (name: string, { data, json }: CommonOptions) => {
+    const revoked = await apiOf(data).tokens.revoke.mutate({ name });
+    printResult(json, revoked, `token ${name} is revoked`);
+  });
 }
 
 async function create(name: string, { data, json, role, expires }: CreateOptions): Promise<void> {
   const lifetime = expires === undefined ? {} : { lifetimeSeconds: expires === "never" ? null : expires / 1_000 };
-  const created = await administer(data, (administration) =>
-    administration.tokens.create.mutate({ name, role, ...lifetime }),
-  );
+  const created = await apiOf(data).tokens.create.mutate({ name, role, ...lifetime });
   if (json) return printJson(created);
   print(created.token);
   note(
@@ -47,7 +39,7 @@ async function create(name: string, { data, json, role, expires }: CreateOptions
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const tokens = await administer(data, (administration) => administration.tokens.list.query());
+  const tokens = await apiOf(data).tokens.list.query();
   if (json) return printJson(tokens);
   printTable(
     ["token", "role", "state", "expires", "last used", "created by"],

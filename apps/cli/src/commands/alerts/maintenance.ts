@@ -1,9 +1,9 @@
 /** `redoubt maintenance`: maintenance windows, which suppress down alerts for a node and its servers. */
 import type { Command } from "commander";
-import { administer } from "../../administration.ts";
+import { administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, duration, subcommand } from "../shared-options.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -17,9 +17,9 @@ export function registerMaintenance(program: Command): void {
   const maintenance = program
     .command("maintenance")
     .description("suppress down alerts for a node and its servers during maintenance");
-  withCommonOptions(maintenance.command("list").description("list current and scheduled maintenance windows")).action(
+  subcommand(maintenance, "list", "list current and scheduled maintenance windows").action(
     async (options: CommonOptions) => {
-      const windows = await administer(options.data, (administration) => administration.maintenance.list.query());
+      const windows = await apiOf(options.data).maintenance.list.query();
       if (options.json) return printJson(windows);
       printTable(
         ["node", "from", "until", "by", "reason"],
@@ -27,31 +27,27 @@ export function registerMaintenance(program: Command): void {
       );
     },
   );
-  withCommonOptions(
-    maintenance
-      .command("begin <node>")
-      .description("start or schedule a maintenance window; anything still down when it ends raises an alert")
-      .option("--for <time>", "duration, such as 30m or 2h", duration, HOUR_MS)
-      .option("--in <time>", "delay before the window starts, such as 10m", duration)
-      .option("--reason <text>", "reason shown to other users and recorded in the audit log", "maintenance"),
-  ).action(begin);
-  withCommonOptions(
-    maintenance.command("end <node>").description("end or cancel all maintenance windows of a node"),
-  ).action(end);
+  subcommand(
+    maintenance,
+    "begin <node>",
+    "start or schedule a maintenance window; anything still down when it ends raises an alert",
+  )
+    .option("--for <time>", "duration, such as 30m or 2h", duration, HOUR_MS)
+    .option("--in <time>", "delay before the window starts, such as 10m", duration)
+    .option("--reason <text>", "reason shown to other users and recorded in the audit log", "maintenance")
+    .action(begin);
+  subcommand(maintenance, "end <node>", "end or cancel all maintenance windows of a node").action(end);
 }
 
 async function begin(node: string, { data, json, reason, ...times }: BeginOptions): Promise<void> {
   const since = new Date(Date.now() + (times.in ?? 0));
-  const window = await administer(data, (administration) =>
-    administration.maintenance.add.mutate({
-      node,
-      since: times.in === undefined ? null : since.toISOString(),
-      until: new Date(since.getTime() + times.for).toISOString(),
-      reason,
-    }),
-  );
-  if (json) return printJson(window);
-  print(`down alerts for ${node} are suppressed from ${window.since} until ${window.until}`);
+  const window = await apiOf(data).maintenance.add.mutate({
+    node,
+    since: times.in === undefined ? null : since.toISOString(),
+    until: new Date(since.getTime() + times.for).toISOString(),
+    reason,
+  });
+  printResult(json, window, `down alerts for ${node} are suppressed from ${window.since} until ${window.until}`);
 }
 
 async function end(node: string, { data, json }: CommonOptions): Promise<void> {
@@ -61,6 +57,5 @@ async function end(node: string, { data, json }: CommonOptions): Promise<void> {
     for (const { windowId } of windows) await administration.maintenance.end.mutate({ windowId });
     return windows;
   });
-  if (json) return printJson(ended);
-  print(`alerts for ${node} are enabled again`);
+  printResult(json, ended, `alerts for ${node} are enabled again`);
 }

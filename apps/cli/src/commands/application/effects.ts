@@ -1,7 +1,7 @@
 /** `redoubt effects`: where the application's mail and webhooks go, and the deliveries that are pending or have failed. */
 import type { Command } from "commander";
-import { administer } from "../../administration.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { administer, apiOf } from "../../administration.ts";
+import { note, print, printJson, printResult, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 const SECRET_NOTE = "This is the signing secret. It is shown only once: give it to the receiver.";
@@ -33,7 +33,7 @@ export function registerEffects(program: Command): void {
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const effects = await administer(data, (administration) => administration.effects.show.query());
+  const effects = await apiOf(data).effects.show.query();
   if (json) return printJson({ effects });
   printTable(
     ["effect", "kind", "destination", "pending", "failed"],
@@ -48,7 +48,7 @@ async function list({ data, json }: CommonOptions): Promise<void> {
 async function deliveries(name: string, options: CommonOptions & { pending?: boolean; after?: string }): Promise<void> {
   const { data, json, pending, after } = options;
   const state = pending ? "pending" : "failed";
-  const page = await administer(data, ({ effects }) => effects.deliveries.query({ name, state, after }));
+  const page = await apiOf(data).effects.deliveries.query({ name, state, after });
   if (json) return printJson(page);
   printTable(
     ["id", "emitted by", pending ? "due" : "failed at", "attempts", "last error"],
@@ -58,14 +58,14 @@ async function deliveries(name: string, options: CommonOptions & { pending?: boo
 }
 
 async function retry(name: string, id: string | undefined, { data, json }: CommonOptions): Promise<void> {
-  const result = await administer(data, ({ effects }) => effects.retry.mutate({ name, id }));
+  const result = await apiOf(data).effects.retry.mutate({ name, id });
   if (json) return printJson(result);
   printChanged(result, "queued for another attempt");
 }
 
 async function discard(name: string, id: string | undefined, options: CommonOptions & { reason: string }) {
   const { data, json, reason } = options;
-  const result = await administer(data, ({ effects }) => effects.discard.mutate({ name, id, reason }));
+  const result = await apiOf(data).effects.discard.mutate({ name, id, reason });
   if (json) return printJson(result);
   printChanged(result, "discarded");
 }
@@ -76,7 +76,7 @@ function printChanged({ count, isComplete }: { count: number; isComplete: boolea
 }
 
 async function setWebhook(name: string, address: string, { data, json }: CommonOptions): Promise<void> {
-  const { secret } = await administer(data, ({ effects }) => effects.setWebhook.mutate({ name, address }));
+  const { secret } = await apiOf(data).effects.setWebhook.mutate({ name, address });
   if (json) return printJson({ name, secret });
   if (secret === null) return print(`${name} is posted to the new URL, with the same signing secret`);
   print(secret);
@@ -84,7 +84,7 @@ async function setWebhook(name: string, address: string, { data, json }: CommonO
 }
 
 async function rotate(name: string, { data, json }: CommonOptions): Promise<void> {
-  const { secret } = await administer(data, ({ effects }) => effects.rotateSecret.mutate({ name }));
+  const { secret } = await apiOf(data).effects.rotateSecret.mutate({ name });
   if (json) return printJson({ name, secret });
   print(secret);
   note(SECRET_NOTE);
@@ -103,7 +103,6 @@ async function setMail(name: string, options: CommonOptions & { domains: string;
 }
 
 async function unset(name: string, { data, json }: CommonOptions): Promise<void> {
-  await administer(data, ({ effects }) => effects.removeDestination.mutate({ name }));
-  if (json) return printJson({ name });
-  print(`${name} has no destination now`);
+  await apiOf(data).effects.removeDestination.mutate({ name });
+  printResult(json, { name }, `${name} has no destination now`);
 }

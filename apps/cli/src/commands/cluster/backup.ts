@@ -2,10 +2,17 @@
 import { resolve } from "node:path";
 import { formatDuration, shellWord } from "@redoubt/shared";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, duration, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import {
+  type CommonOptions,
+  duration,
+  subcommand,
+  wholeNumber,
+  withCommonOptions,
+  withDatabases,
+} from "../shared-options.ts";
 import { launch, whenInterrupted } from "./up.ts";
 
 const KEEP_DEFAULT = 7;
@@ -87,13 +94,10 @@ export function registerBackup(program: Command): void {
       .option("--key-file <file>", "encrypt the backup with the key in this file", path)
       .option("--allow-degraded", "accept that a minority of the replicas' or masters' journals is missing"),
   ).action((file: string, options: FileOptions) => run("backup", file, options, describeSaved));
-  withCommonOptions(
-    backup
-      .command("verify")
-      .description("check that a backup is undamaged and complete; exit 1 if it is not")
-      .argument("<file>", "the backup", path)
-      .option("--key-file <file>", "the key of an encrypted backup", path),
-  ).action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
+  subcommand(backup, "verify", "check that a backup is undamaged and complete; exit 1 if it is not")
+    .argument("<file>", "the backup", path)
+    .option("--key-file <file>", "the key of an encrypted backup", path)
+    .action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
   registerSchedule(backup);
   withCommonOptions(
     withDatabases(program.command("restore"))
@@ -117,32 +121,27 @@ Never let the restored and the original cluster serve the same clients. A backup
 Start the cluster with: redoubt up --data ${shellWord(data)}`;
 
 function registerSchedule(backup: Command): void {
-  withCommonOptions(
-    backup
-      .command("schedule")
-      .description("back up regularly, starting now; replaces the previous schedule")
-      .addOption(new Option("--every <time>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
-      .option("--at <hh:mm>", "every day at this time, in UTC", timeOfDay)
-      .option("--folder <dir>", "where the backups are stored; created if it is missing", path)
-      .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
-      .option("--key-file <file>", "encrypt the backups with the key in this file", path)
-      .addOption(
-        new Option("--off", "stop scheduled backups; existing files stay").conflicts([
-          "every",
-          "at",
-          "folder",
-          "keyFile",
-        ]),
-      ),
-  ).action(async (options: ScheduleOptions) => {
-    const schedule = options.off ? null : scheduleOf(options);
-    show(await administer(options.data, ({ backups }) => backups.setSchedule.mutate(schedule)), options);
-  });
-  withCommonOptions(
-    backup.command("status").alias("list").description("show the schedule and the most recent backups"),
-  ).action(async (options: CommonOptions) =>
-    show(await administer(options.data, ({ backups }) => backups.show.query()), options),
-  );
+  subcommand(backup, "schedule", "back up regularly, starting now; replaces the previous schedule")
+    .addOption(new Option("--every <time>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
+    .option("--at <hh:mm>", "every day at this time, in UTC", timeOfDay)
+    .option("--folder <dir>", "where the backups are stored; created if it is missing", path)
+    .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
+    .option("--key-file <file>", "encrypt the backups with the key in this file", path)
+    .addOption(
+      new Option("--off", "stop scheduled backups; existing files stay").conflicts([
+        "every",
+        "at",
+        "folder",
+        "keyFile",
+      ]),
+    )
+    .action(async (options: ScheduleOptions) => {
+      const schedule = options.off ? null : scheduleOf(options);
+      show(await apiOf(options.data).backups.setSchedule.mutate(schedule), options);
+    });
+  subcommand(backup, "status", "show the schedule and the most recent backups")
+    .alias("list")
+    .action(async (options: CommonOptions) => show(await apiOf(options.data).backups.show.query(), options));
 }
 
 function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NonNullable<BackupStatus["schedule"]> {

@@ -3,22 +3,22 @@
  * replicas.
  */
 import type { Command } from "commander";
-import { administer } from "../../administration.ts";
+import { apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const PERCENT = 100;
 
 export function registerMasters(program: Command): void {
   const masters = program.command("masters").description("inspect the state masters");
   registerMastersStatus(masters);
-  withCommonOptions(
-    masters
-      .command("compare")
-      .description("check that all masters' databases hold the same metadata; exits with 1 if they differ"),
+  subcommand(
+    masters,
+    "compare",
+    "check that all masters' databases hold the same metadata; exits with 1 if they differ",
   ).action(async (options: CommonOptions) => {
-    const comparison = await administer(options.data, (administration) => administration.masters.compare.query());
+    const comparison = await apiOf(options.data).masters.compare.query();
     if (options.json) printJson(comparison);
     else {
       printTable(
@@ -41,12 +41,12 @@ export function registerMasters(program: Command): void {
 }
 
 function registerMastersStatus(masters: Command): void {
-  withCommonOptions(
-    masters
-      .command("status")
-      .description("show the leader, decided and applied slots, databases, learners and the replicas' scrub progress"),
+  subcommand(
+    masters,
+    "status",
+    "show the leader, decided and applied slots, databases, learners and the replicas' scrub progress",
   ).action(async (options: CommonOptions) => {
-    const status = await administer(options.data, (administration) => administration.masters.status.query());
+    const status = await apiOf(options.data).masters.status.query();
     if (options.json) return printJson(status);
     print(
       `leader ${status.leader ?? "none"}, ${status.live} live, quorum ${status.quorum}, decided through slot ${status.decidedThrough ?? "–"}\n`,

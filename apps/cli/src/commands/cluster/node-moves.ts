@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
 /** How long to wait for an unresponsive manager. */
 const SILENCE_LIMIT_MS = 60_000;
@@ -103,10 +103,7 @@ export function registerNodeMoves(node: Command): void {
   withMoveOptions(
     node.command("rebalance").description("move servers so that each group is spread over the failure domains"),
   ).action((options: MoveOptions) => move(undefined, options));
-  withCommonOptions(
-    node
-      .command("moves")
-      .description("show the progress of the running or last removal or rebalancing")
-      .option("--stop", "stop it; servers that have moved stay where they are", false),
-  ).action(showMoves);
+  subcommand(node, "moves", "show the progress of the running or last removal or rebalancing")
+    .option("--stop", "stop it; servers that have moved stay where they are", false)
+    .action(showMoves);
 }

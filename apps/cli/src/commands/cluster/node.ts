@@ -1,9 +1,9 @@
 /** `redoubt node`: invite hosts, list nodes, and revoke them. */
 import { shortRoles } from "@redoubt/shared";
 import type { Command } from "commander";
-import { administer } from "../../administration.ts";
+import { apiOf } from "../../administration.ts";
 import { note, print, printJson, printTable, state } from "../../output.ts";
-import { type CommonOptions, duration, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { type RoleOptions, withRoleOptions } from "./host-options.ts";
 import { registerNodeMoves } from "./node-moves.ts";
 
@@ -14,7 +14,7 @@ interface InviteOptions extends CommonOptions, RoleOptions {
 
 async function invite(name: string, { data, json, roles, domain, slots, validFor }: InviteOptions): Promise<void> {
   const input = { name, roles, domain, slots, lifetimeMs: validFor };
-  const invited = await administer(data, ({ nodes }) => nodes.invite.mutate(input));
+  const invited = await apiOf(data).nodes.invite.mutate(input);
   if (json) return printJson(invited);
   print(invited.token);
   note(
@@ -24,7 +24,7 @@ async function invite(name: string, { data, json, roles, domain, slots, validFor
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const listed = await administer(data, ({ nodes }) => nodes.list.query());
+  const listed = await apiOf(data).nodes.list.query();
   if (json) return printJson(listed);
   printTable(
     ["node", "address", "state", "roles", "domain", "slots used"],
@@ -58,7 +58,7 @@ async function list({ data, json }: CommonOptions): Promise<void> {
 }
 
 async function revoke(name: string, { data, json, force }: CommonOptions & { readonly force: boolean }): Promise<void> {
-  const result = await administer(data, ({ nodes }) => nodes.revoke.mutate({ name, force }));
+  const result = await apiOf(data).nodes.revoke.mutate({ name, force });
   if (json) return printJson(result);
   print(result.revoked === "node" ? `${name} is revoked` : `the invitation for ${name} is withdrawn`);
   if (result.servers.length > 0)
@@ -76,15 +76,10 @@ export function registerNode(program: Command): void {
       .option("--slots <n>", "the most servers that it may run (default: 32)", wholeNumber(1, 64))
       .option("--valid-for <duration>", "how long the token is valid (default and maximum: 15m)", duration),
   ).action(invite);
-  withCommonOptions(
-    node.command("list").description("list nodes and open invitations, with their roles and failure domains"),
-  ).action(list);
+  subcommand(node, "list", "list nodes and open invitations, with their roles and failure domains").action(list);
   registerNodeMoves(node);
-  withCommonOptions(
-    node
-      .command("revoke")
-      .description("withdraw an invitation, or cut off a node at once without moving its servers")
-      .argument("<name>", "name of the node")
-      .option("--force", "revoke it even if it runs servers", false),
-  ).action(revoke);
+  subcommand(node, "revoke", "withdraw an invitation, or cut off a node at once without moving its servers")
+    .argument("<name>", "name of the node")
+    .option("--force", "revoke it even if it runs servers", false)
+    .action(revoke);
 }

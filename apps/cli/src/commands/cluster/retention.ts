@@ -2,10 +2,10 @@
 import { resolve } from "node:path";
 import { formatBytes, formatDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type Overview = Awaited<ReturnType<Administration["retention"]["show"]["query"]>>;
 type Change = Parameters<Administration["retention"]["set"]["mutate"]>[0];
@@ -54,38 +54,29 @@ export function registerRetention(program: Command): void {
       .command("show", { isDefault: true })
       .alias("status")
       .description("show the policy, the horizon, and how fast the disks fill"),
-  ).action(async (options: CommonOptions) =>
-    show(await administer(options.data, ({ retention }) => retention.show.query()), options),
+  ).action(async (options: CommonOptions) => show(await apiOf(options.data).retention.show.query(), options));
+  subcommand(retention, "set", "drop history that exceeds either limit, for good; what is not given stays as it is")
+    .option("--max-age <time>", "age of history, such as 90d, or none", ageLimit)
+    .option("--max-size <size>", "size of each replica's uncompressed history, such as 20GiB, or none", sizeLimit)
+    .option("--archive <dir>", "move dropped segments to this folder, which must exist on each replica's host", folder)
+    .option("--no-archive", "delete dropped segments, also those that still wait to be archived")
+    .action(({ maxAge, maxSize, archive, ...options }: SetOptions) => {
+      const change: Change = {
+        ...(maxAge !== undefined && { maxAgeMs: maxAge || null }),
+        ...(maxSize !== undefined && { maxBytes: maxSize || null }),
+        ...(archive !== undefined && { archiveFolder: archive || null }),
+      };
+      if (Object.keys(change).length === 0)
+        throw new CommandFailure("expected --max-age, --max-size, --archive or --no-archive", 2);
+      return set(change, options);
+    });
+  subcommand(retention, "off", "remove both limits; dropped history does not come back").action(
+    (options: CommonOptions) => set({ maxAgeMs: null, maxBytes: null }, options),
   );
-  withCommonOptions(
-    retention
-      .command("set")
-      .description("drop history that exceeds either limit, for good; what is not given stays as it is")
-      .option("--max-age <time>", "age of history, such as 90d, or none", ageLimit)
-      .option("--max-size <size>", "size of each replica's uncompressed history, such as 20GiB, or none", sizeLimit)
-      .option(
-        "--archive <dir>",
-        "move dropped segments to this folder, which must exist on each replica's host",
-        folder,
-      )
-      .option("--no-archive", "delete dropped segments, also those that still wait to be archived"),
-  ).action(({ maxAge, maxSize, archive, ...options }: SetOptions) => {
-    const change: Change = {
-      ...(maxAge !== undefined && { maxAgeMs: maxAge || null }),
-      ...(maxSize !== undefined && { maxBytes: maxSize || null }),
-      ...(archive !== undefined && { archiveFolder: archive || null }),
-    };
-    if (Object.keys(change).length === 0)
-      throw new CommandFailure("expected --max-age, --max-size, --archive or --no-archive", 2);
-    return set(change, options);
-  });
-  withCommonOptions(
-    retention.command("off").description("remove both limits; dropped history does not come back"),
-  ).action((options: CommonOptions) => set({ maxAgeMs: null, maxBytes: null }, options));
 }
 
 const set = async (change: Change, options: CommonOptions): Promise<void> =>
-  show(await administer(options.data, ({ retention }) => retention.set.mutate(change)), options);
+  show(await apiOf(options.data).retention.set.mutate(change), options);
 
 const size = (bytes: number | null): string => (bytes === null ? "–" : formatBytes(bytes));
 

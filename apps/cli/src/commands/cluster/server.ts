@@ -1,10 +1,10 @@
 /** `redoubt server`: stops or starts one server and waits for the result, or prints its log. */
 import { setTimeout as pause } from "node:timers/promises";
 import { type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson } from "../../output.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { print, printJson, printResult } from "../../output.ts";
+import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 const DONE_LIMIT_MS = 30_000;
 const POLL_MS = 100;
@@ -38,14 +38,11 @@ export function registerServer(program: Command): void {
       .argument("<server>", "server name, such as state-replica-2"),
     "end of maintenance",
   ).action((name: string, options: ReasonOptions) => start(name, options));
-  withCommonOptions(
-    server
-      .command("log")
-      .description("print the last lines of a server's or node agent's log")
-      .argument("<server>", "server or node name, such as state-replica-2 or node-1")
-      .addOption(new Option("--level <level>", "lowest level shown").choices(levels).default("debug"))
-      .option("--limit <n>", "maximum number of lines", wholeNumber(1, 500), 100),
-  ).action((name: string, options: LogOptions) => showLog(name, options));
+  subcommand(server, "log", "print the last lines of a server's or node agent's log")
+    .argument("<server>", "server or node name, such as state-replica-2 or node-1")
+    .addOption(new Option("--level <level>", "lowest level shown").choices(levels).default("debug"))
+    .option("--limit <n>", "maximum number of lines", wholeNumber(1, 500), 100)
+    .action((name: string, options: LogOptions) => showLog(name, options));
 }
 
 const levels = ["debug", "info", "warn", "error"] as const;
@@ -56,7 +53,7 @@ interface LogOptions extends CommonOptions {
 }
 
 async function showLog(name: string, { data, json, level, limit }: LogOptions): Promise<void> {
-  const tail = await administer(data, (administration) => administration.servers.log.query({ name, level, limit }));
+  const tail = await apiOf(data).servers.log.query({ name, level, limit });
   if (json) return printJson(tail);
   for (const line of tail.lines) print([line.at, line.level, line.message, line.fields].filter(Boolean).join(" "));
 }
@@ -80,8 +77,7 @@ async function start(server: string, { data, json, reason }: ReasonOptions): Pro
     await administration.servers.start.mutate({ server, reason });
     await waitFor(administration, server, `${server} is not up`, ({ state }) => state === "up");
   });
-  if (json) printJson({ server, state: "up" });
-  else print(`${server} is up`);
+  printResult(json, { server, state: "up" }, `${server} is up`);
 }
 
 type ServerStatus = Awaited<

@@ -9,7 +9,7 @@ import { CommandFailure } from "../../failure.ts";
 import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 import { note, print, printJson, stayWithoutReader } from "../../output.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import { type CommonOptions, subcommand, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
 import { type AddressOptions, type RoleOptions, withAddressOptions, withRoleOptions } from "./host-options.ts";
 import { type JoinedStatus, presentJoined } from "./joined-status.ts";
 import { type AdminPortOptions, adminPortOf, fileOrNone, withAdminPort } from "./up-remote.ts";
@@ -110,13 +110,11 @@ export function registerUp(program: Command): void {
     wholeNumber(1, 200),
   );
   withAdminPort(command).action((options: UpOptions) => up(options));
-  withCommonOptions(program.command("down").description("stop a cluster and keep its data")).action(
-    async (options: CommonOptions) => {
-      const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
-      if (options.json) printJson({ ended });
-      else print(ended === 0 ? nothingToStop(options.data) : `${whatRuns(options.data)} is stopped`);
-    },
-  );
+  subcommand(program, "down", "stop a cluster and keep its data").action(async (options: CommonOptions) => {
+    const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
+    if (options.json) printJson({ ended });
+    else print(ended === 0 ? nothingToStop(options.data) : `${whatRuns(options.data)} is stopped`);
+  });
 }
 
 const whatRuns = (data: string): string => joinedNode(data)?.name ?? "the cluster";

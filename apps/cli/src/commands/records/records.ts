@@ -1,58 +1,51 @@
 /** `redoubt log` and `incidents`. This folder has the commands that read what the cluster has recorded. */
 import { Argument, type Command } from "commander";
-import { administer } from "../../administration.ts";
+import { apiOf } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { registerAudit } from "../security/audit.ts";
 import { registerRequest } from "./request.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 
 export function registerRecords(program: Command): void {
   for (const register of [registerRequest, registerLog, registerIncidents, registerAudit]) register(program);
 }
 
 function registerLog(program: Command): void {
-  withCommonOptions(
-    program
-      .command("log")
-      .description("list entries of a request log: L1 (rejected), L2 (replied) or L3 (pending)")
-      .addArgument(new Argument("<log>").choices(["L1", "L2", "L3"]))
-      .option("--client <name>", "only this client's requests")
-      .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50),
-  ).action(async (log: "L1" | "L2" | "L3", options: CommonOptions & { limit: number; client?: string }) => {
-    const page = await administer(options.data, (administration) =>
-      administration.requests.log.query({ log, limit: options.limit, client: options.client }),
-    );
-    if (options.json) return printJson(page);
-    print(`${page.log}: ${page.total} in total`);
-    printTable(
-      ["at", "request", "operation", "client", "host", "outcome"],
-      page.entries.map((entry) => [
-        entry.at,
-        shortened(entry.requestId),
-        entry.operation ?? "–",
-        entry.client ?? "–",
-        entry.host,
-        entry.outcome,
-      ]),
-    );
-  });
+  subcommand(program, "log", "list entries of a request log: L1 (rejected), L2 (replied) or L3 (pending)")
+    .addArgument(new Argument("<log>").choices(["L1", "L2", "L3"]))
+    .option("--client <name>", "only this client's requests")
+    .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50)
+    .action(async (log: "L1" | "L2" | "L3", options: CommonOptions & { limit: number; client?: string }) => {
+      const page = await apiOf(options.data).requests.log.query({ log, limit: options.limit, client: options.client });
+      if (options.json) return printJson(page);
+      print(`${page.log}: ${page.total} in total`);
+      printTable(
+        ["at", "request", "operation", "client", "host", "outcome"],
+        page.entries.map((entry) => [
+          entry.at,
+          shortened(entry.requestId),
+          entry.operation ?? "–",
+          entry.client ?? "–",
+          entry.host,
+          entry.outcome,
+        ]),
+      );
+    });
 }
 
 function registerIncidents(program: Command): void {
-  withCommonOptions(program.command("incidents").description("list incidents, newest first")).action(
-    async (options: CommonOptions) => {
-      const incidents = await administer(options.data, (administration) => administration.incidents.list.query({}));
-      if (options.json) return printJson(incidents);
-      printTable(
-        ["opened", "severity", "subject", "title", "closed"],
-        incidents.map((incident) => [
-          incident.openedAt,
-          incident.severity,
-          incident.subject,
-          incident.title,
-          incident.closedAt ?? "open",
-        ]),
-      );
-    },
-  );
+  subcommand(program, "incidents", "list incidents, newest first").action(async (options: CommonOptions) => {
+    const incidents = await apiOf(options.data).incidents.list.query({});
+    if (options.json) return printJson(incidents);
+    printTable(
+      ["opened", "severity", "subject", "title", "closed"],
+      incidents.map((incident) => [
+        incident.openedAt,
+        incident.severity,
+        incident.subject,
+        incident.title,
+        incident.closedAt ?? "open",
+      ]),
+    );
+  });
 }

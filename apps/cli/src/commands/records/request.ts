@@ -1,18 +1,18 @@
 /** `redoubt request`: prints the trace of one request and which parts of it are unavailable, or cancels it. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
-import { print, printJson, printTable } from "../../output.ts";
+import { print, printJson, printResult, printTable } from "../../output.ts";
 import { requestIdText, fullRequestId } from "../../request-id.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 type RequestHistory = Awaited<ReturnType<Administration["requests"]["show"]["query"]>>;
 
 export function registerRequest(program: Command): void {
   const request = program.command("request").description("trace or cancel a request");
-  withCommonOptions(
-    request
-      .command("show <requestId>")
-      .description("show a request's hops, attempts, verdicts, versions, fault attribution and outcome"),
+  subcommand(
+    request,
+    "show <requestId>",
+    "show a request's hops, attempts, verdicts, versions, fault attribution and outcome",
   ).action(async (requestId: string, options: CommonOptions) => {
     const history = await administer(options.data, async (administration) =>
       administration.requests.show.query({ requestId: await fullRequestId(administration, requestId) }),
@@ -20,18 +20,15 @@ export function registerRequest(program: Command): void {
     if (options.json) return printJson(history);
     printHistory(history);
   });
-  withCommonOptions(
-    request
-      .command("cancel")
-      .argument("<requestId>", "the request's ID, or its first digits", requestIdText)
-      .description("cancel a pending request; fails if it has already taken effect")
-      .option("--reason <text>", "reason to record in the audit log", "cancelled from the command line"),
-  ).action(async (given: string, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
-    const result = await administer(data, async (administration) =>
-      administration.requests.cancel.mutate({ requestId: await fullRequestId(administration, given), reason }),
-    );
-    return json ? printJson(result) : print(`${result.requestId}: cancelled; it had no effect`);
-  });
+  subcommand(request, "cancel", "cancel a pending request; fails if it has already taken effect")
+    .argument("<requestId>", "the request's ID, or its first digits", requestIdText)
+    .option("--reason <text>", "reason to record in the audit log", "cancelled from the command line")
+    .action(async (given: string, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
+      const result = await administer(data, async (administration) =>
+        administration.requests.cancel.mutate({ requestId: await fullRequestId(administration, given), reason }),
+      );
+      printResult(json, result, `${result.requestId}: cancelled; it had no effect`);
+    });
 }
 
 const ms = (value: number | null): string => (value === null ? "–" : value.toFixed(2));

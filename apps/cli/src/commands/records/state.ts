@@ -1,11 +1,11 @@
 /** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
 import { type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
 import { readEndTime, readTime } from "../../arguments/times.ts";
 import { CommandFailure } from "../../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
 import { requestIdText, fullRequestId } from "../../request-id.ts";
-import { type CommonOptions, duration, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, subcommand, wholeNumber } from "../shared-options.ts";
 import { registerValue } from "./state-value.ts";
 
 const PAGE_DEFAULT = 50;
@@ -27,48 +27,47 @@ interface ShowOptions extends CommonOptions {
 }
 
 function registerShow(state: Command): void {
-  withCommonOptions(
-    state
-      .command("show")
-      .argument("<object>", "object name as type/key, such as account/1")
-      .description("show an object's newest versions with their status, checksums (C1 per replica, C2) and provenance")
-      .option("--limit <n>", `maximum number of versions, up to ${SHOW_MAX}`, wholeNumber(1, SHOW_MAX), PAGE_DEFAULT)
-      .option("--before <place>", "show older versions, using the cursor printed with the previous page"),
-  ).action(async (object: string, options: ShowOptions) => {
-    const { limit, before } = options;
-    const history = await administer(options.data, (administration) =>
-      administration.state.show.query({ object, limit, before }),
-    );
-    if (options.json) return printJson(history);
-    const { placement } = history;
-    print(history.object);
-    if (placement)
-      print(
-        `object cluster ${placement.cluster}, epoch ${placement.epoch}, lease held by ${placement.holder}, stored on ${placement.members.join(", ")}`,
+  subcommand(
+    state,
+    "show",
+    "show an object's newest versions with their status, checksums (C1 per replica, C2) and provenance",
+  )
+    .argument("<object>", "object name as type/key, such as account/1")
+    .option("--limit <n>", `maximum number of versions, up to ${SHOW_MAX}`, wholeNumber(1, SHOW_MAX), PAGE_DEFAULT)
+    .option("--before <place>", "show older versions, using the cursor printed with the previous page")
+    .action(async (object: string, options: ShowOptions) => {
+      const { limit, before } = options;
+      const history = await apiOf(options.data).state.show.query({ object, limit, before });
+      if (options.json) return printJson(history);
+      const { placement } = history;
+      print(history.object);
+      if (placement)
+        print(
+          `object cluster ${placement.cluster}, epoch ${placement.epoch}, lease held by ${placement.holder}, stored on ${placement.members.join(", ")}`,
+        );
+      printTable(
+        ["version", "epoch", "status", "C1", "C2", "request", "executed by", "tested by", "decided", "replicas"],
+        history.versions.map((version) => [
+          version.number,
+          version.epoch,
+          coloured(version.status),
+          shortened(version.c1),
+          shortened(version.c2),
+          shortened(version.requestId),
+          version.executionServer,
+          version.testers.join(" ") || "–",
+          version.slot === null ? "–" : `${version.at} in slot ${version.slot}`,
+          version.replicas.map((replica) => describeCopy(replica, version.c1)).join(" ") || "–",
+        ]),
       );
-    printTable(
-      ["version", "epoch", "status", "C1", "C2", "request", "executed by", "tested by", "decided", "replicas"],
-      history.versions.map((version) => [
-        version.number,
-        version.epoch,
-        coloured(version.status),
-        shortened(version.c1),
-        shortened(version.c2),
-        shortened(version.requestId),
-        version.executionServer,
-        version.testers.join(" ") || "–",
-        version.slot === null ? "–" : `${version.at} in slot ${version.slot}`,
-        version.replicas.map((replica) => describeCopy(replica, version.c1)).join(" ") || "–",
-      ]),
-    );
-    if (history.droppedBefore)
-      print(`retention has dropped the versions that were replaced before ${history.droppedBefore}`);
-    else if (history.isCut && history.keptFrom)
-      print(
-        `versions before ${history.keptFrom} are outside the retention window: the masters keep only each object's newest one, and the rest come from the replicas`,
-      );
-    if (history.older) print(`older versions: redoubt state show ${object} --before ${history.older}`);
-  });
+      if (history.droppedBefore)
+        print(`retention has dropped the versions that were replaced before ${history.droppedBefore}`);
+      else if (history.isCut && history.keptFrom)
+        print(
+          `versions before ${history.keptFrom} are outside the retention window: the masters keep only each object's newest one, and the rest come from the replicas`,
+        );
+      if (history.older) print(`older versions: redoubt state show ${object} --before ${history.older}`);
+    });
 }
 
 function describeCopy(
@@ -86,20 +85,21 @@ interface CorruptOptions extends CommonOptions {
 }
 
 function registerCorrupt(state: Command): void {
-  withCommonOptions(
-    state
-      .command("corrupt")
-      .description("corrupt a record on a replica's disk, to test detection and repair (single-machine clusters only)")
-      .requiredOption("--server <server>", "replica to corrupt, such as state-replica-1")
-      .requiredOption("--object <object>", "object whose newest verified version is corrupted, such as account/7"),
-  ).action(async ({ data, server, object, json }: CorruptOptions) => {
-    const done = await administer(data, (administration) => administration.state.corrupt.mutate({ server, object }));
-    if (json) return printJson(done);
-    print(
-      `flipped bytes of record ${done.record} in the journal of ${done.server}: ${done.object}, version ${done.version}`,
-    );
-    print(`${done.path}, ${done.bytes} bytes from offset ${done.offset}`);
-  });
+  subcommand(
+    state,
+    "corrupt",
+    "corrupt a record on a replica's disk, to test detection and repair (single-machine clusters only)",
+  )
+    .requiredOption("--server <server>", "replica to corrupt, such as state-replica-1")
+    .requiredOption("--object <object>", "object whose newest verified version is corrupted, such as account/7")
+    .action(async ({ data, server, object, json }: CorruptOptions) => {
+      const done = await apiOf(data).state.corrupt.mutate({ server, object });
+      if (json) return printJson(done);
+      print(
+        `flipped bytes of record ${done.record} in the journal of ${done.server}: ${done.object}, version ${done.version}`,
+      );
+      print(`${done.path}, ${done.bytes} bytes from offset ${done.offset}`);
+    });
 }
 
 interface ListOptions extends CommonOptions {
@@ -117,39 +117,36 @@ interface ListOptions extends CommonOptions {
 const LAST_DEFAULT_MS = 600_000;
 
 function registerList(state: Command): void {
-  withCommonOptions(
-    state
-      .command("list")
-      .argument("[prefix]", "only objects whose names start with this, such as account/1", "")
-      .description(
-        "list objects by name; with --request, --server, --status or a time filter, list the matching versions and reads instead, newest first",
-      )
-      .option("--request <id>", "versions written by this request (ID or ID prefix)", requestIdText)
-      .option("--server <server>", "versions written by this execution server")
-      .addOption(
-        new Option("--status <status>", "versions with this status").choices(["pending", "verified", "invalid"]),
-      )
-      .option("--last [time]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
-      .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "end of the range; a date includes that whole day", readEndTime)
-      .option("--limit <n>", `maximum number of entries, up to ${LIST_MAX}`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
-      .option("--after <object>", "when listing objects, start after this name")
-      .option("--before <place>", "when listing versions, continue from the cursor printed with the previous page"),
-  ).action(async (prefix: string, options: ListOptions) => {
-    const { request, server, status, last, from, to, after, before } = options;
-    const wantsVersions = [request, server, status, last, from, to].some((value) => value !== undefined);
-    if (wantsVersions && (prefix !== "" || after !== undefined))
-      throw new CommandFailure(
-        "a prefix and --after list objects, and cannot be combined with --request, --server, --status, --last, --from or --to",
-        2,
+  subcommand(
+    state,
+    "list",
+    "list objects by name; with --request, --server, --status or a time filter, list the matching versions and reads instead, newest first",
+  )
+    .argument("[prefix]", "only objects whose names start with this, such as account/1", "")
+    .option("--request <id>", "versions written by this request (ID or ID prefix)", requestIdText)
+    .option("--server <server>", "versions written by this execution server")
+    .addOption(new Option("--status <status>", "versions with this status").choices(["pending", "verified", "invalid"]))
+    .option("--last [time]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
+    .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
+    .option("--to <time>", "end of the range; a date includes that whole day", readEndTime)
+    .option("--limit <n>", `maximum number of entries, up to ${LIST_MAX}`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
+    .option("--after <object>", "when listing objects, start after this name")
+    .option("--before <place>", "when listing versions, continue from the cursor printed with the previous page")
+    .action(async (prefix: string, options: ListOptions) => {
+      const { request, server, status, last, from, to, after, before } = options;
+      const wantsVersions = [request, server, status, last, from, to].some((value) => value !== undefined);
+      if (wantsVersions && (prefix !== "" || after !== undefined))
+        throw new CommandFailure(
+          "a prefix and --after list objects, and cannot be combined with --request, --server, --status, --last, --from or --to",
+          2,
+        );
+      if (last !== undefined && from !== undefined) throw new CommandFailure("--last and --from cannot be combined", 2);
+      if (!wantsVersions && before !== undefined)
+        throw new CommandFailure("--before requires --request, --server, --status, --last, --from or --to", 2);
+      await administer(options.data, (administration) =>
+        wantsVersions ? listVersions(administration, options) : listObjects(administration, prefix, options),
       );
-    if (last !== undefined && from !== undefined) throw new CommandFailure("--last and --from cannot be combined", 2);
-    if (!wantsVersions && before !== undefined)
-      throw new CommandFailure("--before requires --request, --server, --status, --last, --from or --to", 2);
-    await administer(options.data, (administration) =>
-      wantsVersions ? listVersions(administration, options) : listObjects(administration, prefix, options),
-    );
-  });
+    });
 }
 
 async function listObjects(administration: Administration, prefix: string, options: ListOptions): Promise<void> {
@@ -242,12 +239,12 @@ function printReads(reads: NonNullable<VersionPage["reads"]>): void {
 }
 
 function registerPlacement(program: Command): void {
-  withCommonOptions(
-    program
-      .command("placement")
-      .description("show the epoch, lease holder, replicas and fault tolerance of each object cluster"),
+  subcommand(
+    program,
+    "placement",
+    "show the epoch, lease holder, replicas and fault tolerance of each object cluster",
   ).action(async (options: CommonOptions) => {
-    const placement = await administer(options.data, (administration) => administration.state.placement.query());
+    const placement = await apiOf(options.data).state.placement.query();
     if (options.json) return printJson(placement);
     printTable(
       ["object clusters", "epoch", "settled", "holder", "members", "tolerated now", "by design", "in sync since"],

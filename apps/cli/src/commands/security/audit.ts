@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { decodeTextFile } from "@redoubt/shared";
 import { type Command, Option } from "commander";
 import { readEndTime, readTime } from "../../arguments/times.ts";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { note, printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 type Verification = Extract<Parameters<Administration["audit"]["verify"]["mutate"]>[0], object>;
 
@@ -56,9 +56,7 @@ export function registerAudit(program: Command): void {
       .option("--before <number>", "only entries older than this entry number", wholeNumber(1)),
   ).action(async (options: FilterOptions & { limit: number; before?: number }) => {
     const { data, json, limit, before } = options;
-    const { entries } = await administer(data, (administration) =>
-      administration.audit.list.query({ limit, before, ...filterOf(options) }),
-    );
+    const { entries } = await apiOf(data).audit.list.query({ limit, before, ...filterOf(options) });
     if (json) return printJson(entries);
     printTable(
       ["number", "at", "who", "action", "summary", "outcome", "reason"],
@@ -77,28 +75,20 @@ export function registerAudit(program: Command): void {
     audit.command("export").description("export matching entries as CSV (or JSON with --json), newest first"),
   ).action(async (options: FilterOptions) => {
     const format = options.json ? "json" : "csv";
-    const { entries, isWhole, text } = await administer(options.data, (administration) =>
-      administration.audit.export.mutate({ format, ...filterOf(options) }),
-    );
+    const { entries, isWhole, text } = await apiOf(options.data).audit.export.mutate({ format, ...filterOf(options) });
     if (options.json) printJson(JSON.parse(text));
     else process.stdout.write(text);
     if (!isWhole)
       note(`only the newest ${entries} entries were exported; for older ones, set --to to the time of the last entry`);
   });
-  withCommonOptions(
-    audit
-      .command("verify")
-      .description("check that the audit log is intact; exits with 1 if it is not")
-      .option("--head <file>", "also check against a copy of DATA/audit-head.json that was stored elsewhere", headIn),
-  ).action(async (options: CommonOptions & Verification) => {
-    const { head } = options;
-    const verification = await administer(options.data, (administration) =>
-      administration.audit.verify.mutate(head && { head }),
-    );
-    if (options.json) printJson(verification);
-    else print(verification.sentence);
-    if (!verification.intact) throw new CommandFailure("");
-  });
+  subcommand(audit, "verify", "check that the audit log is intact; exits with 1 if it is not")
+    .option("--head <file>", "also check against a copy of DATA/audit-head.json that was stored elsewhere", headIn)
+    .action(async (options: CommonOptions & Verification) => {
+      const { head } = options;
+      const verification = await apiOf(options.data).audit.verify.mutate(head && { head });
+      printResult(options.json, verification, verification.sentence);
+      if (!verification.intact) throw new CommandFailure("");
+    });
 }
 
 /** The manager validates the head. */

@@ -1,8 +1,8 @@
 /** `redoubt convictions`: replicas and acceptance test servers that were caught lying, and their replacement. */
 import { Argument, type Command } from "commander";
-import { administer } from "../../administration.ts";
-import { print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { administer, apiOf } from "../../administration.ts";
+import { print, printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type ServerOptions = CommonOptions & { readonly reason: string };
 
@@ -10,13 +10,10 @@ export function registerConvictions(program: Command): void {
   const convictions = program
     .command("convictions")
     .description("manage the replacement of replicas and acceptance test servers that were caught lying");
-  withCommonOptions(convictions.command("list").description("list convictions, newest first")).action(list);
-  withCommonOptions(
-    convictions
-      .command("automatic")
-      .description("show or set whether convicted servers are replaced automatically")
-      .addArgument(new Argument("[setting]", "the new setting").choices(["on", "off"])),
-  ).action(automatic);
+  subcommand(convictions, "list", "list convictions, newest first").action(list);
+  subcommand(convictions, "automatic", "show or set whether convicted servers are replaced automatically")
+    .addArgument(new Argument("[setting]", "the new setting").choices(["on", "off"]))
+    .action(automatic);
   const aboutServer = (name: string, description: string): Command =>
     withCommonOptions(
       convictions
@@ -34,7 +31,7 @@ export function registerConvictions(program: Command): void {
 const automaticText = (isOn: boolean): string => `automatic replacement is ${isOn ? "on" : "off"}`;
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const shown = await administer(data, (administration) => administration.convictions.list.query());
+  const shown = await apiOf(data).convictions.list.query();
   if (json) return printJson(shown);
   if (shown.convictions.length === 0) print("No server has been convicted.");
   else
@@ -57,19 +54,17 @@ async function automatic(setting: "on" | "off" | undefined, { data, json }: Comm
     if (setting) await convictions.setAutomatic.mutate({ automatic: setting === "on" });
     return (await convictions.list.query()).automatic;
   });
-  if (json) printJson({ automatic: isOn });
-  else print(automaticText(isOn));
+  printResult(json, { automatic: isOn }, automaticText(isOn));
 }
 
 async function replace(server: string, { data, json, reason }: ServerOptions): Promise<void> {
-  const shown = await administer(data, ({ convictions }) => convictions.replace.mutate({ server, reason }));
+  const shown = await apiOf(data).convictions.replace.mutate({ server, reason });
   const conviction = shown.convictions.find((each) => each.server === server);
   if (json) printJson(conviction);
   else print(`${server} is ${conviction?.state}: ${conviction?.detail}\nFollow it with: redoubt convictions list`);
 }
 
 async function dismiss(server: string, { data, json, reason }: ServerOptions): Promise<void> {
-  await administer(data, ({ convictions }) => convictions.dismiss.mutate({ server, reason }));
-  if (json) printJson({ server, state: "dismissed" });
-  else print(`The conviction of ${server} is dismissed.`);
+  await apiOf(data).convictions.dismiss.mutate({ server, reason });
+  printResult(json, { server, state: "dismissed" }, `The conviction of ${server} is dismissed.`);
 }

@@ -1,10 +1,10 @@
 /** `redoubt detectors`: connects intrusion detection systems by having node agents follow their log files. */
 import { DETECTORS, type Detector } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
-import { administer } from "../../administration.ts";
+import { administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { print, printJson, printResult, printTable } from "../../output.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const HELP = `
 Required output of each tool, and what counts as a finding:
@@ -22,39 +22,27 @@ export function registerDetectors(program: Command): void {
   const detectors = program
     .command("detectors")
     .description("connect intrusion detection systems: AIDE, auditd, Falco, Suricata, Wazuh");
-  withCommonOptions(detectors.command("list").description("list the followed log files and the findings")).action(list);
-  withCommonOptions(
-    detectors
-      .command("follow")
-      .description("follow a tool's log file on a node")
-      .argument("<node>", "node name, such as node-1")
-      .addArgument(new Argument("<tool>", "tool that writes the file").choices(DETECTORS))
-      .argument("<path>", "absolute path of the file on that node")
-      .addHelpText("after", HELP),
-  ).action(async (node: string, detector: Detector, file: string, { data, json }: CommonOptions) => {
-    const feed = await administer(data, (administration) =>
-      administration.detectors.follow.mutate({ node, detector, file }),
-    );
-    if (json) return printJson(feed);
-    print(`${node} follows ${file}`);
-  });
-  withCommonOptions(detectors.command("unfollow <node> <path>").description("stop following a log file")).action(
-    unfollow,
-  );
-  withCommonOptions(
-    detectors
-      .command("clear <node>")
-      .description("clear the suspicion on a node after you have investigated it")
-      .requiredOption("--reason <text>", "result of the investigation, for the audit log"),
-  ).action(async (node: string, { data, json, reason }: CommonOptions & { reason: string }) => {
-    await administer(data, (administration) => administration.detectors.clear.mutate({ node, reason }));
-    if (json) return printJson({ node, reason });
-    print(`${node} is no longer under suspicion`);
-  });
+  subcommand(detectors, "list", "list the followed log files and the findings").action(list);
+  subcommand(detectors, "follow", "follow a tool's log file on a node")
+    .argument("<node>", "node name, such as node-1")
+    .addArgument(new Argument("<tool>", "tool that writes the file").choices(DETECTORS))
+    .argument("<path>", "absolute path of the file on that node")
+    .addHelpText("after", HELP)
+    .action(async (node: string, detector: Detector, file: string, { data, json }: CommonOptions) => {
+      const feed = await apiOf(data).detectors.follow.mutate({ node, detector, file });
+      printResult(json, feed, `${node} follows ${file}`);
+    });
+  subcommand(detectors, "unfollow <node> <path>", "stop following a log file").action(unfollow);
+  subcommand(detectors, "clear <node>", "clear the suspicion on a node after you have investigated it")
+    .requiredOption("--reason <text>", "result of the investigation, for the audit log")
+    .action(async (node: string, { data, json, reason }: CommonOptions & { reason: string }) => {
+      await apiOf(data).detectors.clear.mutate({ node, reason });
+      printResult(json, { node, reason }, `${node} is no longer under suspicion`);
+    });
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const shown = await administer(data, (administration) => administration.detectors.show.query());
+  const shown = await apiOf(data).detectors.show.query();
   if (json) return printJson(shown);
   printTable(
     ["node", "tool", "file", "last line", "lines", "not understood", "state"],
@@ -81,6 +69,5 @@ async function unfollow(node: string, file: string, { data, json }: CommonOption
     await administration.detectors.unfollow.mutate({ feedId: found.feedId });
     return found;
   });
-  if (json) return printJson(feed);
-  print(`${node} no longer follows ${file}`);
+  printResult(json, feed, `${node} no longer follows ${file}`);
 }

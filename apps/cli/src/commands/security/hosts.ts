@@ -1,8 +1,8 @@
 /** `redoubt hosts`: blocks, the allow list, and the sanction policy for end users. */
 import { Argument, type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
-import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type Kind = "client" | "address";
 type Blocks = Awaited<ReturnType<Administration["hosts"]["blocks"]["query"]>>;
@@ -28,24 +28,19 @@ export function registerHosts(program: Command): void {
   const hosts = program.command("hosts").description("manage blocked clients and addresses, and the allow list");
   const list = hosts.command("list", { isDefault: true }).description("list blocks and their causes");
   withCommonOptions(list).action(async (options: CommonOptions) => {
-    // Otherwise an unknown subcommand of `hosts` would be reported as an excess argument of this one.
-    const [word] = list.args;
-    const names = hosts.commands.map((command) => command.name()).join(", ");
-    if (word !== undefined) hosts.error(`error: unknown command '${word}': one of ${names} expected`);
-    if (options.json)
-      return printJson(await administer(options.data, (administration) => administration.hosts.list.query()));
-    printBlocks(await administer(options.data, (administration) => administration.hosts.blocks.query()));
+    if (options.json) return printJson(await apiOf(options.data).hosts.list.query());
+    printBlocks(await apiOf(options.data).hosts.blocks.query());
   });
-  withCommonOptions(
-    hosts.command("allowed").description("list the allow list, whose entries override all blocks"),
-  ).action(async (options: CommonOptions) => {
-    const { allowed } = await administer(options.data, (administration) => administration.hosts.blocks.query());
-    if (options.json) return printJson(allowed);
-    printTable(
-      ["allowed", "name", "since", "until", "by", "reason"],
-      allowed.map(({ kind, name, since, until, by, reason }) => [kind, name, since, until ?? "removed", by, reason]),
-    );
-  });
+  subcommand(hosts, "allowed", "list the allow list, whose entries override all blocks").action(
+    async (options: CommonOptions) => {
+      const { allowed } = await apiOf(options.data).hosts.blocks.query();
+      if (options.json) return printJson(allowed);
+      printTable(
+        ["allowed", "name", "since", "until", "by", "reason"],
+        allowed.map(({ kind, name, since, until, by, reason }) => [kind, name, since, until ?? "removed", by, reason]),
+      );
+    },
+  );
   registerOrders(hosts);
   registerLifting(hosts);
   registerPolicy(hosts);
@@ -89,9 +84,7 @@ function registerOrders(hosts: Command): void {
     hosts.command("block <name>").description("block a client, an address, or a network such as 192.0.2.0/24"),
     "blocked from the command line",
   ).action(async (host: string, options: OrderOptions) => {
-    const block = await administer(options.data, (administration) =>
-      administration.hosts.block.mutate(orderOf(host, options)),
-    );
+    const block = await apiOf(options.data).hosts.block.mutate(orderOf(host, options));
     if (options.json) return printJson(block);
     print(`${named(block)} is blocked ${block.until === null ? "until it is lifted" : `until ${block.until}`}`);
   });
@@ -101,9 +94,7 @@ function registerOrders(hosts: Command): void {
       .description("add a client, an address, or a network such as 192.0.2.0/24 to the allow list"),
     "allowed from the command line",
   ).action(async (host: string, options: OrderOptions) => {
-    const entry = await administer(options.data, (administration) =>
-      administration.hosts.allow.mutate(orderOf(host, options)),
-    );
+    const entry = await apiOf(options.data).hosts.allow.mutate(orderOf(host, options));
     if (options.json) return printJson(entry);
     const end = entry.until === null ? "until it is removed" : `until ${entry.until}`;
     print(`${named(entry)} is on the allow list ${end}; its requests are still tested`);
@@ -115,9 +106,11 @@ function registerLifting(hosts: Command): void {
     hosts.command("unblock <name>").description("lift all blocks of one client or one address"),
     "unblocked from the command line",
   ).action(async (host: string, options: SenderOptions) => {
-    const { confirmedBy, lifted, stays } = await administer(options.data, (administration) =>
-      administration.hosts.unblock.mutate({ host, kind: kindOf(options), reason: options.reason }),
-    );
+    const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.unblock.mutate({
+      host,
+      kind: kindOf(options),
+      reason: options.reason,
+    });
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
     print(`${lifted.map(named).join(", ")} is unblocked (confirmed by ${confirmedBy.join(", ")})`);
     if (stays.length > 0) print(`still blocked: ${stays.map(named).join(", ")}`);
@@ -126,9 +119,11 @@ function registerLifting(hosts: Command): void {
     hosts.command("disallow <name>").description("remove an entry from the allow list, so that its blocks apply again"),
     "taken off the allow list from the command line",
   ).action(async (host: string, options: SenderOptions) => {
-    const { confirmedBy, lifted, stays } = await administer(options.data, (administration) =>
-      administration.hosts.disallow.mutate({ host, kind: kindOf(options), reason: options.reason }),
-    );
+    const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.disallow.mutate({
+      host,
+      kind: kindOf(options),
+      reason: options.reason,
+    });
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
     print(`${lifted.map(named).join(", ")} is off the allow list`);
     if (stays.length > 0) print(`blocked again: ${stays.map(named).join(", ")}`);
@@ -141,21 +136,22 @@ const POLICIES: Readonly<Record<Policy, string>> = {
 };
 
 function registerPolicy(hosts: Command): void {
-  withCommonOptions(
-    hosts
-      .command("policy")
-      .addArgument(new Argument("[policy]", "the new policy").choices(Object.keys(POLICIES)))
-      .description("show or set how end users are sanctioned: in steps (gradual, the default) or at once (strict)")
-      .option("--reason <text>", "reason to record in the audit log", "set from the command line"),
-  ).action(async (policy: Policy | undefined, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
-    const result = await administer(data, ({ hosts: procedures }) =>
-      policy === undefined ? procedures.policy.query() : procedures.setPolicy.mutate({ policy, reason }),
-    );
-    if (json) return printJson(result);
-    print(`${result.policy}${result.isFixed ? " (set by --strict-paper)" : ""}: ${POLICIES[result.policy]}`);
-    if ("isApplied" in result && !result.isApplied)
-      print(
-        "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
+  subcommand(
+    hosts,
+    "policy",
+    "show or set how end users are sanctioned: in steps (gradual, the default) or at once (strict)",
+  )
+    .addArgument(new Argument("[policy]", "the new policy").choices(Object.keys(POLICIES)))
+    .option("--reason <text>", "reason to record in the audit log", "set from the command line")
+    .action(async (policy: Policy | undefined, { data, json, reason }: CommonOptions & { readonly reason: string }) => {
+      const result = await administer(data, ({ hosts: procedures }) =>
+        policy === undefined ? procedures.policy.query() : procedures.setPolicy.mutate({ policy, reason }),
       );
-  });
+      if (json) return printJson(result);
+      print(`${result.policy}${result.isFixed ? " (set by --strict-paper)" : ""}: ${POLICIES[result.policy]}`);
+      if ("isApplied" in result && !result.isApplied)
+        print(
+          "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
+        );
+    });
 }

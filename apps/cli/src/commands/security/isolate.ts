@@ -6,10 +6,10 @@ import { resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Command, Option } from "commander";
-import { type Access, type Administration, administer } from "../../administration.ts";
+import { type Access, administer, type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const BACK_LIMIT_MS = 120_000;
 const POLL_MS = 250;
@@ -22,29 +22,24 @@ const sizeText = ({ bytes, failure }: Archive): string =>
   failure === null ? `${(bytes / MEGABYTE).toFixed(1)} MB` : `no archive: ${failure}`;
 
 export function registerIsolate(program: Command): void {
-  withCommonOptions(
-    program
-      .command("isolate")
-      .description("freeze a server, archive its memory, files and log for forensics, and start a clean replacement")
-      .argument("<server>", "an execution server, state replica or acceptance test server, such as execution-server-2")
-      .option("--force", "proceed even if the cluster loses its quorum", false)
-      .option("--reason <text>", "reason to record in the audit log", "suspicion"),
-  ).action(isolate);
+  subcommand(
+    program,
+    "isolate",
+    "freeze a server, archive its memory, files and log for forensics, and start a clean replacement",
+  )
+    .argument("<server>", "an execution server, state replica or acceptance test server, such as execution-server-2")
+    .option("--force", "proceed even if the cluster loses its quorum", false)
+    .option("--reason <text>", "reason to record in the audit log", "suspicion")
+    .action(isolate);
   const isolated = program.command("isolated").description("manage the forensic archives of isolated servers");
-  withCommonOptions(isolated.command("list").description("list archives, newest first")).action(list);
-  withCommonOptions(
-    isolated
-      .command("export")
-      .description("save an archive to a file; it contains client data")
-      .argument("<archive>", "archive name from redoubt isolated list")
-      .argument("[file]", "file to create (default: ARCHIVE.tar.gz in the current folder)"),
-  ).action(save);
-  withCommonOptions(
-    isolated
-      .command("policy")
-      .description("show or set whether faulty servers are shut down or isolated")
-      .addOption(new Option("--set <policy>", "the new policy").choices(POLICIES)),
-  ).action(policy);
+  subcommand(isolated, "list", "list archives, newest first").action(list);
+  subcommand(isolated, "export", "save an archive to a file; it contains client data")
+    .argument("<archive>", "archive name from redoubt isolated list")
+    .argument("[file]", "file to create (default: ARCHIVE.tar.gz in the current folder)")
+    .action(save);
+  subcommand(isolated, "policy", "show or set whether faulty servers are shut down or isolated")
+    .addOption(new Option("--set <policy>", "the new policy").choices(POLICIES))
+    .action(policy);
 }
 
 async function isolate(
@@ -81,7 +76,7 @@ async function awaitArchive(administration: Administration, server: string, arch
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
-  const shown = await administer(data, (administration) => administration.isolation.show.query());
+  const shown = await apiOf(data).isolation.show.query();
   if (shown.unreachable?.length > 0) note(`archives may be missing: no answer from ${shown.unreachable.join(", ")}`);
   if (json) return printJson(shown);
   printTable(

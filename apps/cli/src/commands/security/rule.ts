@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { decodeTextFile, type RuleAction, type RuleMode } from "@redoubt/shared";
 import { type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable, shortened } from "../../output.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { note, print, printJson, printResult, printTable, shortened } from "../../output.ts";
+import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { backtestLines, followBacktest } from "./backtest.ts";
 import {
   type ChangeOptions,
@@ -44,43 +44,38 @@ const oneLine = (text: string): string => text.trim().replace(/\s*\n\s*/g, " ");
 const brief = (text: string): string => (text.length > 80 ? `${text.slice(0, 79)}…` : text);
 
 function registerReading(rule: Command): void {
-  withCommonOptions(rule.command("list").description("list the rules with their modes and hits")).action(
-    async (options: CommonOptions) => {
-      const list = await administer(options.data, (administration) => administration.rules.list.query());
-      if (options.json) return printJson(list);
-      printTable(
-        ["rule", "mode", "action", "rate", "hits", "errors", "expression"],
-        list.rules.map((each) => {
-          const { name, action, rate, hits, errors, expression } = each;
-          const rateText = rate ? `${rate.limit}/${rate.seconds}s per ${rate.per}` : "";
-          return [name, modeOf(each), action, rateText, hits, errors, brief(oneLine(expression))];
-        }),
-      );
-      for (const { name, problem } of list.rules) if (problem !== null) note(`warning: ${name}: ${problem}`);
-      if (!list.isRegulatorReachable) note("warning: the traffic regulator does not answer, so hits may be missing");
-    },
-  );
-  withCommonOptions(rule.command("show <name>").description("show a rule with its origin and recent hits")).action(
+  subcommand(rule, "list", "list the rules with their modes and hits").action(async (options: CommonOptions) => {
+    const list = await apiOf(options.data).rules.list.query();
+    if (options.json) return printJson(list);
+    printTable(
+      ["rule", "mode", "action", "rate", "hits", "errors", "expression"],
+      list.rules.map((each) => {
+        const { name, action, rate, hits, errors, expression } = each;
+        const rateText = rate ? `${rate.limit}/${rate.seconds}s per ${rate.per}` : "";
+        return [name, modeOf(each), action, rateText, hits, errors, brief(oneLine(expression))];
+      }),
+    );
+    for (const { name, problem } of list.rules) if (problem !== null) note(`warning: ${name}: ${problem}`);
+    if (!list.isRegulatorReachable) note("warning: the traffic regulator does not answer, so hits may be missing");
+  });
+  subcommand(rule, "show <name>", "show a rule with its origin and recent hits").action(
     async (name: string, options: CommonOptions) => {
       const found = await administer(options.data, (administration) => findRule(administration, name));
       return options.json ? printJson(found) : printRule(found);
     },
   );
-  withCommonOptions(
-    rule
-      .command("history [name]")
-      .description("list the changes of one rule or of all, newest first")
-      .option("--limit <count>", "number of changes", wholeNumber(1, 500), 100),
-  ).action(async (name: string | undefined, { data, json, limit }: CommonOptions & { limit: number }) => {
-    const changes = await administer(data, (administration) => administration.rules.history.query({ name, limit }));
-    if (json) return printJson(changes);
-    printTable(
-      ["at", "rule", "revision", "change", "by", "mode", "action", "expression", "reason"],
-      changes.map(({ at, name: changed, revision, change, by, definition: { mode, action, expression }, reason }) => {
-        return [at, changed, revision, change, by, mode, action, brief(oneLine(expression)), reason ?? ""];
-      }),
-    );
-  });
+  subcommand(rule, "history [name]", "list the changes of one rule or of all, newest first")
+    .option("--limit <count>", "number of changes", wholeNumber(1, 500), 100)
+    .action(async (name: string | undefined, { data, json, limit }: CommonOptions & { limit: number }) => {
+      const changes = await apiOf(data).rules.history.query({ name, limit });
+      if (json) return printJson(changes);
+      printTable(
+        ["at", "rule", "revision", "change", "by", "mode", "action", "expression", "reason"],
+        changes.map(({ at, name: changed, revision, change, by, definition: { mode, action, expression }, reason }) => {
+          return [at, changed, revision, change, by, mode, action, brief(oneLine(expression)), reason ?? ""];
+        }),
+      );
+    });
 }
 
 function printRule(rule: Rule): void {
@@ -121,8 +116,7 @@ function report(rule: Rule, { json }: CommonOptions): void {
   const { name, mode, summary, action, backtest, problem } = rule;
   if (problem !== null) note(`warning: ${problem}`);
   const state = { enforce: `is enforced: ${summary}`, shadow: "is in shadow mode: it only counts hits", off: "is off" };
-  if (json) printJson(rule);
-  else print(`rule ${name} ${rule.isExpired ? "has expired" : state[mode]}`);
+  printResult(json, rule, `rule ${name} ${rule.isExpired ? "has expired" : state[mode]}`);
   if (!json && mode === "shadow" && action !== "count")
     print(`next: redoubt rule ${backtest ? "enforce" : "backtest"} ${name}`);
 }
@@ -157,8 +151,8 @@ function registerWriting(rule: Command): void {
     });
   withReason(rule.command("remove <name>").description("remove a rule; its history stays")).action(
     async (name: string, { data, json, reason }: ChangeOptions) => {
-      const removed = await administer(data, (administration) => administration.rules.remove.mutate({ name, reason }));
-      return json ? printJson(removed) : print(`rule ${name} is removed`);
+      const removed = await apiOf(data).rules.remove.mutate({ name, reason });
+      printResult(json, removed, `rule ${name} is removed`);
     },
   );
 }
@@ -175,17 +169,17 @@ function registerModes(rule: Command): void {
       async (name: string, options: ChangeOptions) => {
         const { data, reason, skipBacktest } = options;
         const order = { name, mode, reason, skipBacktest };
-        report(await administer(data, (administration) => administration.rules.setMode.mutate(order)), options);
+        report(await apiOf(data).rules.setMode.mutate(order), options);
       },
     );
   }
 }
 
 function registerTesting(rule: Command): void {
-  withCommonOptions(rule.command("check <expression>").description("check an expression for errors")).action(
+  subcommand(rule, "check <expression>", "check an expression for errors").action(
     async (expression: string, { data, json }: CommonOptions) => {
       const warnings = await administer(data, (administration) => checkExpression(administration, expression));
-      return json ? printJson({ isValid: true, warnings }) : print("the expression is valid");
+      printResult(json, { isValid: true, warnings }, "the expression is valid");
     },
   );
   withCommonOptions(
@@ -229,12 +223,10 @@ function readRuleFile(path: string): RuleFile {
 }
 
 function registerFiles(rule: Command): void {
-  withCommonOptions(rule.command("export").description("print all rules as JSON")).action(
-    async ({ data, json }: CommonOptions) => {
-      const file = await administer(data, (administration) => administration.rules.export.query());
-      process.stdout.write(`${JSON.stringify(file, null, json ? 0 : 2)}\n`);
-    },
-  );
+  subcommand(rule, "export", "print all rules as JSON").action(async ({ data, json }: CommonOptions) => {
+    const file = await apiOf(data).rules.export.query();
+    process.stdout.write(`${JSON.stringify(file, null, json ? 0 : 2)}\n`);
+  });
   withSkipBacktest(
     rule
       .command("import <file>")
@@ -244,7 +236,7 @@ function registerFiles(rule: Command): void {
   ).action(async (path: string, options: ChangeOptions & { prune?: boolean; dryRun?: boolean }) => {
     const { data, json, prune, dryRun, reason, skipBacktest } = options;
     const order = { file: readRuleFile(path), prune, dryRun, reason, skipBacktest };
-    const outcome = await administer(data, (administration) => administration.rules.import.mutate(order));
+    const outcome = await apiOf(data).rules.import.mutate(order);
     if (json) return printJson(outcome);
     const { shadowed, ...changes } = outcome;
     if (dryRun) print("nothing was changed (dry run)");

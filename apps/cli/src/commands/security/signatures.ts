@@ -1,11 +1,11 @@
 /** `redoubt signatures`, and `pause` and `resume` for learning and automatic blocking. */
 import { learnedModes } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable, shortened } from "../../output.ts";
+import { note, print, printJson, printResult, printTable, shortened } from "../../output.ts";
 import { fullRequestId } from "../../request-id.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 import { backtestLines, followBacktest } from "./backtest.ts";
 
 type Overview = Awaited<ReturnType<Administration["signatures"]["overview"]["query"]>>;
@@ -20,16 +20,12 @@ const INCOMPLETE = "The traffic regulator does not answer, so learned signatures
 export const describePause = ({ what, by, since, reason }: Pause): string =>
   `${TITLES[what]} is PAUSED since ${since} by ${by}: ${reason} (redoubt resume ${what})`;
 
-const overviewOf = ({ data }: CommonOptions): Promise<Overview> =>
-  administer(data, (administration) => administration.signatures.overview.query());
+const overviewOf = ({ data }: CommonOptions): Promise<Overview> => apiOf(data).signatures.overview.query();
 
 export function registerSignatures(program: Command): void {
   const signatures = program.command("signatures").description("manage the signatures learned from attacks");
   const list = signatures.command("list", { isDefault: true }).description("list signatures, newest first");
   withCommonOptions(list).action(async (options: CommonOptions) => {
-    const [word] = list.args;
-    const names = signatures.commands.map((command) => command.name()).join(", ");
-    if (word !== undefined) signatures.error(`error: unknown command '${word}': one of ${names} expected`);
     const overview = await overviewOf(options);
     if (!overview.isComplete) note(`warning: ${INCOMPLETE}`);
     if (options.json) return printJson(overview.signatures);
@@ -70,81 +66,72 @@ function registerShow(signatures: Command): void {
 }
 
 function registerLearning(signatures: Command): void {
-  withCommonOptions(
-    signatures.command("learning <requestId>").description("show what was learned from a quarantined request"),
-  ).action(async (given: string, options: CommonOptions) => {
-    const report = await administer(options.data, async (administration) =>
-      administration.signatures.learning.query({ requestId: await fullRequestId(administration, given) }),
-    );
-    if (options.json) return printJson(report);
-    if (!report) return print("The traffic regulator has no record of learning from this request.");
-    const { state, runs, durationMs, guilty } = report;
-    print(
-      `${state}: ${runs} shadow runs${durationMs === null ? "" : ` in ${(durationMs / 1_000).toFixed(1)} s`}. ${report.note}`,
-    );
-    for (const { pointer, reason } of guilty) print(`  guilty: ${pointer || "(input)"}: ${reason}`);
-    for (const id of report.signatures) print(`  signature: ${id}`);
-  });
+  subcommand(signatures, "learning <requestId>", "show what was learned from a quarantined request").action(
+    async (given: string, options: CommonOptions) => {
+      const report = await administer(options.data, async (administration) =>
+        administration.signatures.learning.query({ requestId: await fullRequestId(administration, given) }),
+      );
+      if (options.json) return printJson(report);
+      if (!report) return print("The traffic regulator has no record of learning from this request.");
+      const { state, runs, durationMs, guilty } = report;
+      print(
+        `${state}: ${runs} shadow runs${durationMs === null ? "" : ` in ${(durationMs / 1_000).toFixed(1)} s`}. ${report.note}`,
+      );
+      for (const { pointer, reason } of guilty) print(`  guilty: ${pointer || "(input)"}: ${reason}`);
+      for (const id of report.signatures) print(`  signature: ${id}`);
+    },
+  );
 }
 
 function registerChanges(signatures: Command): void {
-  withCommonOptions(
-    signatures
-      .command("backtest <signature>")
-      .description("list the verified and quarantined requests that it matches"),
-  ).action(async (signatureId: string, { data, json }: CommonOptions) => {
-    const result = await administer(data, async (administration) => {
-      const { backtestId } = await administration.signatures.backtest.mutate({ signatureId });
-      return followBacktest(administration, backtestId);
-    });
-    if (json) return printJson(result);
-    for (const line of backtestLines(result)) print(line);
-  });
-  withCommonOptions(
-    signatures
-      .command("mode <signature>")
-      .addArgument(new Argument("<mode>", "what happens to a matching request").choices(learnedModes))
-      .description("make a learned signature reject, use the suspect lane, only count, or do nothing")
-      .option("--skip-backtest", "enforce it without a backtest", false)
-      .option("--reason <text>", REASON, "changed from the command line"),
-  ).action(
-    async (signatureId: string, mode: (typeof learnedModes)[number], options: Reasoned & { skipBacktest: boolean }) => {
-      const { data, reason, skipBacktest } = options;
-      await administer(data, (administration) =>
-        administration.signatures.setMode.mutate({ signatureId, mode, reason, skipBacktest }),
-      );
-      return options.json ? printJson({ signatureId, mode }) : print(`${signatureId}: ${mode}`);
+  subcommand(signatures, "backtest <signature>", "list the verified and quarantined requests that it matches").action(
+    async (signatureId: string, { data, json }: CommonOptions) => {
+      const result = await administer(data, async (administration) => {
+        const { backtestId } = await administration.signatures.backtest.mutate({ signatureId });
+        return followBacktest(administration, backtestId);
+      });
+      if (json) return printJson(result);
+      for (const line of backtestLines(result)) print(line);
     },
   );
-  withCommonOptions(
-    signatures
-      .command("remove <signature>")
-      .description("remove a signature; blocks stay, and a new attack can teach it again")
-      .option("--reason <text>", REASON, "removed from the command line"),
-  ).action(async (signatureId: string, { data, reason, json }: Reasoned) => {
-    const done = await administer(data, (administration) =>
-      administration.signatures.remove.mutate({ signatureId, reason }),
+  subcommand(
+    signatures,
+    "mode <signature>",
+    "make a learned signature reject, use the suspect lane, only count, or do nothing",
+  )
+    .addArgument(new Argument("<mode>", "what happens to a matching request").choices(learnedModes))
+    .option("--skip-backtest", "enforce it without a backtest", false)
+    .option("--reason <text>", REASON, "changed from the command line")
+    .action(
+      async (
+        signatureId: string,
+        mode: (typeof learnedModes)[number],
+        options: Reasoned & { skipBacktest: boolean },
+      ) => {
+        const { data, reason, skipBacktest } = options;
+        await apiOf(data).signatures.setMode.mutate({ signatureId, mode, reason, skipBacktest });
+        printResult(options.json, { signatureId, mode }, `${signatureId}: ${mode}`);
+      },
     );
-    return json ? printJson(done) : print(`${signatureId}: removed`);
-  });
+  subcommand(signatures, "remove <signature>", "remove a signature; blocks stay, and a new attack can teach it again")
+    .option("--reason <text>", REASON, "removed from the command line")
+    .action(async (signatureId: string, { data, reason, json }: Reasoned) => {
+      const done = await apiOf(data).signatures.remove.mutate({ signatureId, reason });
+      printResult(json, done, `${signatureId}: removed`);
+    });
 }
 
 function registerSwitch(program: Command, verb: "pause" | "resume", description: string): void {
-  withCommonOptions(
-    program
-      .command(verb)
-      .addArgument(new Argument("<what>", `what to ${verb}`).choices(Object.keys(TITLES)))
-      .description(description)
-      .option("--reason <text>", REASON, `${verb}d from the command line`),
-  ).action(async (what: Pause["what"], { data, reason, json }: Reasoned) => {
-    const done = await administer(data, (administration) =>
-      administration.signatures.pause.mutate({ what, paused: verb === "pause", reason }),
-    );
-    if (json) return printJson(done);
-    print(
-      done.isApplied
-        ? `${TITLES[what]} is ${verb}d`
-        : "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
-    );
-  });
+  subcommand(program, verb, description)
+    .addArgument(new Argument("<what>", `what to ${verb}`).choices(Object.keys(TITLES)))
+    .option("--reason <text>", REASON, `${verb}d from the command line`)
+    .action(async (what: Pause["what"], { data, reason, json }: Reasoned) => {
+      const done = await apiOf(data).signatures.pause.mutate({ what, paused: verb === "pause", reason });
+      if (json) return printJson(done);
+      print(
+        done.isApplied
+          ? `${TITLES[what]} is ${verb}d`
+          : "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
+      );
+    });
 }

@@ -6,7 +6,7 @@ import { Argument, type Command, InvalidArgumentError } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const POLL_MS = 200;
 /** Each answer repeats all results, on a machine that the drills keep busy. */
@@ -32,28 +32,27 @@ function drillNames(text: string): string {
 }
 
 export function registerDrill(program: Command): void {
-  withCommonOptions(
-    program
-      .command("drill")
-      .description(
-        "inject an attack or fault into a running cluster under test traffic; reports what was detected, how fast, and what clients saw. Exits with 1 if a drill fails",
-      )
-      .addArgument(
-        new Argument("<name>", "a drill name, several names separated by commas, all, or list")
-          .choices([...DRILL_TITLES.map(({ name }) => name), "all", "list"])
-          .argParser(drillNames),
-      ),
-  ).action(async (names: string, options: CommonOptions) => {
-    if (names === "LIST") return list(options);
-    const isSingle = names !== "ALL" && !names.includes(",");
-    const reports = await administer(options.data, (administration) =>
-      run(administration, names, (report) => print(report, options)),
-    );
-    if (options.json && !isSingle) printJson({ drills: reports });
-    if (!options.json) printReports(reports);
-    const failed = reports.filter((report) => !isPassed(report));
-    if (failed.length > 0) throw new CommandFailure(failed.map(verdictLine).join("\n"));
-  });
+  subcommand(
+    program,
+    "drill",
+    "inject an attack or fault into a running cluster under test traffic; reports what was detected, how fast, and what clients saw. Exits with 1 if a drill fails",
+  )
+    .addArgument(
+      new Argument("<name>", "a drill name, several names separated by commas, all, or list")
+        .choices([...DRILL_TITLES.map(({ name }) => name), "all", "list"])
+        .argParser(drillNames),
+    )
+    .action(async (names: string, options: CommonOptions) => {
+      if (names === "LIST") return list(options);
+      const isSingle = names !== "ALL" && !names.includes(",");
+      const reports = await administer(options.data, (administration) =>
+        run(administration, names, (report) => print(report, options)),
+      );
+      if (options.json && !isSingle) printJson({ drills: reports });
+      if (!options.json) printReports(reports);
+      const failed = reports.filter((report) => !isPassed(report));
+      if (failed.length > 0) throw new CommandFailure(failed.map(verdictLine).join("\n"));
+    });
 }
 
 function list({ json }: CommonOptions): void {

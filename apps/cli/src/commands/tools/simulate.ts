@@ -5,7 +5,7 @@ import type { AdversaryMix, SeedResult } from "@redoubt/simulator";
 import { type Command, Option } from "commander";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson } from "../../output.ts";
-import { wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { subcommand, wholeNumber } from "../shared-options.ts";
 
 interface SimulateOptions {
   readonly seeds: number;
@@ -17,28 +17,29 @@ interface SimulateOptions {
 }
 
 export function registerSimulate(program: Command): void {
-  withCommonOptions(
-    program
-      .command("simulate")
-      .description("run deterministic simulations of a cluster; exits with 1 if an invariant is violated")
-      .option("--seeds <n>", "number of seeds to run", wholeNumber(1), 20)
-      .option("--from <k>", "first seed", wholeNumber(1), 1)
-      .option("--seed <n>", "run only this seed; the same seed always gives the same run", wholeNumber(1))
-      .addOption(
-        new Option(
-          "--adversaries <mix>",
-          "how often random Byzantine behaviours are combined. usual: in one seed of five; mixed: in every seed, changing " +
-            "over time, in several compromised execution servers and t replicas; plain: never",
-        )
-          .choices(["usual", "mixed", "plain"])
-          .default("usual"),
+  subcommand(
+    program,
+    "simulate",
+    "run deterministic simulations of a cluster; exits with 1 if an invariant is violated",
+  )
+    .option("--seeds <n>", "number of seeds to run", wholeNumber(1), 20)
+    .option("--from <k>", "first seed", wholeNumber(1), 1)
+    .option("--seed <n>", "run only this seed; the same seed always gives the same run", wholeNumber(1))
+    .addOption(
+      new Option(
+        "--adversaries <mix>",
+        "how often random Byzantine behaviours are combined. usual: in one seed of five; mixed: in every seed, changing " +
+          "over time, in several compromised execution servers and t replicas; plain: never",
       )
-      .option(
-        "--schedule",
-        "also print a digest of each seed's schedule; equal digests mean that two builds behaved identically",
-        false,
-      ),
-  ).action((options: SimulateOptions) => simulate(options));
+        .choices(["usual", "mixed", "plain"])
+        .default("usual"),
+    )
+    .option(
+      "--schedule",
+      "also print a digest of each seed's schedule; equal digests mean that two builds behaved identically",
+      false,
+    )
+    .action((options: SimulateOptions) => simulate(options));
 }
 
 async function simulate(options: SimulateOptions): Promise<void> {
