@@ -10,43 +10,26 @@ export function parseOrUndefined(text: string): unknown {
 }
 
 /** Adds `change` to the first number found (depth first); undefined when there is none. */
-export function changeFirstNumber(text: string, change: number): string | undefined {
-  const state = { done: false };
-  const value = changeIn(parseOrUndefined(text), change, state);
-  return state.done ? JSON.stringify(value) : undefined;
-}
-
-function changeIn(value: unknown, change: number, state: { done: boolean }): unknown {
-  if (state.done) return value;
-  if (typeof value === "number") {
-    state.done = true;
-    return value + change;
-  }
-  if (Array.isArray(value)) return value.map((item) => changeIn(item, change, state));
-  if (value !== null && typeof value === "object") {
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, changeIn(item, change, state)]));
-  }
-  return value;
-}
+export const changeFirstNumber = (text: string, change: number): string | undefined =>
+  replaceFirst(text, (value) => (typeof value === "number" ? value + change : undefined));
 
 /** Appends `addition` to the first string found (depth first); undefined when there is none. */
-export function extendFirstText(text: string, addition: string): string | undefined {
-  const state = { done: false };
-  const value = extendIn(parseOrUndefined(text), addition, state);
-  return state.done ? JSON.stringify(value) : undefined;
-}
+export const extendFirstText = (text: string, addition: string): string | undefined =>
+  replaceFirst(text, (value) => (typeof value === "string" ? `${value}${addition}` : undefined));
 
-function extendIn(value: unknown, addition: string, state: { done: boolean }): unknown {
-  if (state.done) return value;
-  if (typeof value === "string") {
-    state.done = true;
-    return `${value}${addition}`;
-  }
-  if (Array.isArray(value)) return value.map((item) => extendIn(item, addition, state));
-  if (value !== null && typeof value === "object") {
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, extendIn(item, addition, state)]));
-  }
-  return value;
+function replaceFirst(text: string, replacementOf: (value: unknown) => unknown): string | undefined {
+  let isDone = false;
+  const visit = (value: unknown): unknown => {
+    if (isDone) return value;
+    const replacement = replacementOf(value);
+    isDone = replacement !== undefined;
+    if (isDone) return replacement;
+    if (Array.isArray(value)) return value.map(visit);
+    if (value === null || typeof value !== "object") return value;
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, visit(item)]));
+  };
+  const changed = visit(parseOrUndefined(text));
+  return isDone ? JSON.stringify(changed) : undefined;
 }
 
 /** Every string of at least `lengthMin` characters in a JSON document. */

@@ -7,6 +7,7 @@
  */
 import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
 import { type Batch, type Decision, LIMITS, parseStored } from "@redoubt/shared";
+import { tryOr } from "../adapters/try-or.ts";
 
 /** The most pending changes that are kept. The oldest are evicted first: they were aborted or decided long ago. */
 const UNVERIFIED_MAX = 2 * LIMITS.unlabelledChangesMax;
@@ -141,9 +142,5 @@ const bytesOf = (part: Part): Uint8Array => Buffer.from(JSON.stringify(part));
 /** Undefined if the input is not JSON. */
 function parse(bytes: string | null): unknown {
   if (bytes === null) return null;
-  try {
-    return JSON.parse(parseStored(bytes).text);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(parseStored(bytes).text), undefined);
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { z } from "zod";
+import { succeeds } from "../adapters/try-or.ts";
 import { openBundle } from "./bundle-access.ts";
 import {
   type ApplicationManifest,
@@ -74,12 +75,7 @@ export async function unpackBundle(packed: Uint8Array, hash: string, application
 }
 
 export function isIntactBundle(directory: string): boolean {
-  try {
-    loadApplication(directory);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => loadApplication(directory));
 }
 
 async function contentsOf(packed: Uint8Array): Promise<Record<BundleFile, string>> {

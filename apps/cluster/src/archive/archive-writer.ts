@@ -15,6 +15,7 @@ import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { constants, createGzip } from "node:zlib";
+import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type BackupKey, encrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
@@ -134,9 +135,5 @@ async function withDraft(file: string, work: (draft: string, output: WriteStream
 }
 
 function isOpenAs(path: string, descriptor: number): boolean {
-  try {
-    return lstatSync(path, { bigint: true }).ino === fstatSync(descriptor, { bigint: true }).ino;
-  } catch {
-    return false;
-  }
+  return tryOr(() => lstatSync(path, { bigint: true }).ino === fstatSync(descriptor, { bigint: true }).ino, false);
 }

@@ -9,6 +9,7 @@ import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { chownSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { fileError } from "./file-errors.ts";
 
@@ -96,11 +97,7 @@ export const emptyState = (): BackupState => stateSchema.parse({});
 export const runFile = (data: string, id: string): string => join(dataLayout(data).backupRuns, `${id}.json`);
 
 export function parseRunRecord(text: string): RunRecord | undefined {
-  try {
-    return runRecordSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => runRecordSchema.parse(JSON.parse(text)), undefined);
 }
 
 export function finishedRun(record: Omit<RunRecord, "process">, result: RunResult): FinishedRun {

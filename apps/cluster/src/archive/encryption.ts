@@ -10,6 +10,7 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
+import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { fileError } from "./file-errors.ts";
@@ -104,9 +105,5 @@ export async function* decrypt(
 function openChunk(aesKey: Buffer, nonce: Buffer, chunk: Buffer): Buffer | undefined {
   const decipher = createDecipheriv("aes-256-gcm", aesKey, nonce, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(chunk.subarray(-TAG_BYTES));
-  try {
-    return Buffer.concat([decipher.update(chunk.subarray(0, -TAG_BYTES)), decipher.final()]);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => Buffer.concat([decipher.update(chunk.subarray(0, -TAG_BYTES)), decipher.final()]), undefined);
 }

@@ -1,6 +1,7 @@
 /** Turns a system error into a message that names the path that failed and the cause. */
 import { existsSync, lstatSync, readlinkSync } from "node:fs";
 import { dirname } from "node:path";
+import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 
 const CAUSES: Readonly<Record<string, string>> = {
@@ -19,11 +20,7 @@ const CAUSES: Readonly<Record<string, string>> = {
 };
 
 function isLink(path: string): boolean {
-  try {
-    return lstatSync(path).isSymbolicLink();
-  } catch {
-    return false;
-  }
+  return tryOr(() => lstatSync(path).isSymbolicLink(), false);
 }
 
 /** Describes the symbolic link on this path that dangles or loops, if there is one. */

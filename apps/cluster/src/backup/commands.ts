@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { recordOwnProcess } from "../adapters/supervisor/index.ts";
 import { ownProcessIdentity } from "../adapters/supervisor/process-identity.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../archive/backup-records.ts";
 import { type BackupKey, readKeyFile } from "../archive/encryption.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
@@ -41,11 +42,7 @@ const keyOf = ({ keyFile }: BackupRequest): BackupKey | undefined =>
   keyFile === undefined ? undefined : readKeyFile(keyFile);
 
 function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return `uid ${process.getuid?.()}`;
-  }
+  return tryOr(() => userInfo().username, `uid ${process.getuid?.()}`);
 }
 
 const newRecord = (action: RunRecord["action"], { file = "", keyFile, scheduled }: BackupRequest): RunRecord => ({

@@ -8,6 +8,7 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, rmS
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { tryOr } from "../adapters/try-or.ts";
 import type { IsolationArchive } from "./isolation-archive.ts";
 
 /** Archives of isolated servers. @limit Retention */
@@ -49,11 +50,7 @@ export function listArchives(folder: string): IsolationArchive[] {
 }
 
 function readAbout(file: string): IsolationArchive | undefined {
-  try {
-    return archiveSchema.parse(JSON.parse(readFileSync(file, "utf8")));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => archiveSchema.parse(JSON.parse(readFileSync(file, "utf8"))), undefined);
 }
 
 /**

@@ -5,6 +5,7 @@
 import { constants, type Dirent, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { tryOr } from "../adapters/try-or.ts";
 import type { ReadContent } from "../archive/archive-writer.ts";
 
 const FILES_MAX = 5_000;
@@ -104,11 +105,7 @@ function namesBelow(root: string): string[] {
 }
 
 function entriesOf(folder: string): Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch {
-    return [];
-  }
+  return tryOr(() => readdirSync(folder, { withFileTypes: true }), []);
 }
 
 /** Yields exactly `size` bytes, padding with zeros if the file has shrunk or is gone. */

@@ -1,6 +1,7 @@
 /** What the kernel reports about a frozen process: its program, open files and connections. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { threadsOf } from "../adapters/supervisor/index.ts";
+import { tryOr } from "../adapters/try-or.ts";
 
 export interface Socket {
   readonly protocol: string;
@@ -33,15 +34,7 @@ export function withoutSecrets(words: readonly string[]): string[] {
   });
 }
 
-const attempt = <Value>(read: () => Value): Value | undefined => {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-};
-
-const text = (path: string): string => attempt(() => readFileSync(path, "utf8")) ?? "";
+const text = (path: string): string => tryOr(() => readFileSync(path, "utf8"), "");
 
 /** `0100007F:1CE8` → `127.0.0.1:7400`; the kernel writes words of four bytes with the last byte first. */
 export function addressOf(hex: string): string {
@@ -74,16 +67,16 @@ function socketsOf(pid: number): Map<string, Socket> {
 export function processFacts(pid: number): ProcessFacts {
   const folder = `/proc/${pid}`;
   const sockets = socketsOf(pid);
-  const numbers = (attempt(() => readdirSync(`${folder}/fd`)) ?? []).slice(0, FILES_MAX);
+  const numbers = tryOr(() => readdirSync(`${folder}/fd`), []).slice(0, FILES_MAX);
   return {
     pid,
     commandLine: withoutSecrets(text(`${folder}/cmdline`).split("\0").slice(0, -1)),
-    program: attempt(() => readlinkSync(`${folder}/exe`)),
-    folder: attempt(() => readlinkSync(`${folder}/cwd`)),
+    program: tryOr(() => readlinkSync(`${folder}/exe`), undefined),
+    folder: tryOr(() => readlinkSync(`${folder}/cwd`), undefined),
     status: text(`${folder}/status`).trimEnd().split("\n"),
     threads: threadsOf(pid).map((id) => ({ id: Number(id), name: text(`${folder}/task/${id}/comm`).trim() })),
     openFiles: numbers.map((number) => {
-      const target = attempt(() => readlinkSync(`${folder}/fd/${number}`)) ?? "not shown";
+      const target = tryOr(() => readlinkSync(`${folder}/fd/${number}`), "not shown");
       const socket = sockets.get(/^socket:\[(\d+)\]$/.exec(target)?.[1] ?? "");
       return { number: Number(number), target, ...(socket && { socket }) };
     }),

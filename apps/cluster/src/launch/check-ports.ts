@@ -1,6 +1,7 @@
 /** Checks that every port in a cluster's range is free, and names the process that holds one. */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
+import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import type { NodeFile } from "../runtime/configuration/node-file.ts";
@@ -115,9 +116,5 @@ function processWithSocket(inode: string): string | undefined {
 
 /** Undefined for a descriptor that was closed after it was listed, which is common in a busy process. */
 function targetOf(descriptor: string): string | undefined {
-  try {
-    return readlinkSync(descriptor);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => readlinkSync(descriptor), undefined);
 }

@@ -72,11 +72,7 @@ async function until({ print, interrupted }: Replacement, missing: () => Promise
 
 async function replaceAgents({ data, cluster, logLevel }: Replacement): Promise<void> {
   const layout = dataLayout(data);
-  const supervisor = new ProcessSupervisor({
-    runDirectory: layout.run,
-    logDirectory: layout.logs,
-    onEnd: () => undefined,
-  });
+  const supervisor = new ProcessSupervisor({ runDirectory: layout.run, logDirectory: layout.logs });
   // Agents restart each other; this keeps them from doing so with the old build.
   printExitReason(data);
   const keeper = agentStarts(data, cluster, logLevel).find(({ name }) => name === NODE_KEEPER);

@@ -78,11 +78,7 @@ export async function startDetached(
   interrupted: AbortSignal,
 ): Promise<void> {
   const layout = dataLayout(data);
-  const supervisor = new ProcessSupervisor({
-    runDirectory: layout.run,
-    logDirectory: layout.logs,
-    onEnd: () => undefined,
-  });
+  const supervisor = new ProcessSupervisor({ runDirectory: layout.run, logDirectory: layout.logs });
   // From here on, a manager may restart processes that exit.
   rmSync(layout.ending, { force: true });
   try {

@@ -1,6 +1,7 @@
 /** Extends startup timeouts on a busy machine, and reports what the start is waiting for. */
 import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
+import { tryOr } from "../adapters/try-or.ts";
 
 /** Even on a permanently overloaded machine the timeout expires, after ten times as long. */
 const CPU_SHARE_MIN = 0.1;
@@ -17,11 +18,7 @@ export const timeoutUsed = (passedMs: number, pressure: number): number =>
 
 /** CPU pressure over the last ten seconds; 0 if the system does not report it. */
 export function processorPressure(): number {
-  try {
-    return Number(/^some avg10=([\d.]+)/.exec(readFileSync("/proc/pressure/cpu", "utf8"))?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
+  return tryOr(() => Number(/^some avg10=([\d.]+)/.exec(readFileSync("/proc/pressure/cpu", "utf8"))?.[1] ?? 0), 0);
 }
 
 /** A progress message for a slow start; `sinceMs` is a `performance.now()` value. */

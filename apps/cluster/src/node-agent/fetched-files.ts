@@ -3,6 +3,7 @@ import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { succeeds } from "../adapters/try-or.ts";
 import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
 import { type Piece, piecesOf } from "../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -17,12 +18,7 @@ export function writePrivate(file: string, text: string): void {
 }
 
 export function hasBundle(applications: string, hash: string): boolean {
-  try {
-    loadApplication(join(applications, hash));
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => loadApplication(join(applications, hash)));
 }
 
 /** The bundle is verified against its hash before it is put in place, so the sender need not be trusted. */

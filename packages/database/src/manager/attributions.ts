@@ -1,6 +1,6 @@
 /** Fault attributions: who caused which failed request, with the evidence. Rows are written once and never changed. */
 import type { Attribution } from "@redoubt/shared";
-import type { PrismaClient } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableJson, storableText } from "./storable.ts";
 
 export interface AttributionRow {
@@ -15,13 +15,7 @@ export interface AttributionRow {
 
 const PER_REQUEST_MAX = 64;
 
-export class AttributionRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class AttributionRepository extends Repository {
   /** Idempotent by `id`. */
   async add(id: string, attribution: Attribution, at: Date): Promise<void> {
     const { requestId, guilty, servers, check, detail, evidence } = attribution;
@@ -35,7 +29,7 @@ export class AttributionRepository {
       evidence: storableJson(evidence),
       at,
     };
-    await this.#client.attribution.createMany({ data: [row], skipDuplicates: true });
+    await this.client.attribution.createMany({ data: [row], skipDuplicates: true });
   }
 
   /** Oldest first. */
@@ -45,7 +39,7 @@ export class AttributionRepository {
 
   /** Of several requests, oldest first. */
   async ofRequests(requestIds: readonly string[]): Promise<readonly AttributionRow[]> {
-    return this.#client.attribution.findMany({
+    return this.client.attribution.findMany({
       where: { requestId: { in: [...requestIds] } },
       orderBy: { at: "asc" },
       take: PER_REQUEST_MAX * requestIds.length,

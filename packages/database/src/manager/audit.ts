@@ -3,9 +3,10 @@
  * be appended to and verified. Truncation leaves a valid chain, so to detect it, keep a head elsewhere and pass it to
  * `verify`.
  */
-import type { AuditResult, Prisma, PrismaClient } from "../generated/manager/client.ts";
+import type { AuditResult, Prisma } from "../generated/manager/client.ts";
 import { type AuditEntryInput, type AuditRow, auditFault, auditHash, emptyHash, isEqual } from "./audit-chain.ts";
 import { lockForTransaction } from "./locks.ts";
+import { Repository } from "./repository.ts";
 import { indexedLengthMax, storableText } from "./storable.ts";
 
 const pageSize = 1_000;
@@ -70,16 +71,10 @@ function whereOf({ text, actor, action, outcome, from, to }: AuditSearch): Prism
   };
 }
 
-export class AuditRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class AuditRepository extends Repository {
   /** Resolves when the entry is durable; on an error the action it records must not happen. */
   async append(input: AuditEntryInput): Promise<AuditRow> {
-    return this.#client.$transaction(async (transaction) => {
+    return this.client.$transaction(async (transaction) => {
       await lockForTransaction(transaction, "audit");
       const last = await transaction.auditEntry.findFirst({ orderBy: { sequence: "desc" } });
       const unhashed = {
@@ -110,7 +105,7 @@ export class AuditRepository {
       error: error && storableText(error, resultLengthMax),
     };
     const data = { ...stored, seal: new Uint8Array(seal(stored)) };
-    await this.#client.auditResult.upsert({ where: { sequence }, create: data, update: data });
+    await this.client.auditResult.upsert({ where: { sequence }, create: data, update: data });
   }
 
   /** Newest first, older than `before` when given. */
@@ -119,7 +114,7 @@ export class AuditRepository {
     before,
     ...search
   }: AuditSearch & { limit: number; before?: bigint | undefined }): Promise<AuditRowWithResult[]> {
-    return this.#client.auditEntry.findMany({
+    return this.client.auditEntry.findMany({
       where: { ...whereOf(search), sequence: { lt: before } },
       orderBy: { sequence: "desc" },
       take: limit,
@@ -128,11 +123,11 @@ export class AuditRepository {
   }
 
   async count(search: AuditSearch = {}): Promise<number> {
-    return this.#client.auditEntry.count({ where: whereOf(search) });
+    return this.client.auditEntry.count({ where: whereOf(search) });
   }
 
   async head(): Promise<AuditHead> {
-    const last = await this.#client.auditEntry.findFirst({ orderBy: { sequence: "desc" } });
+    const last = await this.client.auditEntry.findFirst({ orderBy: { sequence: "desc" } });
     return { sequence: last?.sequence ?? 0n, hash: last?.hash ?? emptyHash };
   }
 
@@ -144,7 +139,7 @@ export class AuditRepository {
   /** The current head if the chain extends the earlier head `known`; otherwise undefined. */
   async endAfter(known: AuditHead = beginning): Promise<AuditHead | undefined> {
     const { sequence, hash } = known;
-    const row = sequence === 0n ? beginning : await this.#client.auditEntry.findUnique({ where: { sequence } });
+    const row = sequence === 0n ? beginning : await this.client.auditEntry.findUnique({ where: { sequence } });
     if (row === null || !isEqual(row.hash, hash)) return undefined;
     const { intact, head } = await this.#follow(row);
     return intact ? head : undefined;
@@ -153,7 +148,7 @@ export class AuditRepository {
   async #follow(from: Link, known?: AuditHead): Promise<AuditVerification> {
     let previous = from;
     for (;;) {
-      const rows = await this.#client.auditEntry.findMany({
+      const rows = await this.client.auditEntry.findMany({
         where: { sequence: { gt: previous.sequence } },
         orderBy: { sequence: "asc" },
         take: pageSize,

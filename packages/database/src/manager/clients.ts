@@ -1,7 +1,8 @@
 /** Clients of the protected service. Only hashes of their keys are stored. */
 import { fail, ok, type Result } from "@redoubt/shared";
 import { isUniqueViolation } from "../failures.ts";
-import type { Client, PrismaClient } from "../generated/manager/client.ts";
+import type { Client } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 
 export interface NewClient {
   readonly id: string;
@@ -13,17 +14,11 @@ export interface NewClient {
   readonly createdAt: Date;
 }
 
-export class ClientRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class ClientRepository extends Repository {
   /** Fails with `taken` when id, name or key is in use, also by a revoked client. */
   async add(client: NewClient): Promise<Result<Client, "taken">> {
     try {
-      return ok(await this.#client.client.create({ data: { ...client, roles: [...client.roles] } }));
+      return ok(await this.client.client.create({ data: { ...client, roles: [...client.roles] } }));
     } catch (error) {
       if (isUniqueViolation(error)) return fail("taken");
       throw error;
@@ -32,12 +27,12 @@ export class ClientRepository {
 
   /** By name, revoked ones included. */
   async list(): Promise<Client[]> {
-    return this.#client.client.findMany({ orderBy: { name: "asc" } });
+    return this.client.client.findMany({ orderBy: { name: "asc" } });
   }
 
   /** False when there is no such client or it was revoked before. */
   async revoke(name: string, at: Date): Promise<boolean> {
-    const { count } = await this.#client.client.updateMany({
+    const { count } = await this.client.client.updateMany({
       where: { name, revokedAt: null },
       data: { revokedAt: at },
     });
@@ -46,9 +41,9 @@ export class ClientRepository {
 
   /** Returns the hash of the key it had; undefined when there is no such client, or it was revoked. */
   async changeKey(name: string, keyHash: string): Promise<string | undefined> {
-    const before = await this.#client.client.findUnique({ where: { name } });
+    const before = await this.client.client.findUnique({ where: { name } });
     if (!before || before.revokedAt !== null) return undefined;
-    const { count } = await this.#client.client.updateMany({
+    const { count } = await this.client.client.updateMany({
       where: { name, keyHash: before.keyHash, revokedAt: null },
       data: { keyHash },
     });

@@ -4,6 +4,7 @@
  */
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { Degree, DegreePlan, PrismaClient } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableJson } from "./storable.ts";
 
 export type DeciderKind = "person" | "policy" | "file";
@@ -46,30 +47,24 @@ export interface PlanChange {
   readonly finishedAt?: Date;
 }
 
-export class DegreeRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class DegreeRepository extends Repository {
   /** Sets a component's degree if it has none yet. Returns the degree in effect. */
   async ensure(component: string, decision: DegreeDecision): Promise<Degree> {
-    await this.#client.degree.createMany({ data: [{ component, ...decision }], skipDuplicates: true });
-    return this.#client.degree.findUniqueOrThrow({ where: { component } });
+    await this.client.degree.createMany({ data: [{ component, ...decision }], skipDuplicates: true });
+    return this.client.degree.findUniqueOrThrow({ where: { component } });
   }
 
   async list(): Promise<Degree[]> {
-    return this.#client.degree.findMany({ orderBy: { component: "asc" } });
+    return this.client.degree.findMany({ orderBy: { component: "asc" } });
   }
 
   async get(component: string): Promise<Degree | null> {
-    return this.#client.degree.findUnique({ where: { component } });
+    return this.client.degree.findUnique({ where: { component } });
   }
 
   /** Changes the degree if it still is at `version`. */
   async change(component: string, version: number, decision: DegreeDecision): Promise<Result<Degree, DegreeFailure>> {
-    const [changed] = await this.#client.degree.updateManyAndReturn({
+    const [changed] = await this.client.degree.updateManyAndReturn({
       where: { component, version },
       data: { ...decision, version: { increment: 1 } },
     });
@@ -83,7 +78,7 @@ export class DegreeRepository {
    * decision when the outcome is unknown.
    */
   async apply(plan: DegreePlan, decision: DegreeDecision): Promise<Result<DegreePlan, DegreeFailure>> {
-    return this.#client.$transaction(async (transaction) => {
+    return this.client.$transaction(async (transaction) => {
       const inside = new DegreeRepository(transaction as PrismaClient);
       const changed = await inside.change(plan.component, plan.degreeVersion, decision);
       if (!changed.ok) {
@@ -102,21 +97,21 @@ export class DegreeRepository {
 
   async addPlan(plan: NewDegreePlan): Promise<DegreePlan> {
     const data = { ...plan, state: "planned", steps: storableJson(plan.steps), verdicts: storableJson(plan.verdicts) };
-    return this.#client.degreePlan.create({ data });
+    return this.client.degreePlan.create({ data });
   }
 
   async plan(id: string): Promise<DegreePlan | null> {
-    return this.#client.degreePlan.findUnique({ where: { id } });
+    return this.client.degreePlan.findUnique({ where: { id } });
   }
 
   /** Newest first. */
   async plansOf(component: string, limit: number): Promise<DegreePlan[]> {
-    return this.#client.degreePlan.findMany({ where: { component }, orderBy: { createdAt: "desc" }, take: limit });
+    return this.client.degreePlan.findMany({ where: { component }, orderBy: { createdAt: "desc" }, take: limit });
   }
 
   /** Plans that were carried out at that time or later, newest first. */
   async plansSince(from: Date, limit: number): Promise<DegreePlan[]> {
-    return this.#client.degreePlan.findMany({
+    return this.client.degreePlan.findMany({
       where: { startedAt: { gte: from } },
       orderBy: { startedAt: "desc" },
       take: limit,
@@ -125,13 +120,13 @@ export class DegreeRepository {
 
   /** Plans being carried out, for a manager that has just become primary. */
   async runningPlans(): Promise<DegreePlan[]> {
-    return this.#client.degreePlan.findMany({ where: { state: "running" }, orderBy: { startedAt: "asc" } });
+    return this.client.degreePlan.findMany({ where: { state: "running" }, orderBy: { startedAt: "asc" } });
   }
 
   /** Changes a plan that is in one of the states `from`; null when it is in another one, or not there. */
   async changePlan(id: string, from: readonly PlanState[], change: PlanChange): Promise<DegreePlan | null> {
     const { progress, steps, ...fields } = change;
-    const [changed] = await this.#client.degreePlan.updateManyAndReturn({
+    const [changed] = await this.client.degreePlan.updateManyAndReturn({
       where: { id, state: { in: [...from] } },
       data: {
         ...fields,

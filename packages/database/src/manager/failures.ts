@@ -2,7 +2,8 @@
  * Hourly failure counts of servers and nodes, so a server in a crash loop takes no more space than one that crashed
  * once.
  */
-import type { Failure, PrismaClient } from "../generated/manager/client.ts";
+import type { Failure } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { indexedLengthMax, storableText } from "./storable.ts";
 
 export type CountedFailure = Failure;
@@ -18,13 +19,7 @@ export interface NewFailure {
 const HOUR_MS = 60 * 60_000;
 const READ_MAX = 20_000;
 
-export class FailureRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class FailureRepository extends Repository {
   /**
    * Idempotent: a failure that is no later than the last one with the same subject, cause and hour is not counted
    * again.
@@ -32,12 +27,12 @@ export class FailureRepository {
   async count({ at, cause: text, ...of }: NewFailure): Promise<void> {
     const cause = storableText(text, indexedLengthMax);
     const hour = new Date(Math.floor(at.getTime() / HOUR_MS) * HOUR_MS);
-    const { count } = await this.#client.failure.updateMany({
+    const { count } = await this.client.failure.updateMany({
       where: { subject: of.subject, cause, hour, lastAt: { lt: at } },
       data: { count: { increment: 1 }, lastAt: at },
     });
     if (count > 0) return;
-    await this.#client.failure.createMany({
+    await this.client.failure.createMany({
       data: [{ ...of, cause, hour, firstAt: at, lastAt: at }],
       skipDuplicates: true,
     });
@@ -45,7 +40,7 @@ export class FailureRepository {
 
   /** Newest first. */
   async since(from: Date): Promise<CountedFailure[]> {
-    return this.#client.failure.findMany({
+    return this.client.failure.findMany({
       where: { lastAt: { gte: from } },
       orderBy: { hour: "desc" },
       take: READ_MAX,
@@ -53,6 +48,6 @@ export class FailureRepository {
   }
 
   async forgetBefore(hour: Date): Promise<void> {
-    await this.#client.failure.deleteMany({ where: { hour: { lt: hour } } });
+    await this.client.failure.deleteMany({ where: { hour: { lt: hour } } });
   }
 }

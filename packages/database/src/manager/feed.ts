@@ -4,8 +4,9 @@
  * stored here.
  */
 import type { FeedEvent, FeedEventKind, FeedEventOf, FeedFact } from "@redoubt/shared";
-import type { FeedEvent as FeedEventRow, PrismaClient } from "../generated/manager/client.ts";
+import type { FeedEvent as FeedEventRow } from "../generated/manager/client.ts";
 import { lockForTransaction } from "./locks.ts";
+import { Repository } from "./repository.ts";
 import { storableJson, storableText } from "./storable.ts";
 
 /** Stored with an event's fields, but never shown. */
@@ -17,13 +18,7 @@ export interface FeedRange {
   readonly latest: number;
 }
 
-export class FeedRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class FeedRepository extends Repository {
   /**
    * Numbers and keeps the facts, in their order; all of them or, on an error, none.
    * @param sources for each fact the name of what it was made of, if it has one: a manager that was killed while it recorded
@@ -35,7 +30,7 @@ export class FeedRepository {
     sources: readonly (string | undefined)[] = [],
   ): Promise<FeedEvent[]> {
     if (facts.length === 0) return [];
-    return this.#client.$transaction(async (transaction) => {
+    return this.client.$transaction(async (transaction) => {
       await lockForTransaction(transaction, "feed");
       const last = await transaction.feedEvent.findFirst({ orderBy: { number: "desc" }, select: { number: true } });
       const first = (last?.number ?? 0n) + 1n;
@@ -53,7 +48,7 @@ export class FeedRepository {
 
   /** Events with a number greater than `number`, in order. */
   async after(number: number, limit: number): Promise<FeedEvent[]> {
-    const rows = await this.#client.feedEvent.findMany({
+    const rows = await this.client.feedEvent.findMany({
       where: { number: { gt: BigInt(number) } },
       orderBy: { number: "asc" },
       take: limit,
@@ -63,32 +58,32 @@ export class FeedRepository {
 
   /** The newest events, newest first. */
   async newest(limit: number): Promise<FeedEvent[]> {
-    const rows = await this.#client.feedEvent.findMany({ orderBy: { number: "desc" }, take: limit });
+    const rows = await this.client.feedEvent.findMany({ orderBy: { number: "desc" }, take: limit });
     return rows.map(toEvent);
   }
 
   /** The newest events of one kind, newest first. */
   async newestOf<Kind extends FeedEventKind>(kind: Kind, limit: number): Promise<FeedEventOf<Kind>[]> {
-    const rows = await this.#client.feedEvent.findMany({ where: { kind }, orderBy: { number: "desc" }, take: limit });
+    const rows = await this.client.feedEvent.findMany({ where: { kind }, orderBy: { number: "desc" }, take: limit });
     return rows.map((row) => toEvent(row) as FeedEventOf<Kind>);
   }
 
   /** The newest events in which one of these fields is exactly `name`, newest first. */
   async newestAbout(fields: readonly string[], name: string, limit: number): Promise<FeedEvent[]> {
     const where = { OR: fields.map((field) => ({ payload: { path: [field], equals: storableText(name) } })) };
-    const rows = await this.#client.feedEvent.findMany({ where, orderBy: { number: "desc" }, take: limit });
+    const rows = await this.client.feedEvent.findMany({ where, orderBy: { number: "desc" }, take: limit });
     return rows.map(toEvent);
   }
 
   async range(): Promise<FeedRange> {
-    const { _min, _max } = await this.#client.feedEvent.aggregate({ _min: { number: true }, _max: { number: true } });
+    const { _min, _max } = await this.client.feedEvent.aggregate({ _min: { number: true }, _max: { number: true } });
     return { oldest: Number(_min.number ?? 0n), latest: Number(_max.number ?? 0n) };
   }
 
   /** Deletes all but the newest `keep` events (at least one, to preserve the numbering). Returns the number deleted. */
   async prune(keep: number): Promise<number> {
     const { latest } = await this.range();
-    const { count } = await this.#client.feedEvent.deleteMany({
+    const { count } = await this.client.feedEvent.deleteMany({
       where: { number: { lte: BigInt(latest - Math.max(keep, 1)) } },
     });
     return count;

@@ -2,7 +2,8 @@
  * Health history of servers and nodes: one row per minute for each, downsampled with age. At most 1 500 rows are kept
  * per server.
  */
-import type { HealthFigure, PrismaClient } from "../generated/manager/client.ts";
+import type { HealthFigure } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 
 export type HealthFigureRow = HealthFigure;
 
@@ -17,18 +18,12 @@ const stretches = [
   { seconds: HOUR_S, keptSeconds: 31 * DAY_S },
 ] as const;
 
-export class HealthFigureRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class HealthFigureRepository extends Repository {
   /** Inserts all rows in one statement. A minute that another manager has already written is left unchanged. */
   async addMinute(at: Date, minutes: readonly Omit<HealthFigure, "seconds" | "at">[]): Promise<void> {
     const column = <Name extends keyof HealthFigure>(name: Exclude<Name, "seconds" | "at">) =>
       minutes.map((minute) => minute[name]);
-    await this.#client.$executeRaw`
+    await this.client.$executeRaw`
       INSERT INTO "HealthFigure" ("seconds", "at", "subject", "component", "cpu", "memoryBytes", "diskBytes", "writeMs",
                                   "requestMs", "lagMs", "restarts", "renewals")
       SELECT ${MINUTE_S}, to_timestamp(${at.getTime()} / 1000.0), figures.*
@@ -47,12 +42,12 @@ export class HealthFigureRepository {
     for (const { seconds } of stretches.slice(1)) await this.#condenseTo(seconds);
     for (const { seconds, keptSeconds } of stretches) {
       const before = new Date(now.getTime() - keptSeconds * 1_000);
-      await this.#client.healthFigure.deleteMany({ where: { seconds, at: { lt: before } } });
+      await this.client.healthFigure.deleteMany({ where: { seconds, at: { lt: before } } });
     }
   }
 
   async #condenseTo(seconds: number): Promise<void> {
-    await this.#client.$executeRaw`
+    await this.client.$executeRaw`
       INSERT INTO "HealthFigure"
       SELECT ${seconds}::int, date_bin(make_interval(secs => ${seconds}::int), "at", to_timestamp(0)) AS "from", "subject",
              min("component"), avg("cpu"), max("memoryBytes"), max("diskBytes"), avg("writeMs"), avg("requestMs"),
@@ -69,7 +64,7 @@ export class HealthFigureRepository {
 
   /** Buckets of that length starting at `from` or later, for a component's servers or for all nodes; oldest first. */
   async since(from: Date, seconds: number, component: string): Promise<HealthFigure[]> {
-    return this.#client.healthFigure.findMany({
+    return this.client.healthFigure.findMany({
       where: { seconds, at: { gte: from }, component },
       orderBy: [{ at: "asc" }, { subject: "asc" }],
     });

@@ -3,8 +3,9 @@
  * messages are saved in one transaction, so a manager that is killed midway neither duplicates nor loses a
  * notification.
  */
-import { type IncidentGroup as GroupRow, Prisma, type PrismaClient } from "../generated/manager/client.ts";
+import { type IncidentGroup as GroupRow, Prisma } from "../generated/manager/client.ts";
 import { deliveryRow, type NewDelivery } from "./outbox.ts";
+import { Repository } from "./repository.ts";
 import { storableJson, storableText } from "./storable.ts";
 
 export interface SavedGroup {
@@ -67,27 +68,21 @@ function conditionsOf({
 const keptMax = 2_000;
 const notFinished = { OR: [{ closedAt: null }, { state: { path: ["closedAtMs"], equals: Prisma.JsonNull } }] };
 
-export class IncidentGroupRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class IncidentGroupRepository extends Repository {
   async advance({ saved, removed, deliveries, cursor }: GroupingProgress, at: Date): Promise<void> {
     const setting = { value: cursor.value, updatedBy: "manager", updatedAt: at };
-    await this.#client.$transaction([
-      this.#client.incidentGroup.deleteMany({ where: { id: { in: removed.map(BigInt) } } }),
+    await this.client.$transaction([
+      this.client.incidentGroup.deleteMany({ where: { id: { in: removed.map(BigInt) } } }),
       ...saved.map(({ id, state, openedAt, closedAt }) => {
         const data = { state: storableJson(state), openedAt, closedAt };
-        return this.#client.incidentGroup.upsert({
+        return this.client.incidentGroup.upsert({
           where: { id: BigInt(id) },
           create: { id: BigInt(id), ...data },
           update: data,
         });
       }),
-      this.#client.alertDelivery.createMany({ data: deliveries.map(deliveryRow), skipDuplicates: true }),
-      this.#client.clusterSetting.upsert({
+      this.client.alertDelivery.createMany({ data: deliveries.map(deliveryRow), skipDuplicates: true }),
+      this.client.clusterSetting.upsert({
         where: { key: cursor.key },
         create: { key: cursor.key, ...setting },
         update: setting,
@@ -97,33 +92,33 @@ export class IncidentGroupRepository {
 
   /** Open incidents and resolved ones whose last message is still to come, oldest first. */
   async unfinished(): Promise<GroupRow[]> {
-    return this.#client.incidentGroup.findMany({ where: notFinished, orderBy: { id: "asc" }, take: keptMax });
+    return this.client.incidentGroup.findMany({ where: notFinished, orderBy: { id: "asc" }, take: keptMax });
   }
 
   /** Unresolved incidents, oldest first. */
   async open(): Promise<GroupRow[]> {
-    return this.#client.incidentGroup.findMany({ where: { closedAt: null }, orderBy: { id: "asc" }, take: keptMax });
+    return this.client.incidentGroup.findMany({ where: { closedAt: null }, orderBy: { id: "asc" }, take: keptMax });
   }
 
   /** Newest first. */
   async list(filter: GroupFilter): Promise<GroupRow[]> {
     const where = { AND: conditionsOf(filter) };
-    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: filter.limit });
+    return this.client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: filter.limit });
   }
 
   /** Incidents that were unresolved at that time or began later; newest first. */
   async since(from: Date, limit: number): Promise<GroupRow[]> {
     const where = { OR: [{ closedAt: null }, { closedAt: { gte: from } }] };
-    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: limit });
+    return this.client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: limit });
   }
 
   async get(id: string): Promise<GroupRow | null> {
-    return this.#client.incidentGroup.findUnique({ where: { id: BigInt(id) } });
+    return this.client.incidentGroup.findUnique({ where: { id: BigInt(id) } });
   }
 
   /** The first caller wins. Returns false if the incident is already acknowledged or resolved. */
   async acknowledge(id: string, by: string, at: Date): Promise<boolean> {
-    const { count } = await this.#client.incidentGroup.updateMany({
+    const { count } = await this.client.incidentGroup.updateMany({
       where: { id: BigInt(id), acknowledgedAt: null, closedAt: null },
       data: { acknowledgedBy: storableText(by), acknowledgedAt: at },
     });
@@ -136,7 +131,7 @@ export class IncidentGroupRepository {
    * flapping server is escalated at its next failure.
    */
   async escalation(id: bigint, dueAt: Date): Promise<"send" | "wait" | "drop"> {
-    const row = await this.#client.incidentGroup.findFirst({
+    const row = await this.client.incidentGroup.findFirst({
       where: { id, acknowledgedAt: null, ...notFinished },
       select: { closedAt: true },
     });

@@ -1,6 +1,7 @@
 /** Incidents: at most one open per key; further reports of the same thing are counted and noted in it. */
 import type { FeedSeverity } from "@redoubt/shared";
-import { type Incident, Prisma, type PrismaClient } from "../generated/manager/client.ts";
+import { type Incident, Prisma } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
 /** The maximum number of timeline entries; further reports are still counted. */
@@ -22,20 +23,14 @@ export interface IncidentReport {
   readonly at: Date;
 }
 
-export class IncidentRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class IncidentRepository extends Repository {
   /** Opens an incident, or folds the report into the open one of its key. */
   async report(report: IncidentReport): Promise<{ incident: Incident; opened: boolean }> {
     const key = storableText(report.key, indexedLengthMax);
     const line = JSON.stringify([storableJson({ at: report.at, text: report.text })]);
     const evidence = JSON.stringify(storableJson(report.evidence));
     const at = report.at.getTime();
-    const [row] = await this.#client.$queryRaw<{ id: string }[]>`
+    const [row] = await this.client.$queryRaw<{ id: string }[]>`
       INSERT INTO "Incident" ("id", "key", "openKey", "kind", "title", "severity", "state", "subject", "evidence",
                               "timeline", "openedAt", "updatedAt")
       VALUES (${report.id}, ${key}, ${key}, ${report.kind}, ${storableText(report.title)}, ${report.severity}, 'open',
@@ -49,24 +44,24 @@ export class IncidentRepository {
                           THEN "Incident"."timeline" || EXCLUDED."timeline" ELSE "Incident"."timeline" END
       RETURNING "id"`;
     const id = row?.id ?? report.id;
-    return { incident: await this.#client.incident.findUniqueOrThrow({ where: { id } }), opened: id === report.id };
+    return { incident: await this.client.incident.findUniqueOrThrow({ where: { id } }), opened: id === report.id };
   }
 
   /** Closes the open incident of the key; null when there is none. */
   async close(key: string, text: string, at: Date): Promise<Incident | null> {
     const openKey = storableText(key, indexedLengthMax);
     const line = JSON.stringify([storableJson({ at, text })]);
-    const [row] = await this.#client.$queryRaw<{ id: string }[]>`
+    const [row] = await this.client.$queryRaw<{ id: string }[]>`
       UPDATE "Incident" SET "state" = 'closed', "openKey" = NULL, "timeline" = "timeline" || ${line}::jsonb,
              "updatedAt" = to_timestamp(${at.getTime()} / 1000.0), "closedAt" = to_timestamp(${at.getTime()} / 1000.0)
        WHERE "openKey" = ${openKey} RETURNING "id"`;
-    return row === undefined ? null : this.#client.incident.findUnique({ where: { id: row.id } });
+    return row === undefined ? null : this.client.incident.findUnique({ where: { id: row.id } });
   }
 
   /** False when it is not open. */
   async acknowledge(id: string, by: string, at: Date): Promise<boolean> {
     const line = JSON.stringify([storableJson({ at, text: `acknowledged by ${by}` })]);
-    const count = await this.#client.$executeRaw(Prisma.sql`
+    const count = await this.client.$executeRaw(Prisma.sql`
       UPDATE "Incident" SET "state" = 'acknowledged', "timeline" = "timeline" || ${line}::jsonb,
              "updatedAt" = to_timestamp(${at.getTime()} / 1000.0)
        WHERE "id" = ${id} AND "state" = 'open'`);
@@ -75,7 +70,7 @@ export class IncidentRepository {
 
   /** The oldest open incidents of these kinds. */
   openOfKinds(kinds: readonly string[]): Promise<Pick<Incident, "id" | "kind" | "title" | "openedAt">[]> {
-    return this.#client.incident.findMany({
+    return this.client.incident.findMany({
       where: { openKey: { not: null }, kind: { in: [...kinds] } },
       select: { id: true, kind: true, title: true, openedAt: true },
       orderBy: { openedAt: "asc" },
@@ -85,7 +80,7 @@ export class IncidentRepository {
 
   /** Newest first. */
   async list({ limit, openOnly }: { limit: number; openOnly: boolean }): Promise<Incident[]> {
-    return this.#client.incident.findMany({
+    return this.client.incident.findMany({
       ...(openOnly ? { where: { openKey: { not: null } } } : {}),
       orderBy: [{ openedAt: "desc" }, { id: "asc" }],
       take: limit,

@@ -5,7 +5,8 @@
  */
 import { createHash } from "node:crypto";
 import { type Finding, fail, ok, type QuarantineReason, type QuarantineState, type Result } from "@redoubt/shared";
-import type { Prisma, PrismaClient, QuarantinedRequest } from "../generated/manager/client.ts";
+import type { Prisma, QuarantinedRequest } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
 /** Everything but the payload, which needs a separate permission and is read with `payload`. */
@@ -90,16 +91,10 @@ export type TransitionFailure =
   /** It is in another state by now. */
   | { readonly code: "conflict"; readonly current: QuarantineRow };
 
-export class QuarantineRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class QuarantineRepository extends Repository {
   /** Returns false, leaving the existing row unchanged, if the request id already exists. */
   async add(request: NewQuarantinedRequest): Promise<boolean> {
-    const { count } = await this.#client.quarantinedRequest.createMany({
+    const { count } = await this.client.quarantinedRequest.createMany({
       data: [
         {
           ...request,
@@ -122,7 +117,7 @@ export class QuarantineRepository {
   /** Reopens the review of a held request that was released, failed again and is now rejected. */
   async takeBack(request: NewQuarantinedRequest): Promise<boolean> {
     const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held, finding = null } = request;
-    const { count } = await this.#client.quarantinedRequest.updateMany({
+    const { count } = await this.client.quarantinedRequest.updateMany({
       where: { requestId, state: "released", at: { lt: at } },
       data: {
         attempt,
@@ -149,7 +144,7 @@ export class QuarantineRepository {
 
   /** Which of these requests are quarantined and rejected for good: neither released nor held for a decision. */
   async rejectedAmong(requestIds: readonly string[]): Promise<string[]> {
-    const rows = await this.#client.quarantinedRequest.findMany({
+    const rows = await this.client.quarantinedRequest.findMany({
       where: {
         requestId: { in: [...requestIds] },
         OR: [{ held: false, state: { not: "released" } }, { state: { in: ["confirmed", "expired"] } }],
@@ -163,13 +158,13 @@ export class QuarantineRepository {
   async list(filter: QuarantineFilter): Promise<{ items: QuarantineRow[]; total: number }> {
     const where = whereOf(filter);
     const [items, total] = await Promise.all([
-      this.#client.quarantinedRequest.findMany({
+      this.client.quarantinedRequest.findMany({
         where: filter.before === undefined ? where : { ...where, at: { lt: filter.before } },
         orderBy: [{ at: "desc" }, { requestId: "asc" }],
         take: filter.limit,
         omit: { payload: true },
       }),
-      this.#client.quarantinedRequest.count({ where }),
+      this.client.quarantinedRequest.count({ where }),
     ]);
     return { items, total };
   }
@@ -184,7 +179,7 @@ export class QuarantineRepository {
     grouping: QuarantineGrouping = "payload",
   ): Promise<{ groups: QuarantineGroupRows[]; total: number; hasMore: boolean }> {
     // An older manager writes no key, which happens during a rolling upgrade.
-    await this.#client.$executeRaw`
+    await this.client.$executeRaw`
       UPDATE "QuarantinedRequest" SET "payloadKey" = encode(sha256(convert_to("operation" || chr(10), 'UTF8') || "payload"), 'hex')
       WHERE "payloadKey" IS NULL`;
     const where = whereOf(filter);
@@ -202,12 +197,12 @@ export class QuarantineRepository {
       const key = entries.flatMap(([, value]) => value ?? []).join(" ");
       return { key, total, lastAt, rows: rows.filter((row) => entries.every(([name, value]) => row[name] === value)) };
     });
-    const total = await this.#client.quarantinedRequest.count({ where });
+    const total = await this.client.quarantinedRequest.count({ where });
     return { groups, total, hasMore: found.length > shown.length };
   }
 
   async #groupsBy(by: readonly GroupField[], where: Prisma.QuarantinedRequestWhereInput, take: number) {
-    const found = await this.#client.quarantinedRequest.groupBy({
+    const found = await this.client.quarantinedRequest.groupBy({
       by: [...by],
       where,
       _count: { _all: true },
@@ -220,13 +215,13 @@ export class QuarantineRepository {
 
   /** Rows of an older manager, which wrote neither a finding nor a signature's group. */
   unclassified(limit: number): Promise<QuarantineRow[]> {
-    return this.#client.quarantinedRequest.findMany({ where: { finding: null }, take: limit, omit: { payload: true } });
+    return this.client.quarantinedRequest.findMany({ where: { finding: null }, take: limit, omit: { payload: true } });
   }
 
   async classify(requestId: string, data: { finding: Finding; signatureGroup: string | null }): Promise<void> {
     const learned =
-      data.signatureGroup ?? (await this.#client.signature.findFirst({ where: { requestId } }))?.id ?? null;
-    await this.#client.quarantinedRequest.updateMany({
+      data.signatureGroup ?? (await this.client.signature.findFirst({ where: { requestId } }))?.id ?? null;
+    await this.client.quarantinedRequest.updateMany({
       where: { requestId },
       data: { ...data, signatureGroup: learned },
     });
@@ -235,13 +230,13 @@ export class QuarantineRepository {
   /** Puts a request into the group of the first signature that is learned from it. */
   async noteSignature(requestId: string, signatureGroup: string): Promise<void> {
     const where = { requestId, signatureGroup: null };
-    await this.#client.quarantinedRequest.updateMany({ where, data: { signatureGroup } });
+    await this.client.quarantinedRequest.updateMany({ where, data: { signatureGroup } });
   }
 
   /** Requests get high severity if they were quarantined for one of these reasons, and low otherwise. */
   async setSeverities(reasons: readonly QuarantineReason[]): Promise<void> {
-    const requests = this.#client.quarantinedRequest;
-    await this.#client.$transaction([
+    const requests = this.client.quarantinedRequest;
+    await this.client.$transaction([
       requests.updateMany({ where: { severity: "low", reason: { in: [...reasons] } }, data: { severity: "high" } }),
       requests.updateMany({ where: { severity: "high", reason: { notIn: [...reasons] } }, data: { severity: "low" } }),
     ]);
@@ -249,7 +244,7 @@ export class QuarantineRepository {
 
   /** Counts the requests in these states by finding. */
   async findings(states: readonly QuarantineState[]): Promise<{ finding: string | null; count: number }[]> {
-    const groups = await this.#client.quarantinedRequest.groupBy({
+    const groups = await this.client.quarantinedRequest.groupBy({
       by: ["finding"],
       where: { class: "malformed", state: { in: [...states] } },
       _count: { _all: true },
@@ -268,7 +263,7 @@ export class QuarantineRepository {
   }
 
   #oldest(where: Prisma.QuarantinedRequestWhereInput, take: number): Promise<QuarantineBrief[]> {
-    return this.#client.quarantinedRequest.findMany({
+    return this.client.quarantinedRequest.findMany({
       where,
       orderBy: [{ at: "asc" }, { requestId: "asc" }],
       take,
@@ -278,7 +273,7 @@ export class QuarantineRepository {
 
   /** Counts by state, omitting empty states. */
   async counts(requestClass: QuarantineClass): Promise<Partial<Record<QuarantineState, number>>> {
-    const groups = await this.#client.quarantinedRequest.groupBy({
+    const groups = await this.client.quarantinedRequest.groupBy({
       by: ["state"],
       where: { class: requestClass },
       _count: { _all: true },
@@ -287,12 +282,12 @@ export class QuarantineRepository {
   }
 
   async get(requestId: string): Promise<QuarantineRow | null> {
-    return this.#client.quarantinedRequest.findUnique({ where: { requestId }, omit: { payload: true } });
+    return this.client.quarantinedRequest.findUnique({ where: { requestId }, omit: { payload: true } });
   }
 
   /** The request as it was received, not masked. Null when there is no such request. */
   async payload(requestId: string): Promise<Uint8Array | null> {
-    const row = await this.#client.quarantinedRequest.findUnique({ where: { requestId }, select: { payload: true } });
+    const row = await this.client.quarantinedRequest.findUnique({ where: { requestId }, select: { payload: true } });
     return row?.payload ?? null;
   }
 
@@ -304,7 +299,7 @@ export class QuarantineRepository {
   ): Promise<Result<QuarantineRow, TransitionFailure>> {
     const { to, decisionNote, ...fields } = change;
     const data = { ...fields, ...noteField(decisionNote), state: to };
-    const [changed] = await this.#client.quarantinedRequest.updateManyAndReturn({
+    const [changed] = await this.client.quarantinedRequest.updateManyAndReturn({
       where: { requestId, state: { in: [...from] } },
       data,
       omit: { payload: true },
@@ -320,7 +315,7 @@ export class QuarantineRepository {
     note: { at: Date; by: string; text: string },
   ): Promise<boolean> {
     const added = JSON.stringify([storableJson(note)]);
-    const count = await this.#client.$executeRaw`
+    const count = await this.client.$executeRaw`
       UPDATE "QuarantinedRequest" SET "notes" = "notes" || ${added}::jsonb WHERE "requestId" = ANY(${[requestIds].flat()}::text[])`;
     return count > 0;
   }

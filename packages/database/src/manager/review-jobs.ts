@@ -1,5 +1,6 @@
 /** Decisions on quarantined requests, each with a result for every request. */
-import type { PrismaClient, ReviewJob, ReviewResult } from "../generated/manager/client.ts";
+import type { ReviewJob, ReviewResult } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableText } from "./storable.ts";
 
 export type ReviewResultRow = ReviewResult;
@@ -7,18 +8,12 @@ export type ReviewJobRow = ReviewJob & { readonly results: ReviewResult[] };
 
 const WITH_RESULTS = { results: { orderBy: { position: "asc" } } } as const;
 
-export class ReviewJobRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class ReviewJobRepository extends Repository {
   /** Idempotent. */
   async add(job: ReviewJob, results: readonly Pick<ReviewResult, "requestId" | "runsAs" | "outcome">[]): Promise<void> {
-    await this.#client.$transaction([
-      this.#client.reviewJob.createMany({ data: [{ ...job, by: storableText(job.by) }], skipDuplicates: true }),
-      this.#client.reviewResult.createMany({
+    await this.client.$transaction([
+      this.client.reviewJob.createMany({ data: [{ ...job, by: storableText(job.by) }], skipDuplicates: true }),
+      this.client.reviewResult.createMany({
         data: results.map((result, position) => ({ ...result, jobId: job.id, position })),
         skipDuplicates: true,
       }),
@@ -26,17 +21,17 @@ export class ReviewJobRepository {
   }
 
   get(id: string): Promise<ReviewJobRow | null> {
-    return this.#client.reviewJob.findUnique({ where: { id }, include: WITH_RESULTS });
+    return this.client.reviewJob.findUnique({ where: { id }, include: WITH_RESULTS });
   }
 
   /** Newest first. */
   newest(limit: number): Promise<ReviewJobRow[]> {
-    return this.#client.reviewJob.findMany({ orderBy: { at: "desc" }, take: limit, include: WITH_RESULTS });
+    return this.client.reviewJob.findMany({ orderBy: { at: "desc" }, take: limit, include: WITH_RESULTS });
   }
 
   /** The runs that have no outcome yet, in the order in which they take place. */
   waiting(limit: number): Promise<ReviewResult[]> {
-    return this.#client.reviewResult.findMany({
+    return this.client.reviewResult.findMany({
       where: { outcome: "waiting" },
       orderBy: [{ job: { at: "asc" } }, { position: "asc" }],
       take: limit,
@@ -47,12 +42,12 @@ export class ReviewJobRepository {
     { jobId, position }: ReviewResult,
     ending: Pick<ReviewResult, "outcome" | "replyStatus">,
   ): Promise<void> {
-    await this.#client.reviewResult.updateMany({ where: { jobId, position, outcome: "waiting" }, data: ending });
+    await this.client.reviewResult.updateMany({ where: { jobId, position, outcome: "waiting" }, data: ending });
   }
 
   /** The latest run that a release of this request started. */
   runOf(requestId: string): Promise<ReviewResult | null> {
-    return this.#client.reviewResult.findFirst({
+    return this.client.reviewResult.findFirst({
       where: { requestId, runsAs: { not: null } },
       orderBy: { job: { at: "desc" } },
     });

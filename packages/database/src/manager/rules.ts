@@ -1,10 +1,6 @@
 /** Screening rules, with their hit counts and their history. */
-import {
-  Prisma,
-  type PrismaClient,
-  type ScreeningRule,
-  type ScreeningRuleChange,
-} from "../generated/manager/client.ts";
+import { Prisma, type ScreeningRule, type ScreeningRuleChange } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableJson, storableText } from "./storable.ts";
 
 export type RuleRow = ScreeningRule;
@@ -34,20 +30,14 @@ type RuleTotals = Json<Pick<RuleRow, "id" | "hits" | "errors" | "lastHitAt" | "c
 
 const nullableJson = (value: unknown) => (value === null ? Prisma.DbNull : storableJson(value));
 
-export class RuleRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class RuleRepository extends Repository {
   async list(): Promise<RuleRow[]> {
-    return this.#client.screeningRule.findMany({ orderBy: { name: "asc" } });
+    return this.client.screeningRule.findMany({ orderBy: { name: "asc" } });
   }
 
   /** Atomic and idempotent. */
   async edit({ written, removedIds, history }: RuleEdit): Promise<void> {
-    const { screeningRule, screeningRuleChange } = this.#client;
+    const { screeningRule, screeningRuleChange } = this.client;
     const upserts = written.map((rule) => {
       const data = {
         ...rule,
@@ -62,7 +52,7 @@ export class RuleRepository {
       definition: storableJson(change.definition),
       reason: change.reason === null ? null : storableText(change.reason),
     }));
-    await this.#client.$transaction([
+    await this.client.$transaction([
       screeningRule.deleteMany({ where: { id: { in: [...removedIds] } } }),
       ...upserts,
       screeningRuleChange.createMany({ data: changes, skipDuplicates: true }),
@@ -71,11 +61,11 @@ export class RuleRepository {
 
   async setTotals({ id, hits, errors, lastHitAt, counted }: RuleTotals): Promise<void> {
     const data = { hits, errors, lastHitAt, counted: storableJson(counted) };
-    await this.#client.screeningRule.updateMany({ where: { id }, data });
+    await this.client.screeningRule.updateMany({ where: { id }, data });
   }
 
   async setBacktest(ids: readonly string[], backtest: unknown): Promise<void> {
-    await this.#client.screeningRule.updateMany({
+    await this.client.screeningRule.updateMany({
       where: { id: { in: [...ids] } },
       data: { backtest: storableJson(backtest) },
     });
@@ -83,7 +73,7 @@ export class RuleRepository {
 
   /** Newest first; of all rules unless one is named. */
   async history(name: string | undefined, limit: number): Promise<RuleChangeRow[]> {
-    return this.#client.screeningRuleChange.findMany({
+    return this.client.screeningRuleChange.findMany({
       where: name === undefined ? {} : { name },
       orderBy: [{ at: "desc" }, { revision: "desc" }],
       take: limit,

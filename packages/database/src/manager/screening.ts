@@ -2,7 +2,8 @@
  * The regulator's screening rules as users view and edit them: blocked hosts and signatures of malformed requests. The
  * regulator holds its own copy; these rows store and display users' decisions.
  */
-import type { BlockedHost, PrismaClient, Signature } from "../generated/manager/client.ts";
+import type { BlockedHost, Signature } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
 export interface NewBlock {
@@ -29,23 +30,17 @@ export interface NewSignature {
   readonly expiresAt: Date | null;
 }
 
-export class ScreeningRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class ScreeningRepository extends Repository {
   /** A value may have several blocks at once, each with its own reason. */
   async block(block: NewBlock): Promise<BlockedHost> {
-    return this.#client.blockedHost.create({
+    return this.client.blockedHost.create({
       data: { ...block, value: storableText(block.value, indexedLengthMax), reason: storableText(block.reason) },
     });
   }
 
   /** Blocks in effect at `now`, newest first. */
   async activeBlocks(now: Date): Promise<BlockedHost[]> {
-    return this.#client.blockedHost.findMany({
+    return this.client.blockedHost.findMany({
       where: { liftedAt: null, OR: [{ expiresAt: null }, { expiresAt: { gt: now } }] },
       orderBy: { at: "desc" },
     });
@@ -60,12 +55,12 @@ export class ScreeningRepository {
     requestId?: string,
   ): Promise<BlockedHost[]> {
     const where = { kind, value, liftedAt: null, ...(requestId === undefined ? {} : { requestId }) };
-    return this.#client.blockedHost.updateManyAndReturn({ where, data: { liftedAt: at, liftedBy: by } });
+    return this.client.blockedHost.updateManyAndReturn({ where, data: { liftedAt: at, liftedBy: by } });
   }
 
   /** Lifts the manual blocks of the value that were created before `at`. */
   async liftOrdered(kind: NewBlock["kind"], value: string, at: Date): Promise<void> {
-    await this.#client.blockedHost.updateMany({
+    await this.client.blockedHost.updateMany({
       where: { kind, value, liftedAt: null, requestId: null, at: { lt: at } },
       data: { liftedAt: at, liftedBy: "a later order" },
     });
@@ -74,7 +69,7 @@ export class ScreeningRepository {
   /** Lifts what a quarantined request caused, when it was released; returns the lifted blocks. */
   async liftBlocksOf(requestId: string, by: string, at: Date): Promise<BlockedHost[]> {
     const data = { liftedAt: at, liftedBy: by };
-    return this.#client.blockedHost.updateManyAndReturn({ where: { requestId, liftedAt: null }, data });
+    return this.client.blockedHost.updateManyAndReturn({ where: { requestId, liftedAt: null }, data });
   }
 
   /**
@@ -84,9 +79,9 @@ export class ScreeningRepository {
   async addSignature(signature: NewSignature): Promise<boolean> {
     const { id, ...rest } = signature;
     const data = { ...rest, pattern: storableJson(signature.pattern) };
-    const added = await this.#client.signature.createMany({ data: [{ ...data, id }], skipDuplicates: true });
+    const added = await this.client.signature.createMany({ data: [{ ...data, id }], skipDuplicates: true });
     if (added.count === 1) return true;
-    const { count } = await this.#client.signature.updateMany({
+    const { count } = await this.client.signature.updateMany({
       where: { id, revokedAt: { lte: signature.createdAt } },
       data: { ...data, revokedAt: null },
     });
@@ -95,11 +90,11 @@ export class ScreeningRepository {
 
   /** Newest first, revoked ones left out; with how many requests each has stopped. */
   async signatures(): Promise<(Signature & { readonly stopped: number })[]> {
-    const standing = await this.#client.signature.findMany({
+    const standing = await this.client.signature.findMany({
       where: { revokedAt: null },
       orderBy: { createdAt: "desc" },
     });
-    const stopped = await this.#client.quarantinedRequest.groupBy({
+    const stopped = await this.client.quarantinedRequest.groupBy({
       by: ["signatureId"],
       where: { signatureId: { in: standing.map(({ id }) => id) } },
       _count: { _all: true },
@@ -109,7 +104,7 @@ export class ScreeningRepository {
   }
 
   async revokeSignatures(ids: readonly string[], at: Date): Promise<void> {
-    await this.#client.signature.updateMany({
+    await this.client.signature.updateMany({
       where: { id: { in: [...ids] }, revokedAt: null },
       data: { revokedAt: at },
     });
@@ -118,6 +113,6 @@ export class ScreeningRepository {
   /** Revokes what was learned from a request, when it was released; returns the revoked signatures. */
   async revokeSignaturesOf(requestId: string, at: Date): Promise<Signature[]> {
     const where = { requestId, revokedAt: null };
-    return this.#client.signature.updateManyAndReturn({ where, data: { revokedAt: at } });
+    return this.client.signature.updateManyAndReturn({ where, data: { revokedAt: at } });
   }
 }

@@ -1,32 +1,27 @@
 /** Cluster-wide settings, by name. The caller validates the shape of what it reads. */
-import type { ClusterSetting, PrismaClient } from "../generated/manager/client.ts";
+import type { ClusterSetting } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableJson } from "./storable.ts";
 
-export class SettingRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class SettingRepository extends Repository {
   /** Undefined when it was never set. */
   async get(key: string): Promise<unknown> {
-    return (await this.#client.clusterSetting.findUnique({ where: { key } }))?.value;
+    return (await this.client.clusterSetting.findUnique({ where: { key } }))?.value;
   }
 
   async all(): Promise<ClusterSetting[]> {
-    return this.#client.clusterSetting.findMany({ orderBy: { key: "asc" } });
+    return this.client.clusterSetting.findMany({ orderBy: { key: "asc" } });
   }
 
   async set(key: string, value: unknown, updatedBy: string, updatedAt: Date): Promise<void> {
     const data = { value: storableJson(value), updatedBy, updatedAt };
-    await this.#client.clusterSetting.upsert({ where: { key }, create: { key, ...data }, update: data });
+    await this.client.clusterSetting.upsert({ where: { key }, create: { key, ...data }, update: data });
   }
 
   /** Sets the value unless it is already set, and returns the value in effect. */
   async ensure(key: string, value: unknown, updatedBy: string, updatedAt: Date): Promise<unknown> {
     const data = [{ key, value: storableJson(value), updatedBy, updatedAt }];
-    await this.#client.clusterSetting.createMany({ data, skipDuplicates: true });
+    await this.client.clusterSetting.createMany({ data, skipDuplicates: true });
     return this.get(key);
   }
 }

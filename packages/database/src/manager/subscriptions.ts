@@ -1,6 +1,7 @@
 /** Alert subscriptions. An address receives only its confirmation code until it has been confirmed with that code. */
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
-import type { AlertSubscription, PrismaClient } from "../generated/manager/client.ts";
+import type { AlertSubscription } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 import { storableText } from "./storable.ts";
 
 /** The number of wrong attempts after which the code is revoked and a new one must be sent. */
@@ -23,42 +24,36 @@ export interface NewSubscription {
 
 export type VerificationOutcome = "verified" | "wrong-code" | "void" | "not-found";
 
-export class SubscriptionRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class SubscriptionRepository extends Repository {
   async add(subscription: NewSubscription): Promise<AlertSubscription> {
     const data = { ...subscription, address: storableText(subscription.address), events: [...subscription.events] };
-    return this.#client.alertSubscription.create({ data });
+    return this.client.alertSubscription.create({ data });
   }
 
   /** Of one owner, or of everybody when `owner` is null; oldest first. */
   async list(owner: string | null): Promise<AlertSubscription[]> {
     const where = owner === null ? {} : { owner };
-    return this.#client.alertSubscription.findMany({ where, orderBy: [{ createdAt: "asc" }, { id: "asc" }] });
+    return this.client.alertSubscription.findMany({ where, orderBy: [{ createdAt: "asc" }, { id: "asc" }] });
   }
 
   async get(id: string): Promise<AlertSubscription | null> {
-    return this.#client.alertSubscription.findUnique({ where: { id } });
+    return this.client.alertSubscription.findUnique({ where: { id } });
   }
 
   /** All verified subscriptions. Flagged ones are included, because only a successful delivery clears the flag. */
   async active(): Promise<AlertSubscription[]> {
-    return this.#client.alertSubscription.findMany({ where: { verifiedAt: { not: null } } });
+    return this.client.alertSubscription.findMany({ where: { verifiedAt: { not: null } } });
   }
 
   /** Compares the hash of the entered code. A code is revoked after five wrong attempts. */
   async verify(id: string, codeHash: string, at: Date): Promise<VerificationOutcome> {
     const pending = { id, verifiedAt: null, verificationFailures: { lt: verificationFailuresMax } };
-    const { count } = await this.#client.alertSubscription.updateMany({
+    const { count } = await this.client.alertSubscription.updateMany({
       where: { ...pending, verificationCodeHash: codeHash },
       data: { verifiedAt: at, verificationCodeHash: null },
     });
     if (count === 1) return "verified";
-    await this.#client.alertSubscription.updateMany({
+    await this.client.alertSubscription.updateMany({
       where: pending,
       data: { verificationFailures: { increment: 1 } },
     });
@@ -70,7 +65,7 @@ export class SubscriptionRepository {
 
   /** Records that deliveries to the address fail, with the latest reason and the time of the first. False if it is gone. */
   async flag(id: string, because: string, at: Date): Promise<boolean> {
-    const count = await this.#client.$executeRaw`
+    const count = await this.client.$executeRaw`
       UPDATE "AlertSubscription" SET "flaggedBecause" = ${storableText(because)},
              "flaggedAt" = coalesce("flaggedAt", to_timestamp(${at.getTime()} / 1000.0))
        WHERE "id" = ${id}`;
@@ -78,7 +73,7 @@ export class SubscriptionRepository {
   }
 
   async unflag(id: string): Promise<void> {
-    await this.#client.alertSubscription.updateMany({ where: { id }, data: { flaggedAt: null, flaggedBecause: null } });
+    await this.client.alertSubscription.updateMany({ where: { id }, data: { flaggedAt: null, flaggedBecause: null } });
   }
 
   /** Changes which alerts it gets, and when. */
@@ -91,11 +86,11 @@ export class SubscriptionRepository {
     }: Required<Pick<NewSubscription, "events" | "minimumSeverity" | "afterMinutes">>,
   ): Promise<void> {
     const data = { events: [...events], minimumSeverity, afterMinutes };
-    await this.#client.alertSubscription.updateMany({ where: { id }, data });
+    await this.client.alertSubscription.updateMany({ where: { id }, data });
   }
 
   /** With its deliveries. False when there is none. */
   async remove(id: string): Promise<boolean> {
-    return (await this.#client.alertSubscription.deleteMany({ where: { id } })).count === 1;
+    return (await this.client.alertSubscription.deleteMany({ where: { id } })).count === 1;
   }
 }

@@ -1,5 +1,6 @@
 /** Client traffic over time. Each sample is added to one bucket per resolution, and old buckets are deleted. */
-import type { PrismaClient, TrafficBucket } from "../generated/manager/client.ts";
+import type { TrafficBucket } from "../generated/manager/client.ts";
+import { Repository } from "./repository.ts";
 
 export type TrafficSample = Omit<TrafficBucket, "seconds">;
 
@@ -14,19 +15,13 @@ const resolutions = [
   { seconds: HOUR_S, keptSeconds: 31 * DAY_S },
 ] as const;
 
-export class TrafficBucketRepository {
-  readonly #client: PrismaClient;
-
-  constructor(client: PrismaClient) {
-    this.#client = client;
-  }
-
+export class TrafficBucketRepository extends Repository {
   /** Adds all samples or, on an error, none. */
   async add(samples: readonly TrafficSample[]): Promise<void> {
     const lengths = resolutions.map(({ seconds }) => seconds);
-    await this.#client.$transaction(
+    await this.client.$transaction(
       samples.map(
-        (sample) => this.#client.$executeRaw`
+        (sample) => this.client.$executeRaw`
           INSERT INTO "TrafficBucket" AS stored ("seconds", "at", "observedSeconds", "succeeded", "clientErrors",
                                                  "serverErrors", "attacks", "blocked", "latencies")
           SELECT length, date_bin(make_interval(secs => length), to_timestamp(${sample.at.getTime()} / 1000.0), to_timestamp(0)),
@@ -52,11 +47,11 @@ export class TrafficBucketRepository {
       seconds,
       at: { lt: new Date(now.getTime() - keptSeconds * 1_000) },
     }));
-    await this.#client.trafficBucket.deleteMany({ where: { OR: expired } });
+    await this.client.trafficBucket.deleteMany({ where: { OR: expired } });
   }
 
   /** Buckets of that length that start at `from` or later. */
   async since(from: Date, seconds: number): Promise<TrafficSample[]> {
-    return this.#client.trafficBucket.findMany({ where: { seconds, at: { gte: from } } });
+    return this.client.trafficBucket.findMany({ where: { seconds, at: { gte: from } } });
   }
 }

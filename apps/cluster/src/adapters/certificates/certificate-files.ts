@@ -8,6 +8,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { decodeTextFile } from "@redoubt/shared";
 import { tryWrite } from "../disk/file-systems.ts";
+import { succeeds } from "../try-or.ts";
 
 export interface CertificateFiles {
   readonly certificate: string;
@@ -128,12 +129,7 @@ export function watchCertificate(
 }
 
 function isUsable({ certificate, key }: CertificateFiles): boolean {
-  try {
-    readCertificate({ certificate, key });
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => readCertificate({ certificate, key }));
 }
 
 /** A URL for which the certificate is valid. Falls back to `address` if it has only wildcard names. */

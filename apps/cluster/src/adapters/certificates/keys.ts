@@ -12,6 +12,7 @@ import {
   verify,
 } from "node:crypto";
 import { promisify } from "node:util";
+import { tryOr } from "../try-or.ts";
 
 const generateAsync = promisify(generate);
 
@@ -49,13 +50,8 @@ export function openEvidenceSigner(privateKeyPem: string): (evidence: Uint8Array
 export function openEvidenceVerifier(
   publicKeyPem: string,
 ): ((evidence: Uint8Array, signature: Uint8Array) => boolean) | undefined {
-  let key: KeyObject;
-  try {
-    key = createPublicKey(publicKeyPem);
-  } catch {
-    return undefined;
-  }
-  if (key.asymmetricKeyType !== "ed25519") return undefined;
+  const key = tryOr(() => createPublicKey(publicKeyPem), undefined);
+  if (key?.asymmetricKeyType !== "ed25519") return undefined;
   return (evidence, signature) => signature.length === 64 && verify(null, evidence, key, signature);
 }
 

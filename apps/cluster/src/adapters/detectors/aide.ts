@@ -7,6 +7,7 @@
  *
  * In a summary, the first letter is the file type and the others name the attributes that differ.
  */
+import { tryOr } from "../try-or.ts";
 import type { Finding, LineReader } from "./formats.ts";
 
 /** Any letter is accepted, because AIDE adds attributes from version to version. */
@@ -77,9 +78,5 @@ export function createAideReader(): LineReader {
 
 /** AIDE does not escape control characters, and some versions do not escape quotes. */
 function unquoted(text: string): string {
-  try {
-    return JSON.parse(text) as string;
-  } catch {
-    return text.slice(1, -1);
-  }
+  return tryOr(() => JSON.parse(text) as string, text.slice(1, -1));
 }

@@ -1,5 +1,6 @@
 /** Tools that write one JSON object per line: Falco (`json_output: true`), Suricata (EVE) and Wazuh (alerts.json). */
 import { z } from "zod";
+import { tryOr } from "../try-or.ts";
 import type { Finding, LineReader } from "./formats.ts";
 
 const falco = z.object({ rule: z.string(), priority: z.string(), output: z.string().default("") });
@@ -34,11 +35,7 @@ const WAZUH_WARNING = 12;
 const WAZUH_NOTICE = 7;
 
 function parse<Value>(schema: z.ZodType<Value>, line: string): Value | undefined {
-  try {
-    return schema.safeParse(JSON.parse(line)).data;
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => schema.safeParse(JSON.parse(line)).data, undefined);
 }
 
 export const readFalco: LineReader = (line) => {

@@ -8,6 +8,7 @@ import {
   PatchStrategy,
   setHeaderOptions,
 } from "@kubernetes/client-node";
+import { tryOr } from "../try-or.ts";
 import type { KubernetesApi } from "./index.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -15,11 +16,7 @@ const NOT_FOUND = 404;
 
 function explanationOf(error: unknown): string {
   if (!(error instanceof ApiException)) return error instanceof Error ? error.message : String(error);
-  try {
-    return (JSON.parse(error.body) as { message: string }).message;
-  } catch {
-    return `status ${error.code}`;
-  }
+  return tryOr(() => (JSON.parse(error.body) as { message: string }).message, `status ${error.code}`);
 }
 
 async function answerOf<Answer>(call: Promise<Answer>, ignoredStatus?: number): Promise<Answer | undefined> {

@@ -5,6 +5,7 @@
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import { tryOr } from "../try-or.ts";
 import type { UserIds } from "./unprivileged-user.ts";
 
 const isLinux = process.platform === "linux";
@@ -91,11 +92,7 @@ function namesOf(directory: string): string[] {
 }
 
 function workingDirectory(pid: string): string | undefined {
-  try {
-    return readlinkSync(`/proc/${pid}/cwd`);
-  } catch {
-    return undefined; // exited, a zombie, or not accessible
-  }
+  return tryOr(() => readlinkSync(`/proc/${pid}/cwd`), undefined); // exited, a zombie, or not accessible
 }
 
 function readStatus(pid: number): { isZombie: boolean; startTime: number } | undefined {

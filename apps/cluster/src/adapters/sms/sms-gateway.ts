@@ -3,6 +3,7 @@
  * and the text are inserted with the escaping that their position requires.
  */
 import { z } from "zod";
+import { succeeds } from "../try-or.ts";
 import { basicAuthorization, sendJson, type WebhookOutcome } from "../webhook/index.ts";
 import { reportsFailure } from "./gateway-answer.ts";
 
@@ -59,12 +60,7 @@ const fill = (template: string, message: TextMessage, write: (value: string) => 
   template.replace(/\{(id|to|text)\}/g, (_whole, name: keyof TextMessage) => write(message[name]));
 
 function parses(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return succeeds(() => JSON.parse(text));
 }
 
 export async function sendSms(settings: SmsSettings, message: TextMessage): Promise<WebhookOutcome> {

@@ -4,6 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
+import { tryOr } from "../try-or.ts";
 import { processFamily } from "./process-family.ts";
 import { currentBootId, isSameProcess, type ProcessIdentity } from "./process-identity.ts";
 
@@ -36,11 +37,7 @@ export function processesOfUser(userId: number): number[] {
 }
 
 function ownerOf(pid: number): number | undefined {
-  try {
-    return statSync(`/proc/${pid}`).uid;
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => statSync(`/proc/${pid}`).uid, undefined);
 }
 
 /** Empty for a process without an enclosure. */

@@ -1,5 +1,6 @@
 /** A process and all its descendants, such as a server and its workers, across process groups and sessions. */
 import { readdirSync, readFileSync } from "node:fs";
+import { tryOr } from "../try-or.ts";
 
 const PROCESSES_MAX = 256;
 
@@ -18,19 +19,11 @@ export function processFamily(pid: number, proc = "/proc"): number[] {
 }
 
 export function threadsOf(pid: number, proc = "/proc"): string[] {
-  try {
-    return readdirSync(`${proc}/${pid}/task`);
-  } catch {
-    return [];
-  }
+  return tryOr(() => readdirSync(`${proc}/${pid}/task`), []);
 }
 
 function childrenOf(file: string): number[] {
-  try {
-    return readFileSync(file, "latin1").split(/\s+/).filter(Boolean).map(Number);
-  } catch {
-    return [];
-  }
+  return tryOr(() => readFileSync(file, "latin1").split(/\s+/).filter(Boolean).map(Number), []);
 }
 
 /** The pid here of a descendant that `ancestor` knows as `pid` in a PID namespace of its own. */

@@ -7,6 +7,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { tryOr } from "../try-or.ts";
 
 /** The kernel's identification of a live process. */
 export interface ProcessIdentity {
@@ -31,11 +32,7 @@ function hasProcfs(): boolean {
 }
 
 function readText(path: string): string | undefined {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => readFileSync(path, "latin1"), undefined);
 }
 
 /** The identifier of this boot of the machine, or the empty string where there is none. */

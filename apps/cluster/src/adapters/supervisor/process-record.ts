@@ -8,6 +8,7 @@ import { replaceFile } from "../disk/replace-file.ts";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { tryWrite } from "../disk/file-systems.ts";
+import { tryOr } from "../try-or.ts";
 import type { Enclosure } from "./enclosure.ts";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";
 
@@ -49,12 +50,7 @@ export function recordOwnProcess(runDirectory: string, name: string): ProcessRec
 }
 
 function parseRecord(text: string, name: string): ProcessRecord | undefined {
-  let value: Partial<Record<keyof ProcessRecord, unknown>> | null;
-  try {
-    value = JSON.parse(text) as typeof value;
-  } catch {
-    return undefined;
-  }
+  const value = tryOr(() => JSON.parse(text) as Partial<Record<keyof ProcessRecord, unknown>> | null, null);
   if (typeof value !== "object" || value === null) return undefined;
   const { pid, startTicks, bootId, startedAt } = value;
   const isWhole =

@@ -8,6 +8,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
 import type { ProcessorReading } from "@redoubt/shared";
+import { tryOr } from "../try-or.ts";
 import { processFamily } from "./process-family.ts";
 
 /** The unit of times in /proc (USER_HZ), which is the same in every Linux build. */
@@ -107,18 +108,10 @@ export class ProcessorReader {
   }
 
   #list(path: string): string[] {
-    try {
-      return readdirSync(`${this.#proc}/${path}`);
-    } catch {
-      return [];
-    }
+    return tryOr(() => readdirSync(`${this.#proc}/${path}`), []);
   }
 
   #text(path: string): string | undefined {
-    try {
-      return readFileSync(`${this.#proc}/${path}`, "latin1");
-    } catch {
-      return undefined;
-    }
+    return tryOr(() => readFileSync(`${this.#proc}/${path}`, "latin1"), undefined);
   }
 }

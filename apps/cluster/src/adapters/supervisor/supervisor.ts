@@ -68,7 +68,7 @@ export interface SupervisorOptions {
   /** DATA/logs. */
   readonly logDirectory: string;
   /** Called when a watched process exits for any reason, after its record has been removed. */
-  readonly onEnd: (record: ProcessRecord, end: ProcessEnd) => void;
+  readonly onEnd?: (record: ProcessRecord, end: ProcessEnd) => void;
 }
 
 /** In a PID namespace the gate is inside, and announces itself, because the pid to record is not the child's. */
@@ -204,7 +204,7 @@ export class ProcessSupervisor {
     sweepGroup(record);
     const isClear = clearEnclosure(record);
     removeProcessRecord(this.#options.runDirectory, record);
-    this.#options.onEnd(record, isClear ? end : { ...end, hasRemains: true });
+    this.#options.onEnd?.(record, isClear ? end : { ...end, hasRemains: true });
   }
 
   /** Starts watching a recorded process that another supervisor started. Undefined if it is unknown or dead. */

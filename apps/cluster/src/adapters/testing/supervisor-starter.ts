@@ -12,7 +12,6 @@ if (directory === undefined || name === undefined) throw new Error("expected arg
 const supervisor = new ProcessSupervisor({
   runDirectory: join(directory, "run"),
   logDirectory: join(directory, "logs"),
-  onEnd: () => undefined,
 });
 const record = await supervisor.start({
   name,

@@ -5,6 +5,7 @@
 import { alternativesOf, itemsOf, type JsonSchema, typesOf } from "@redoubt/application";
 import type { FieldProblem } from "@redoubt/protocol";
 import { parseStrictJson } from "../../adapters/http/strict-json.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 
 export interface Parameter {
   readonly name: string;
@@ -50,11 +51,7 @@ function convert({ types, literals, isFreeText }: Parameter, text: string): unkn
 }
 
 function decode(encoded: string): string | undefined {
-  try {
-    return decodeURIComponent(encoded);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => decodeURIComponent(encoded), undefined);
 }
 
 /** The values found so far, and what is wrong with them. No problem repeats a client's string: it may be a secret. */

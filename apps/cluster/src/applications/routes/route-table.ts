@@ -11,6 +11,7 @@ import {
   refusalType,
   routeFields,
 } from "@redoubt/application";
+import { tryOr } from "../../adapters/try-or.ts";
 import { Cors } from "./cors.ts";
 import { type Parameter, parameterFor } from "./parameters.ts";
 import { InputFields } from "./unread-fields.ts";
@@ -100,11 +101,7 @@ export const segmentsOf = (path: string): string[] => (path.endsWith("/") ? path
 
 /** A segment that cannot be decoded matches no literal; as a parameter it is refused when the input is read. */
 function decodedOrRaw(segment: string): string {
-  try {
-    return segment.includes("%") ? decodeURIComponent(segment) : segment;
-  } catch {
-    return segment;
-  }
+  return tryOr(() => (segment.includes("%") ? decodeURIComponent(segment) : segment), segment);
 }
 
 const rankOf = ({ segments }: OwnRoute): string => segments.map((each) => (typeof each === "string" ? 0 : 1)).join("");

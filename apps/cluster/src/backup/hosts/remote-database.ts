@@ -1,5 +1,6 @@
 /** A master's database on another host, read through that host's agent. */
 import { StringDecoder } from "node:string_decoder";
+import { tryOr } from "../../adapters/try-or.ts";
 import {
   CALL_TIMEOUT_MS_MAX,
   closeDatabase,
@@ -20,11 +21,7 @@ const ROWS_MS = 120_000;
 type Description = ReturnType<typeof describeDatabase.output.parse>;
 
 function isRow(line: string): boolean {
-  try {
-    return line.startsWith('"') && typeof JSON.parse(line) === "string";
-  } catch {
-    return false;
-  }
+  return tryOr(() => line.startsWith('"') && typeof JSON.parse(line) === "string", false);
 }
 
 export class RemoteDatabase implements DatabaseSource {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { compareContracts, type ContractJson, type OperationContract } from "@redoubt/application";
 import { BREAKER_PRINCIPALS } from "@redoubt/protocol";
 import type { ToConfigurationManager } from "@redoubt/shared";
+import { tryOr } from "../../adapters/try-or.ts";
 import { loadApplication, type LoadedApplication } from "../../applications/load-application.ts";
 import type { ApplicationBundle, ApplicationObject, BreakerState, OperationStrength, RollbackOffer } from "./types.ts";
 
@@ -82,9 +83,5 @@ export async function otherBundles(folder: string, known: ReadonlySet<string>): 
 
 function intactBundle(directory: string): LoadedApplication | undefined {
   if (!existsSync(join(directory, "manifest.json"))) return undefined;
-  try {
-    return loadApplication(directory);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => loadApplication(directory), undefined);
 }

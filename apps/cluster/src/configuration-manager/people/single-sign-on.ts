@@ -14,6 +14,7 @@ import {
   type TokenAnswer,
 } from "@redoubt/shared";
 import { z } from "zod";
+import { tryOr } from "../../adapters/try-or.ts";
 import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
 import { AdministrationError } from "../api/actor.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
@@ -124,9 +125,5 @@ async function ask(url: string, post?: { headers: Record<string, string>; body: 
 }
 
 function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(text), undefined);
 }

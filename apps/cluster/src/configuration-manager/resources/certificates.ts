@@ -2,6 +2,7 @@
 import { formatDuration } from "@redoubt/shared";
 import { type CertificateFiles, readCertificate } from "../../adapters/certificates/certificate-files.ts";
 import { readServedCertificate, type Validity } from "../../adapters/certificates/served-certificate.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 import { proxyFor } from "../../adapters/webhook/proxy-choice.ts";
 import { messageOf } from "../../archive/file-errors.ts";
 import { readProxyEnvironment } from "../../env.ts";
@@ -47,11 +48,7 @@ export function stateOf({ startsAt, endsAt }: Validity, now: number): Certificat
 
 /** Addresses that are reached through an outbound proxy are not checked. */
 function isDirectTls(url: string): boolean {
-  try {
-    return url.startsWith("https:") && proxyFor(new URL(url), readProxyEnvironment()) === undefined;
-  } catch {
-    return false;
-  }
+  return tryOr(() => url.startsWith("https:") && proxyFor(new URL(url), readProxyEnvironment()) === undefined, false);
 }
 
 export class Certificates implements ResourceCheck {

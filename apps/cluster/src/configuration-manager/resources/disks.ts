@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { FileSystemReader, type FileSystemReading } from "../../adapters/disk/file-systems.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
 import type { Registry } from "../membership/registry.ts";
@@ -114,9 +115,5 @@ function databaseFolders(data: string): string[] {
 
 /** A bundled database may lie outside the data folder, at the path in its file `location`. */
 function locationOf(folder: string): string {
-  try {
-    return readFileSync(join(folder, "location"), "utf8").trim();
-  } catch {
-    return folder;
-  }
+  return tryOr(() => readFileSync(join(folder, "location"), "utf8").trim(), folder);
 }

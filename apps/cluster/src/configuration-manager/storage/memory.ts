@@ -12,6 +12,7 @@ import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from
 import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 import { convictionBookSchema } from "./conviction-records.ts";
 import { drillLeftSchema } from "./drill-record.ts";
 import { moveJobSchema } from "./stored-moves.ts";
@@ -209,9 +210,5 @@ export const lastOrders = (folder: string): Pick<ManagerMemory, "wanted" | "appl
   new MemoryFile(folder).value;
 
 function readJson(file: string): unknown {
-  try {
-    return JSON.parse(readFileSync(file, "utf8"));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(readFileSync(file, "utf8")), undefined);
 }

@@ -1,6 +1,6 @@
 /** One drill of a compromised execution server: compromise, hand over the leases, let it begin, watch, clean up. */
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
-import { type ByzantineDrill, customersOf } from "../catalogue.ts";
+import type { ByzantineDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import {
   becomeHolder,
@@ -12,10 +12,11 @@ import {
   restore,
 } from "../compromise.ts";
 import type { SeenRequest } from "../load/lanes.ts";
-import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import type { DrillTraffic } from "../load/traffic.ts";
 import { findEvidence, type Found } from "../results/evidence.ts";
 import { reportByzantine } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
+import { withDrillTraffic } from "./drill-traffic.ts";
 
 const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 8;
@@ -40,11 +41,7 @@ interface Round {
 
 export async function runByzantine(stage: Stage, drill: ByzantineDrill): Promise<DrillResult> {
   const startedAt = Date.now();
-  const { operations } = drill;
-  const plan = { customers: customersOf("drill"), operations, ratePerSecond: RATE_PER_SECOND };
-  return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
-    withTraffic(clients, plan, (traffic) => runRounds(stage, drill, traffic, startedAt)),
-  );
+  return withDrillTraffic(stage, drill, RATE_PER_SECOND, (traffic) => runRounds(stage, drill, traffic, startedAt));
 }
 
 /** Runs the drill under this traffic, and finishes the traffic. */

@@ -1,10 +1,11 @@
 /** A crash drill: kill the processes, watch for detection, and wait until they are replaced. */
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
-import { type CrashDrill, customersOf } from "../catalogue.ts";
+import type { CrashDrill } from "../catalogue.ts";
 import { type DrillServer, type DrillStatus, isWhole, type ManagerChannel, serversOf, until } from "../channel.ts";
-import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import type { DrillTraffic } from "../load/traffic.ts";
 import { reportCrash } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
+import { withDrillTraffic } from "./drill-traffic.ts";
 
 const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 20;
@@ -17,14 +18,7 @@ export async function runCrash(stage: Stage, drill: CrashDrill): Promise<DrillRe
   const { component, servers } = drill;
   if (servers !== undefined) await addServers(stage.channel, component, servers);
   const startedAt = Date.now();
-  const plan = {
-    customers: customersOf("drill"),
-    operations: drill.operations,
-    ratePerSecond: RATE_PER_SECOND,
-  };
-  return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
-    withTraffic(clients, plan, (traffic) => endAndWatch(stage, drill, traffic, startedAt)),
-  );
+  return withDrillTraffic(stage, drill, RATE_PER_SECOND, (traffic) => endAndWatch(stage, drill, traffic, startedAt));
 }
 
 async function endAndWatch(

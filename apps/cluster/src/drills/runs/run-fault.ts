@@ -3,13 +3,14 @@
  * possible) and after it, every reply is correct, and the final balances are exact. Detection is reported but not required.
  */
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
-import { customersOf, type FaultDrill } from "../catalogue.ts";
+import type { FaultDrill } from "../catalogue.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import { isWhole, until } from "../channel.ts";
 import { type Fault, FAULTS, type FaultScene } from "../faults.ts";
-import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import type { DrillTraffic } from "../load/traffic.ts";
 import { reportFaults } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
+import { withDrillTraffic } from "./drill-traffic.ts";
 
 const RATE_PER_SECOND = 30;
 const ANSWERS = 20;
@@ -20,22 +21,15 @@ const IN_SYNC_TIMEOUT_MS = 30_000;
 export async function runFault(stage: Stage, drill: FaultDrill): Promise<DrillResult> {
   const scenes = FAULTS[drill.name] ?? [];
   if (scenes.length === 0) throw new Error(`no fault is defined for ${drill.name}`);
-  const plan = {
-    customers: customersOf("drill"),
-    operations: drill.operations,
-    ratePerSecond: RATE_PER_SECOND,
-  };
-  return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
-    withTraffic(clients, plan, async (traffic) => {
-      const from = stage.channel.events.length;
-      const startedAt = Date.now();
-      if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
-      const faults = await stage.withTraffic(traffic, () => holdScenes(stage, scenes, traffic));
-      const endedAt = Date.now();
-      const seen = await stage.seenSince(await traffic.finish(), startedAt);
-      return reportFaults(drill, { faults, endedAt }, stage.channel.events.slice(from), seen);
-    }),
-  );
+  return withDrillTraffic(stage, drill, RATE_PER_SECOND, async (traffic) => {
+    const from = stage.channel.events.length;
+    const startedAt = Date.now();
+    if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
+    const faults = await stage.withTraffic(traffic, () => holdScenes(stage, scenes, traffic));
+    const endedAt = Date.now();
+    const seen = await stage.seenSince(await traffic.finish(), startedAt);
+    return reportFaults(drill, { faults, endedAt }, stage.channel.events.slice(from), seen);
+  });
 }
 
 async function holdScenes(stage: Stage, scenes: readonly FaultScene[], traffic: DrillTraffic): Promise<Fault[]> {

@@ -5,13 +5,14 @@
 import { IMPLANT_TRIGGER } from "@redoubt/adversary";
 import type { Client } from "@redoubt/client";
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
-import { customersOf, type ImplantDrill } from "../catalogue.ts";
+import type { ImplantDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import { becomeHolder, begin, compromise, type Compromised } from "../compromise.ts";
-import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import type { DrillTraffic } from "../load/traffic.ts";
 import { findEvidence } from "../results/evidence.ts";
 import { reportByzantine } from "../results/report.ts";
 import { findServer, type Stage } from "../stage.ts";
+import { withDrillTraffic } from "./drill-traffic.ts";
 
 const RATE_PER_SECOND = 50;
 const ANSWERS = 20;
@@ -30,20 +31,16 @@ interface Scene {
 
 export async function runImplant(stage: Stage, drill: ImplantDrill): Promise<DrillResult> {
   const startedAt = Date.now();
-  const { operations } = drill;
-  const plan = { customers: customersOf("drill"), operations, ratePerSecond: RATE_PER_SECOND };
-  return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
-    withTraffic(clients, plan, async (traffic) => {
-      const scene = { stage, drill, client: clients[0] as Client, traffic };
-      await stage.perform(traffic, () => wakeAfterRenewal(scene));
-      const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
-      const seen = await stage.seenSince(await traffic.finish(), startedAt);
-      const result = reportByzantine(drill, actedAt, found, seen);
-      if (!result.evidence) return { ...result, by: "the implant was triggered and not detected" };
-      const measured = "removed by rejuvenation; detected when triggered without it";
-      return { ...result, evidence: { ...result.evidence, measured } };
-    }),
-  );
+  return withDrillTraffic(stage, drill, RATE_PER_SECOND, async (traffic, client) => {
+    const scene = { stage, drill, client, traffic };
+    await stage.perform(traffic, () => wakeAfterRenewal(scene));
+    const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
+    const seen = await stage.seenSince(await traffic.finish(), startedAt);
+    const result = reportByzantine(drill, actedAt, found, seen);
+    if (!result.evidence) return { ...result, by: "the implant was triggered and not detected" };
+    const measured = "removed by rejuvenation; detected when triggered without it";
+    return { ...result, evidence: { ...result.evidence, measured } };
+  });
 }
 
 /** Sets up a server that holds the leases, answers correctly and carries the implant. */

@@ -4,14 +4,15 @@
  */
 import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { customersOf, type ReplicaDrill } from "../catalogue.ts";
+import type { ReplicaDrill } from "../catalogue.ts";
 import { isWhole, serversOf, until } from "../channel.ts";
 import { becomeHolder, begin, compromise, restore } from "../compromise.ts";
-import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import type { DrillTraffic } from "../load/traffic.ts";
 import { findEvidence } from "../results/evidence.ts";
 import { failedFor, reportByzantine, reportFailed } from "../results/report.ts";
 import { findServer, type Stage } from "../stage.ts";
 import { awaitReplacement, convictionOf, listConvictions } from "./await-replacement.ts";
+import { withDrillTraffic } from "./drill-traffic.ts";
 
 const RATE_PER_SECOND = 50;
 /** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
@@ -29,24 +30,18 @@ export async function runReplicaDrills(
   drills: readonly ReplicaDrill[],
   onResult: (result: DrillResult) => void,
 ): Promise<void> {
-  const { channel, clientUrl } = stage;
+  const { channel } = stage;
   if (!(await listConvictions(channel)).automatic)
     throw new Error("automatic replacement is off; turn it on with redoubt convictions automatic on");
-  const plan = {
-    customers: customersOf("drill"),
-    operations: ["transfer", "balance", "transfer", "statement"],
-    ratePerSecond: RATE_PER_SECOND,
-  } as const;
-  await withClients(channel, clientUrl, ["drill-replica"], (clients) =>
-    withTraffic(clients, plan, async (traffic) => {
-      // Their orders name the drill's program until they are restored.
-      const touched = new Set<string>();
-      for (const drill of drills) onResult(await stage.perform(traffic, () => runOne(stage, drill, traffic, touched)));
-      await stage.perform(traffic, async () => {
-        for (const server of touched) await restoreHonest(stage, server);
-      });
-    }),
-  );
+  const load = { name: "replica", operations: ["transfer", "balance", "transfer", "statement"] } as const;
+  await withDrillTraffic(stage, load, RATE_PER_SECOND, async (traffic) => {
+    // Their orders name the drill's program until they are restored.
+    const touched = new Set<string>();
+    for (const drill of drills) onResult(await stage.perform(traffic, () => runOne(stage, drill, traffic, touched)));
+    await stage.perform(traffic, async () => {
+      for (const server of touched) await restoreHonest(stage, server);
+    });
+  });
 }
 
 async function runOne(

@@ -8,6 +8,7 @@ import { delimiter, dirname, join, relative } from "node:path";
 import { SINGLE_SIGN_ON_FILE, type ServerOrder } from "@redoubt/shared";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { isServerId } from "../../adapters/supervisor/index.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 import { inheritedEnvironment } from "../../env.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
@@ -131,9 +132,5 @@ export class GivenFiles {
 
 /** One character for each byte. */
 function contentOf(file: string): string | undefined {
-  try {
-    return readFileSync(file, "latin1");
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => readFileSync(file, "latin1"), undefined);
 }

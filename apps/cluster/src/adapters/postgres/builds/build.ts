@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { promisify } from "node:util";
+import { tryOr } from "../../try-or.ts";
 import type { UserIds } from "../unprivileged-user.ts";
 
 const run = promisify(execFile);
@@ -72,9 +73,5 @@ export function installedFolders(path: readonly string[], root = "/"): string[] 
 
 /** Empty for a folder that is missing or unreadable. */
 export function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
+  return tryOr(() => readdirSync(folder), []);
 }

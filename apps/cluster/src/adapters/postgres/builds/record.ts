@@ -8,6 +8,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { readPostgresEnvironment } from "../../../env.ts";
+import { tryOr } from "../../try-or.ts";
 import { postgresUserIds } from "../unprivileged-user.ts";
 import { BUILD_SOURCES, namesIn, type PostgresBuild, probeBuild, sourceOf } from "./build.ts";
 import { type BuildRequest, chooseBuild } from "./choose.ts";
@@ -24,20 +25,12 @@ const recordSchema = z.object({
 type BuildRecord = z.infer<typeof recordSchema>;
 
 function readText(file: string): string | undefined {
-  try {
-    return readFileSync(file, "utf8").trim();
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => readFileSync(file, "utf8").trim(), undefined);
 }
 
 /** A missing or damaged record is made again: each database also states its own major version. */
 function readRecord(parent: string): BuildRecord | undefined {
-  try {
-    return recordSchema.parse(JSON.parse(readText(join(parent, RECORD_FILE)) ?? ""));
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => recordSchema.parse(JSON.parse(readText(join(parent, RECORD_FILE)) ?? "")), undefined);
 }
 
 function writeRecord(parent: string, record: BuildRecord): void {
