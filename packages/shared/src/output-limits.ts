@@ -24,16 +24,20 @@ const limitOf = (object: string): { readonly what: string; readonly bytesMax: nu
 /** Describes the exceeded limit for the developer; undefined if the output fits. */
 export function excessOf({ input, reply, writes }: GivenOutput): string | undefined {
   const { changeBytesMax, replyBytesMax, valueDepthMax } = LIMITS;
-  let sum = utf8(input).length;
+  const bytesMax = changeBytesMax - OVERHEAD_BYTES;
+  const length = writes.reduce((sum, { value }) => sum + value.length, input.length + reply.length);
+  /** Exact only near a limit, because encoding is slow. */
+  const bytesOf = (text: string, limit: number): number =>
+    text.length * UTF8_BYTES_MAX <= limit && length * UTF8_BYTES_MAX <= bytesMax ? text.length : utf8(text).length;
+  let sum = bytesOf(input, bytesMax);
   const parts = [{ what: "the reply", text: reply, bytesMax: replyBytesMax as number }];
   for (const { object, value } of writes) parts.push({ text: value, ...limitOf(object) });
   for (const { what, text, bytesMax } of parts) {
-    const bytes = utf8(text).length;
+    const bytes = bytesOf(text, bytesMax);
     if (bytes > bytesMax) return `${what} has ${bytes} bytes; at most ${bytesMax} expected`;
     if (!isNestedWithin(text, valueDepthMax)) return `${what} is nested more than ${valueDepthMax} levels deep`;
     sum += bytes;
   }
-  const bytesMax = changeBytesMax - OVERHEAD_BYTES;
   return sum > bytesMax ? `input, reply and changes have ${sum} bytes; at most ${bytesMax} expected` : undefined;
 }
 

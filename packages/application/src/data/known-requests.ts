@@ -42,6 +42,8 @@ export class KnownRequests<Declared> {
     const contract = this.#contract;
     const input = normalizedInput(contract, operation.name, JSON.parse(inputText));
     const request = { contract, operation, input, inputText, facts: factsOfTicket(ticket), declared: undefined };
+    // A replica evaluates a derived read only once.
+    if (operation.derived && operation.readOnly) return request;
     // Trimming first keeps the newest request, however large it is.
     this.#bySeed.trim();
     this.#bySeed.set(ticket.seed, request, ENTRY_BYTES + heapBytesOf(inputText));

@@ -13,12 +13,15 @@ export class LimitExceeded extends Error {}
 /** Bounds the work on index pages that a compromised server wrote and no test has rejected yet. */
 const READS_MAX = 16 * LIMITS.versionsPerChangeMax;
 
+export type Read = readonly [object: string, value: unknown];
+
 export class ObjectReader {
   /** Every object asked for, in order, including the missing ones. */
   readonly needed = new Set<string>();
   readonly missing = new Set<string>();
   readonly #read: ReadObject;
   #reads = 0;
+  #recorded: Read[] | undefined;
 
   constructor(read: ReadObject) {
     this.#read = read;
@@ -30,6 +33,26 @@ export class ObjectReader {
       throw new LimitExceeded(`the request needs more than ${LIMITS.versionsPerChangeMax} objects and index pages`);
     const value = this.#read(object);
     if (value === undefined) this.missing.add(object);
+    this.#recorded?.push([object, value]);
     return value;
+  }
+
+  /** Runs `work`, and lists what it read. */
+  record<Result>(work: () => Result): { readonly result: Result; readonly reads: readonly Read[] } {
+    const reads: Read[] = [];
+    this.#recorded = reads;
+    try {
+      return { result: work(), reads };
+    } finally {
+      this.#recorded = undefined;
+    }
+  }
+
+  /** Repeats recorded reads up to the first that differs. The work that recorded them would have read those too. */
+  repeat(reads: readonly Read[], isSame: (value: unknown, recorded: unknown) => boolean): boolean {
+    const before = this.#reads;
+    if (reads.every(([object, recorded]) => isSame(this.get(object), recorded))) return true;
+    this.#reads = before;
+    return false;
   }
 }

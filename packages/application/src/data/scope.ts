@@ -12,6 +12,7 @@ import { runDistinct } from "./distinct.ts";
 import { type Scalar, scalarOf } from "./indexes/index-entries.ts";
 import { type DataFailure, failureOf } from "./indexes/index-writes.ts";
 import { scanDistinct } from "./indexes/legacy-scan.ts";
+import type { QueryCache } from "./indexes/query-cache.ts";
 import { escapeKey, treeName, uniqueName, userOf } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
 import { fieldsOf, namesFrom, valuesAt } from "./paths.ts";
@@ -64,10 +65,17 @@ export interface ScopedRequest {
   readonly input: unknown;
 }
 
-/** Never throws, whatever the objects hold. */
-export function resolveScope(request: ScopedRequest, facts: RequestFacts, read: ReadObject): Scope | DataFailure {
+export type PageResult = Extract<StepResult, { readonly kind: "page" }>;
+
+/** Never throws, whatever the objects hold. `queries` must belong to this contract. */
+export function resolveScope(
+  request: ScopedRequest,
+  facts: RequestFacts,
+  read: ReadObject,
+  queries?: QueryCache<PageResult>,
+): Scope | DataFailure {
   const reader = new ObjectReader(read);
-  const resolver = new Resolver(request, facts);
+  const resolver = new Resolver(request, facts, queries);
   try {
     for (const step of planOf(request.contract, request.operation).steps) resolver.resolve(step, reader);
   } catch (error) {
@@ -114,10 +122,12 @@ class Resolver {
   readonly results = new Map<string, StepResult>();
   readonly #input: unknown;
   readonly #facts: RequestFacts | undefined;
+  readonly #queries: QueryCache<PageResult> | undefined;
   /** Stored values of the named results so far. */
   readonly #named = new Map<string, { readonly value: unknown } | Unknown>();
 
-  constructor({ input }: ScopedRequest, facts: RequestFacts | undefined) {
+  constructor({ input }: ScopedRequest, facts: RequestFacts | undefined, queries?: QueryCache<PageResult>) {
+    this.#queries = queries;
     this.#input = input;
     this.#facts = facts;
   }
@@ -176,10 +186,15 @@ class Resolver {
     const { order = [], collations, count = false } = step.entry.query ?? {};
     // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
     if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
-    const page = runQuery(reader, step.type, { ...this.#paging(step), where, order, collations, min, max, count });
-    if (!page) return "pending";
-    const objects = page.keys.map((key) => `${step.type.type}/${key}`);
-    return { kind: "page", objects, count: page.count, next: page.next };
+    const query = { ...this.#paging(step), where, order, collations, min, max, count };
+    const run = (): PageResult | undefined => {
+      const page = runQuery(reader, step.type, query);
+      const objects = page?.keys.map((key) => `${step.type.type}/${key}`) ?? [];
+      return page && { kind: "page", objects, count: page.count, next: page.next };
+    };
+    // Few requests share a cursor.
+    if (!this.#queries || query.after) return run() ?? "pending";
+    return this.#queries.of(JSON.stringify([step.type.type, query, [...where]]), reader, run) ?? "pending";
   }
 
   #objects({ type }: Step, template: Template): StepResult | Unknown {

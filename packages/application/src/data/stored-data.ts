@@ -7,12 +7,13 @@ import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { FieldProblem } from "../contract/template.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./indexes/index-writes.ts";
+import { QueryCache } from "./indexes/query-cache.ts";
 import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
 import { LimitExceeded, type ReadObject } from "./object-reader.ts";
 import { ParsedObjects, type ParseObject } from "./parsed-objects.ts";
 import { NOTHING_LINKED, planOf } from "./plan.ts";
 import { factsOfTicket } from "./request-facts.ts";
-import { resolveScope, type Scope, staticScope } from "./scope.ts";
+import { type PageResult, resolveScope, type Scope, staticScope } from "./scope.ts";
 
 /** Null: the object does not exist. Undefined: the caller does not have it. */
 type ReadBytes = (object: string) => string | null | undefined;
@@ -30,6 +31,7 @@ type Write = { readonly object: string; readonly value: string };
 export class StoredData {
   readonly #contract: ContractJson;
   readonly #parse: ParseObject;
+  readonly #queries = new QueryCache<PageResult>();
   readonly #requests: KnownRequests<Declaration>;
 
   constructor(contract: ContractJson, parsed: ParsedObjects = new ParsedObjects()) {
@@ -83,7 +85,7 @@ export class StoredData {
       const bytes = read(object);
       return bytes === undefined && readNew && request.facts.hasOwnId(object) ? readNew(object) : bytes;
     };
-    const scope = resolveScope(request, request.facts, this.#reader(readAny));
+    const scope = resolveScope(request, request.facts, this.#reader(readAny), this.#queries);
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
     return { kind: "resolved", access, scope };

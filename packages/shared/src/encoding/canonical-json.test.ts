@@ -1,0 +1,23 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { canonicalJson } from "./canonical-json.ts";
+
+/** The definition, without shortcuts. */
+function plain(value: unknown): string {
+  if (value === null || typeof value !== "object") return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(plain).join(",")}]`;
+  const fields = Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
+  return `{${fields.map(([key, item]) => `${JSON.stringify(key)}:${plain(item)}`).join(",")}}`;
+}
+
+test("the shortcuts change no text", () => {
+  const unit = fc.constantFrom(...'ab19 "\\]\n\0\x7fé😀', "\ud800");
+  const wide = fc.dictionary(fc.string({ unit }), fc.nat(), { minKeys: 14, maxKeys: 20 });
+  fc.assert(
+    fc.property(fc.oneof(fc.jsonValue({ stringUnit: unit }), wide), (value) => {
+      expect(canonicalJson(value)).toBe(plain(value));
+    }),
+    { numRuns: 1_000 },
+  );
+  expect(canonicalJson({ b: undefined, a: [undefined], c: { d: undefined } })).toBe('{"a":[null],"c":{}}');
+});
