@@ -3,7 +3,7 @@
  * each tester computes it again to compare.
  */
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
-import { plainJson } from "../execution/plain-json.ts";
+import { isPlainJson, plainJson } from "../execution/plain-json.ts";
 import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
@@ -19,8 +19,10 @@ export const derivedRefusal = (
   )?.[0];
 
 /** Before its schema is applied. A tester's view contains the server's reply, which is hidden so that it cannot be copied. */
-export const givenReply = (routine: AcceptanceRoutine | undefined, view: AcceptanceView): unknown =>
-  plainJson(routine?.reply?.({ ...view, reply: { status: 200, body: undefined } }), "the reply");
+export function givenReply(routine: AcceptanceRoutine | undefined, view: AcceptanceView): unknown {
+  const body = routine?.reply?.({ ...view, reply: { status: 200, body: undefined } });
+  return isPlainJson(body) ? body : plainJson(body, "the reply");
+}
 
 export const derivedReply = (
   contract: ContractJson,
