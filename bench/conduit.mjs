@@ -35,11 +35,19 @@ export async function registerAuthor(url, number) {
   }
 }
 
-/** @param {import("./session.mjs").Session} session @param {string} name @returns {Promise<import("./conduit-workload.mjs").Site>} */
-async function fill(session, name) {
-  session.print(`conduit: filling ${name}`);
+/** @param {string} url */
+async function registerUsers(url) {
   const tokens = [];
-  for (let user = 0; user < USERS; user++) tokens.push(await registerAuthor(session.system(name).url, user));
+  for (let user = 0; user < USERS; user++) tokens.push(await registerAuthor(url, user));
+  return tokens;
+}
+
+/**
+ * @param {import("./session.mjs").Session} session @param {string} name @param {string[]} tokens
+ * @returns {Promise<import("./conduit-workload.mjs").Site>}
+ */
+async function fill(session, name, tokens) {
+  session.print(`conduit: filling ${name}`);
   const options = { tokens, slugs: [], shares: { publish: 1 }, requests: ARTICLES };
   const load = { callers: PUBLISHERS, seconds: 0, workload: "conduit", options, retries: true };
   const { outcome: slugs, wrong } = await session.load(name, load);
@@ -66,7 +74,8 @@ export async function measureConduit(
   if (express) starts.express = startExpress(express);
   await session.start("conduit", { folder, computes: false }, starts);
   const sites = new Map();
-  for (const name of session.names) sites.set(name, await fill(session, name));
+  const users = await Promise.all(session.names.map((name) => registerUsers(session.system(name).url)));
+  for (const [at, name] of session.names.entries()) sites.set(name, await fill(session, name, users[at] ?? []));
   /** @param {object} shares @param {number} count @param {number} duration */
   const loadOf = (shares, count, duration) => (/** @type {string} */ name) => ({
     callers: count,
