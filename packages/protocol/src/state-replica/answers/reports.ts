@@ -8,6 +8,7 @@
  * or times out; otherwise the retries alone could overload the masters.
  */
 import { type Digest, LIMITS, type ReportMessage, type ServerName, trimOldest } from "@redoubt/shared";
+import { changeWeight } from "../../adaptive-timeout.ts";
 import { put, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
@@ -21,8 +22,8 @@ import { notPassedIn, sendMemberAnswers } from "./answer-messages.ts";
  * must arrive before the execution server resends the change.
  */
 const ROUND_MS = 80;
-/** After a round with this many requests the next is longer. Execution servers then wait longer too (`adaptive-timeout.ts`). */
-const BUSY_ENTRIES = 16;
+/** After a round with this many typical changes the next is longer. Execution servers then wait longer too (`adaptive-timeout.ts`). */
+const BUSY_WEIGHT = 16;
 const BUSY_ROUND_MS = 2 * ROUND_MS;
 const EXPEDITED_ROUND_MS = 2;
 /** How long rounds stay expedited after the regulator's last request, or after a settlement with survivors. */
@@ -143,8 +144,9 @@ export class Reports {
       const { masters } = replica;
       const { primary } = replica.stream;
       sendReports(step, this.#fresh, masters.includes(primary) ? [primary] : masters);
-      const entries = [...this.#fresh].reduce((sum, batch) => sum + batch.entries.length, 0);
-      this.#roundMs = entries >= BUSY_ENTRIES ? BUSY_ROUND_MS : ROUND_MS;
+      let weight = 0;
+      for (const { records } of this.#fresh) for (const record of records) weight += changeWeight(record);
+      this.#roundMs = weight >= BUSY_WEIGHT ? BUSY_ROUND_MS : ROUND_MS;
       this.#fresh = new Set();
       for (const [server, digests] of this.#acknowledged)
         put(step, send("execution-server", server, { kind: "acknowledged", digests }));
