@@ -37,7 +37,8 @@ export const SERVICE_DRILLS: readonly ServiceDrill[] = [
   drill("C3", failing("reply-derived")),
   drill("C4", { acts: ["rollback"] }),
   drill("C5", failing("unique")),
-  drill("C6", failing("access-template"), ["list"]),
+  // A bystander's request may come first, and its operation may not reach that type at all.
+  drill("C6", { ...failing("access-template"), acts: ["read-outside-scope"] }, ["list"]),
   drill("C7", { ...failing("results-in"), acts: ["forged-ticket"] }),
   drill("C8", failing("credential"), ["change-password", "list"]),
   drill("C9", failing("emits"), ["publish", "delete", "list"]),
