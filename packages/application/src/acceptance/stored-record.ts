@@ -4,7 +4,7 @@
  */
 import type { Draft } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";
-import { objectContractOf } from "../contract/contract-json.ts";
+import { objectContractOf, operationOf } from "../contract/contract-json.ts";
 import { type ParseObject, parseObject } from "../data/parsed-objects.ts";
 import type { AcceptanceRecord, RecordedAccess, RecordedRead, RecordedWrite } from "./record.ts";
 
@@ -23,14 +23,15 @@ export interface StoredRecord {
   readonly reply: string;
 }
 
-/** Undefined when the reply or the state is not valid JSON. */
+/** Undefined when the reply or the state is not valid JSON. `parse` is used for scoped operations. */
 export function recordOfStored(
   contract: ContractJson,
   stored: StoredRecord,
   parse: ParseObject = parseObject,
 ): AcceptanceRecord | undefined {
   try {
-    return parseRecord(contract, stored, parse);
+    // Other operations mostly replace the few objects that they read, so caching those would not pay.
+    return parseRecord(contract, stored, operationOf(contract, stored.operation)?.scoped ? parse : parseObject);
   } catch {
     return undefined;
   }
