@@ -117,7 +117,11 @@ describe("versions that the thread keeps", () => {
   test("a routine that changes a stored value still works, and later tests see the stored one", async () => {
     const accept = `({ before, reply }) =>
       before.get("thing/a").list.pop() === reply.body ? undefined : { check: "last", detail: "" }`;
-    const run = tester(await bundles.probe({ accept }));
+    // Only the values of a scoped operation are cached.
+    const limits = 'access: [{ object: "thing/{name}", mode: "upsert" }],';
+    const application = await bundles.probe({ accept, limits });
+    expect(application.contract.operations.probe?.scoped).toBe(true);
+    const run = tester(application);
     for (let again = 0; again < 2; again++) expect(await run(reading({ list: [1, 2] }, 2))).toEqual({ kind: "pass" });
     expect(await run(reading({ list: [1, 3] }, 2))).toMatchObject({ check: "last" });
   });
