@@ -98,19 +98,18 @@ async function takeAll(place, started) {
   try {
     const context = await browser.newContext({ viewport: SIZE, deviceScaleFactor: 1, colorScheme: "light" });
     const page = await context.newPage();
-    await page.goto(`${started.console.url}/login`);
-    await page.getByRole("button", { name: "Log in" }).waitFor();
-    await take(page, "login");
     await logIn(page, started.console);
+    await page.locator("canvas").first().waitFor();
+    await take(page, "first-run");
+    for (const skip of await page
+      .getByRole("button", { name: /^Skip / })
+      .evaluateAll((all) => all.map((one) => one.ariaLabel ?? "")))
+      await page.getByRole("button", { name: skip }).click();
     await payIn(started.client, DEPOSITS / 2);
     await beAttacked(place, started.client.url);
     await payIn(started.client, DEPOSITS / 2);
     await pause(TRAFFIC_MS);
     await take(page, "overview");
-    await page.emulateMedia({ colorScheme: "dark" });
-    await pause(SETTLE_MS);
-    await take(page, "overview-dark");
-    await page.emulateMedia({ colorScheme: "light" });
     // The scrub repairs it while the next pictures are taken.
     const object = `account/${SHOWN_CUSTOMER}`;
     await redoubtJson(place, ["state", "corrupt", "--server", "state-replica-2", "--object", object]);

@@ -18,6 +18,7 @@ const config: NextConfig = {
   skipTrailingSlashRedirect: true,
   // Prisma's runtime loads its own WebAssembly from beside its files, so it must stay where it is.
   serverExternalPackages: ["@redoubt/database", "@prisma/client", "@prisma/adapter-pg", "pg"],
+  redirects: async () => [{ source: "/degrees", destination: "/replication", permanent: true }],
   headers: async () => [
     {
       source: "/:path*",

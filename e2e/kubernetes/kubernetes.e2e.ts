@@ -141,7 +141,7 @@ describe("bank", () => {
       await page.goto(`${urls.admin}/nodes`);
       await expect(page.getByRole("row", { name: /redoubt-replica-1/ }).first()).toBeVisible({ timeout: 90_000 });
       await expect(page.getByRole("button", { name: /Add node|Rebalance|Remove/ })).toHaveCount(0);
-      await openLive(page, `${urls.admin}/degrees`);
+      await openLive(page, `${urls.admin}/replication`);
       const row = page.getByRole("rowgroup", { name: "State replicas" });
       await row.getByLabel("State replicas: size").selectOption(String(count));
       await row.getByRole("button", { name: "Preview" }).click();

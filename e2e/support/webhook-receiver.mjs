@@ -30,7 +30,7 @@ export async function openWebhookReceiver(port = 0) {
   let signingKey = "";
   const server = createServer(async (request, response) => {
     const body = (await request.toArray()).join("");
-    const content = JSON.parse(body);
+    const content = body === "" ? {} : JSON.parse(body);
     signingKey = content.signingKey ?? signingKey;
     received.push({ ...content, isSigned: isSigned(request, body, signingKey) });
     if (!receiver.isSilent) response.writeHead(204).end();

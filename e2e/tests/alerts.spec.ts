@@ -2,6 +2,7 @@ import type { Page } from "@playwright/test";
 import { attack, reworded } from "../support/attack.mjs";
 import { openLive } from "../support/log-in.mjs";
 import { openMessenger } from "../support/messenger.ts";
+import { open } from "../support/navigation.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
 
@@ -58,12 +59,13 @@ test("a webhook gets only its code until it is verified, then tests and alerts, 
     await expectOneMessage(page, receiver);
     expect(receiver.received.filter((each) => !each.isSigned)).toEqual([]);
 
-    await page.goto("/alerts");
+    await page.goto("/alerts/deliveries");
     const log = page.getByRole("table", { name: "Deliveries" }).getByRole("row").filter({ hasText: receiver.url });
     for (const each of ["verification", "test", "event"]) {
       await expect(log.filter({ hasText: each }).first()).toContainText("sent");
       await expect(log.filter({ hasText: each }).first()).toContainText("204");
     }
+    await open(page, "Alerts");
     await page.getByRole("button", { name: `Remove ${receiver.url}` }).click();
     await expect(subscription).toHaveCount(0);
   } finally {

@@ -15,7 +15,7 @@ test("execution servers go from 3 to 5 and back, after a preview and only on App
   const degree = async () => (await status(run)).degrees["execution-server"];
   const row = page.getByRole("rowgroup", { name: "Execution servers" });
   const wanted = row.getByLabel("Execution servers: size");
-  await openLive(page, "/degrees");
+  await openLive(page, "/replication");
   await expect.poll(degree).toMatchObject({ wanted: 3, live: 3 });
 
   const replicas = rowOf(page, "State replicas");
@@ -116,7 +116,7 @@ for (const [component, title] of [
     test.setTimeout(6 * changeLimitMs);
     const group = rowOf(page, title);
     const dead = `${component}-1`;
-    await openLive(page, "/degrees");
+    await openLive(page, "/replication");
     await served(run, async () => {
       await group.previewByKeyboard(5);
       await expect(group.plan.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
@@ -150,7 +150,7 @@ for (const [component, title] of [
     const group = rowOf(page, title);
     const primary = async () =>
       serversOf(await status(run)).find((server) => server.component === component && server.role === "primary");
-    await openLive(page, "/degrees");
+    await openLive(page, "/replication");
     await served(run, async () => {
       await group.changeByMouse(2);
       await group.isChanged(2);

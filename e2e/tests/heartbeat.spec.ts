@@ -11,7 +11,7 @@ test("@long a heartbeat is set up in the console, shows a failure, and is turned
   await once(monitor, "listening");
   const origin = `http://127.0.0.1:${(monitor.address() as AddressInfo).port}`;
   try {
-    await openLive(page, "/alerts");
+    await openLive(page, "/alerts/heartbeat");
     await page.getByRole("button", { name: "Set up heartbeat…" }).click();
     const dialog = page.getByRole("dialog");
     const send = async (address: string) => {

@@ -2,6 +2,7 @@ import type { Locator, Page } from "@playwright/test";
 import { startXmppServer } from "../../tooling/test/xmpp-server.mjs";
 import { attack, reworded } from "../support/attack.mjs";
 import { openLive } from "../support/log-in.mjs";
+import { open } from "../support/navigation.ts";
 import { openOtherAddress } from "../support/other-address.ts";
 import { expect, test } from "../support/test.ts";
 
@@ -55,9 +56,11 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
   try {
     await openLive(page, "/alerts");
     await expect(page.getByText("work only on the cluster’s own machine")).toBeVisible();
+    await open(page, "Alerts", "Channels");
     await nameConsole(page, other.url);
     await expect(setUpRow(page, "Console address")).toContainText(other.url);
     await setUpXmpp(page, server.server);
+    await open(page, "Alerts");
     await subscribe(page, heard);
 
     await attack(run, run.client.url, { client: "xaver", address: "127.9.0.43", body: reworded("xaver") });
@@ -82,6 +85,7 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
     await elsewhere.close();
 
     await page.getByRole("button", { name: `Remove ${ADA}` }).click();
+    await open(page, "Alerts", "Channels");
     await nameConsole(page, "");
     await expect(setUpRow(page, "Console address")).toContainText(run.console.url);
   } finally {

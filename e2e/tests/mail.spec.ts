@@ -1,5 +1,6 @@
 import { openLive } from "../support/log-in.mjs";
 import { openMailServer } from "../support/mail-server.ts";
+import { open } from "../support/navigation.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const ADDRESS = "carol@localhost";
@@ -10,7 +11,7 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
 }) => {
   const server = await openMailServer();
   try {
-    await openLive(page, "/alerts");
+    await openLive(page, "/alerts/channels");
     await page.getByRole("button", { name: "Set up the mail server" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Security").selectOption("Opportunistic TLS");
@@ -23,6 +24,7 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
     await dialog.getByRole("button", { name: "Save and connect" }).click();
     await expect(dialog).toHaveCount(0);
 
+    await open(page, "Alerts");
     await page.getByLabel("E-mail address").fill(ADDRESS);
     await page.getByRole("button", { name: "Subscribe" }).click();
     await expect.poll(() => server.mails.length).toBe(1);

@@ -1,6 +1,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { recordedProcesses, serversOf, status } from "../cluster/cluster.mjs";
 import { openLive } from "../support/log-in.mjs";
+import { open } from "../support/navigation.ts";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
 
@@ -28,7 +29,7 @@ test("a killed replica and master show as down and then as up, without a reload"
   await expect(row.getByRole("cell").last()).toHaveText(/^\d+$/);
   expect(await page.evaluate(() => Reflect.get(window, "loadedOnce")), "the page was not loaded again").toBe(true);
 
-  await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Overview" }).click();
+  await page.getByRole("navigation", { name: "Pages", exact: true }).getByRole("link", { name: "Overview" }).click();
   await expect(page.getByText("Every group tolerates the faults it is designed for.")).toBeVisible();
   const events = page.getByRole("list", { name: "Recent events" });
   await expect(events.getByRole("link", { name: new RegExp(`^${victim} is down: `) })).toBeVisible();
@@ -56,7 +57,7 @@ async function end(run: BrowserRun, { name, pid }: { name: string; pid: number }
 
 /** The Masters page shows the leader, slots, databases and placement. A follower is killed and catches up again. */
 async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
-  await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Masters" }).click();
+  await open(page, "Replication", "Masters");
   const headline = page.getByText(/^state-master-\d leads\. 3 masters of 3 are up, 2 must agree: 1 more may fail\.$/);
   await expect(headline).toBeVisible();
   const table = page.getByRole("table", { name: "State masters" });

@@ -44,11 +44,18 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   await expect(topology.getByText("dispatched").locator("..")).toContainText(/[1-9]\d*\.\d\/s/);
   await expect(topology.getByText(/^[\d.,]*[1-9][\d.,]*\/s$/), "all seven edges show traffic").toHaveCount(7);
   await expect(topology.getByText("–", { exact: true })).toHaveCount(0);
+  const operations = page.getByRole("table", { name: "Operations" });
+  await expect(operations.getByRole("row", { name: /^transfer [1-9].* \d[\d.]* m?s$/ })).toBeVisible();
+  // The cursor of one chart shows the values of that moment in all four, and stays while new data arrives.
+  await figure("Attacks").locator(".u-over").hover();
+  await expect(page.locator("[data-values]:visible")).toHaveText([/all requests/, /5xx/, /p99/, /quarantined/]);
   await load.finish();
+  await page.waitForResponse(/trafficHistory/);
+  await expect(page.locator("[data-values]:visible")).toHaveCount(4);
   // Both receive the regulator's counters once a second, but not at the same moment.
   await expect(async () => {
-    const verified = (await status(run)).logs.L2.toLocaleString("en-GB");
-    await expect(topology).toContainText(`L2 verified${verified}`, { timeout: 2_000 });
+    const verified = (await status(run)).clientReplies.toLocaleString("en-GB");
+    await expect(topology).toContainText(`L2 replies to clients${verified}`, { timeout: 2_000 });
   }).toPass({ timeout: 60_000 });
 
   await context.setOffline(true);

@@ -32,7 +32,7 @@ test("@long behind two proxies: a wrong address is explained, and the audit log 
     const audited = async () => JSON.stringify((await redoubtJson(run, ["audit", "list", "--action", "login"])).value);
     await expect.poll(audited).toContain(CLIENT);
 
-    await page.goto(`${other.url}/alerts`);
+    await page.goto(`${other.url}/alerts/channels`);
     await page.getByRole("button", { name: "Change the console address" }).click();
     const dialog = page.getByRole("dialog");
     await expect(dialog.getByLabel("Trusted proxies")).toHaveValue("10.0.0.0/8");

@@ -64,7 +64,7 @@ test("@long no alert is sent for a node under maintenance or for a silenced serv
       .getByRole("table", { name: "Nodes" })
       .getByRole("row", { name: new RegExp(`^${worked.node}\\b`) });
     await expect(node).toContainText("maintenance until");
-    await page.goto("/alerts");
+    await page.goto("/alerts/silences");
     await expect(page.getByRole("table", { name: "Maintenance" })).toContainText("new disks");
     await silence(page, silenced.name);
 

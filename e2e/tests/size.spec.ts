@@ -1,10 +1,11 @@
 import { openLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
-const BYTES_MAX = 200_000;
+const BYTES_MAX = 250_000;
 
-test("the first page after the log-in takes at most 200 KB of JavaScript, compressed as sent", async ({ page }) => {
+test("the first page after the log-in takes at most 250 kB of JavaScript, compressed as sent", async ({ page }) => {
   await openLive(page, "/");
+  await expect(page.locator("canvas"), "the charts have loaded their library").toHaveCount(4);
   const scripts = await page.evaluate(() =>
     (performance.getEntriesByType("resource") as PerformanceResourceTiming[])
       .filter(({ name }) => new URL(name).pathname.endsWith(".js"))

@@ -4,10 +4,11 @@ import { setMailServer } from "../cluster/scenes.mjs";
 import { attack, reworded } from "../support/attack.mjs";
 import { openLive } from "../support/log-in.mjs";
 import { openMailServer } from "../support/mail-server.ts";
+import { open } from "../support/navigation.ts";
 import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
 
-const CLICKS_MAX = 6;
+const CLICKS_MAX = 7;
 const LIMIT_MS = 400_000;
 const CHANGE_LIMIT_MS = 120_000;
 
@@ -27,9 +28,10 @@ class Operator {
     this.clicks += 1;
   }
 
-  async open(name: string): Promise<void> {
-    await this.click(this.page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name }));
-    await expect(this.page.getByRole("heading", { level: 1 })).toContainText(name, { ignoreCase: true });
+  async open(section: string, tab?: string): Promise<void> {
+    await open(this.page, section, tab);
+    this.clicks += tab === undefined ? 1 : 2;
+    await expect(this.page.getByRole("heading", { level: 1 })).not.toHaveText("Overview");
   }
 
   press(name: string, within: Page | Locator = this.page): Promise<void> {
@@ -76,7 +78,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
   async "see why a node is unhealthy"(operator) {
     const server = "state-replica-3";
     await redoubtJson(operator.run, ["server", "stop", server]);
-    await operator.open("Nodes");
+    await operator.open("Cluster");
     await expect(operator.row("Nodes", "node-3")).toContainText(`${server} is down: stopped by `);
     await redoubtJson(operator.run, ["server", "start", server]);
   },
@@ -115,7 +117,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
 
 const aboutOrder: Readonly<Record<string, Task>> = {
   async "block a client and unblock it"(operator) {
-    await operator.open("Blocks");
+    await operator.open("Quarantine", "Blocks");
     await operator.press("Block…");
     await operator.typeAtOnce("Client, address or network", "tomas");
     await operator.type("Reason", "sends far too much");
@@ -142,7 +144,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await server.close();
   },
   async "invite a colleague"(operator) {
-    await operator.open("People");
+    await operator.open("Access", "People");
     await operator.press("Invite…");
     await operator.typeAtOnce("E-mail", "tilda@example.org");
     await operator.choose("Role", "operator");
@@ -152,7 +154,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await expect(operator.row("People", "tilda@example.org")).toContainText("invited until");
   },
   async "renew a server"(operator) {
-    await operator.open("Nodes");
+    await operator.open("Cluster");
     const renewed = operator.row("Rejuvenation", "execution-server-1").locator("time").first();
     const before = (await renewed.getAttribute("datetime")) ?? "";
     await operator.press("Rejuvenate execution-server-1");
@@ -162,7 +164,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
   },
   async "tolerate one more fault"(operator) {
     const servers = operator.page.getByRole("rowgroup", { name: "Execution servers" });
-    await operator.open("Degrees");
+    await operator.open("Replication");
     await operator.choose("Execution servers: size", "4");
     await operator.press("Preview", servers);
     await operator.press("Apply", servers);

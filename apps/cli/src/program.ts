@@ -1,4 +1,5 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
+import { PRODUCT_VERSION } from "@redoubt/shared";
 import type { Command } from "commander";
 import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
@@ -44,7 +45,7 @@ import { requestIdText } from "./request-id.ts";
 export function buildProgram(): Command {
   const program = new RootCommand("redoubt")
     .description("Start, monitor and administer an intrusion-tolerant Redoubt cluster")
-    .version("0.1.0")
+    .version(PRODUCT_VERSION)
     .showHelpAfterError("(add --help for usage)")
     .showSuggestionAfterError()
     .configureHelp({ showGlobalOptions: true });

@@ -40,7 +40,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
   expect(check, "the failed check is named").toMatch(/[a-z]{3}/);
   await expect(row).toContainText("Acceptance test");
   await expect(row.getByTitle(check), "the failed check in words").toHaveText(/^[a-z ]{3,}$/);
-  const pages = page.getByRole("navigation", { name: "Pages" });
+  const pages = page.getByRole("navigation", { name: "Pages", exact: true });
   await expect(pages.getByRole("link", { name: "Quarantine" })).toContainText(/[1-9]\d* open/);
 
   await pages.getByRole("link", { name: "Overview" }).click();
@@ -196,7 +196,10 @@ test("a request is reviewed and a version is rolled back with the keyboard alone
   expect(reply.status, reply.text).toBe(403);
   await openLive(page, "/");
 
-  await tabTo(page, page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: /^Quarantine/ }));
+  await tabTo(
+    page,
+    page.getByRole("navigation", { name: "Pages", exact: true }).getByRole("link", { name: /^Quarantine/ }),
+  );
   await page.keyboard.press("Enter");
   await tabTo(page, rowOf(page, client).getByRole("link"));
   await page.keyboard.press("Enter");

@@ -5,10 +5,11 @@
  * each finished or dead run into an audit entry, notes it in `backups.json` and deletes the record. So a backup is audited even if it
  * is killed, or taken while the cluster is stopped. Neither file is part of a backup.
  */
-import { replaceFile } from "../adapters/disk/replace-file.ts";
+
 import { chownSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { fileError } from "./file-errors.ts";
@@ -61,6 +62,9 @@ const runSchema = z.object({
   /** The operating system's user. */
   user: z.string(),
   startedAt: z.iso.datetime(),
+  keyFile: z.string().optional(),
+  /** The administrator who asked the manager for it. */
+  requestedBy: z.object({ name: z.string(), via: z.enum(["console", "local", "token"]) }).optional(),
 });
 
 export const runRecordSchema = runSchema.extend({
@@ -70,7 +74,11 @@ export const runRecordSchema = runSchema.extend({
   forgotten: z.array(z.string()).optional(),
 });
 
-const finishedSchema = runSchema.extend(resultSchema.shape);
+const finishedSchema = runSchema.extend({
+  ...resultSchema.shape,
+  /** The last time that the manager verified the file again. */
+  verification: z.object({ at: z.iso.datetime(), error: z.string().nullable() }).optional(),
+});
 
 const stateSchema = z.object({
   schedule: scheduleSchema.nullable().default(null),

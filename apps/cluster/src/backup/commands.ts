@@ -15,7 +15,7 @@ import { checkPortBase } from "../launch/options.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { handOver, spansHosts } from "./hosts/snapshot-of-hosts.ts";
+import { handOver, spaceCheck, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import { keepers } from "./one-moment.ts";
 import { withProgress } from "./progress.ts";
 import { prune } from "./prune.ts";
@@ -25,6 +25,7 @@ import { type Verified, verifyBackup } from "./verify.ts";
 
 const AUDIT_WAIT_MS = 5_000;
 const AUDIT_POLL_MS = 100;
+const SPACE_POLL_MS = 200;
 
 export interface BackupRequest {
   readonly data: string;
@@ -34,6 +35,8 @@ export interface BackupRequest {
   readonly portBase?: number;
   /** Set by the configuration manager. */
   readonly scheduled?: { readonly id: string; readonly keep: number };
+  /** Set by the configuration manager, for an administrator. */
+  readonly requested?: { readonly id: string; readonly by: NonNullable<RunRecord["requestedBy"]> };
 }
 
 type Print = (line: string) => void;
@@ -45,12 +48,17 @@ function userName(): string {
   return tryOr(() => userInfo().username, `uid ${process.getuid?.()}`);
 }
 
-const newRecord = (action: RunRecord["action"], { file = "", keyFile, scheduled }: BackupRequest): RunRecord => ({
-  id: scheduled?.id ?? randomUUID(),
+const newRecord = (
+  action: RunRecord["action"],
+  { file = "", keyFile, scheduled, requested }: BackupRequest,
+): RunRecord => ({
+  id: (scheduled ?? requested)?.id ?? randomUUID(),
   action,
   file: resolve(file),
   isScheduled: scheduled !== undefined,
   isEncrypted: keyFile !== undefined,
+  ...(keyFile !== undefined && { keyFile: resolve(keyFile) }),
+  ...(requested && { requestedBy: requested.by }),
   user: userName(),
   startedAt: new Date().toISOString(),
   process: ownProcessIdentity(),
@@ -58,7 +66,8 @@ const newRecord = (action: RunRecord["action"], { file = "", keyFile, scheduled 
 
 export async function backup(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Backup> {
   dropPostgresEnvironment();
-  const { keyFile, allowsDegraded = false, scheduled } = request;
+  const { keyFile, allowsDegraded = false, scheduled, requested } = request;
+  const isOfManager = (scheduled ?? requested) !== undefined;
   const data = resolve(request.data);
   const layout = dataLayout(data);
   if (existsSync(layout.nodeFile) && !existsSync(layout.authority))
@@ -74,7 +83,7 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
       const finished = { ...record, forgotten, result: { ...result, endedAt: new Date().toISOString() } };
       writeRunRecord(data, finished);
       if (spansHosts(data) && (await handOver(data, finished))) rmSync(runFile(data, record.id), { force: true });
-      if (!scheduled && !interrupted.aborted) await untilAudited(data, record.id);
+      if (!isOfManager && !interrupted.aborted) await untilAudited(data, record.id);
     } catch (error) {
       print(`warning: the outcome could not be recorded: ${messageOf(error)}`);
     }
@@ -82,10 +91,11 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
   try {
     writeRunRecord(data, record);
     // So that `redoubt down` stops it.
-    if (scheduled) recordOwnProcess(layout.run, "scheduled-backup");
+    if (isOfManager) recordOwnProcess(layout.run, "scheduled-backup");
     const order = { id: record.id, data, file, keyFile, allowsDegraded };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
-    const saved = await withProgress(print, (progress) => takeBackup(order, progress, interrupted));
+    const take = (signal: AbortSignal) => withProgress(print, (progress) => takeBackup(order, progress, signal));
+    const saved = await (requested ? keepingReserve(spaceCheck(data, file), interrupted, take) : take(interrupted));
     const pruned = prune(earlier, file, scheduled?.keep ?? 0);
     const warnings = [...saved.warnings, ...pruned.warnings];
     await finish({ error: null, moment: saved.moment, bytes: saved.bytes, warnings }, pruned.forgotten);
@@ -94,6 +104,30 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     const error = interrupted.aborted ? interrupted.reason : fileError(thrown, "write", layout.run);
     await finish({ error: messageOf(error), moment: null, bytes: 0, warnings: [] });
     throw error;
+  }
+}
+
+/** The administrator has not chosen the folder, so the backup stops before it fills the cluster's disk. */
+async function keepingReserve(
+  checkSpace: () => void,
+  interrupted: AbortSignal,
+  take: (signal: AbortSignal) => Promise<Backup>,
+): Promise<Backup> {
+  checkSpace();
+  const full = new AbortController();
+  const timer = setInterval(() => {
+    try {
+      checkSpace();
+    } catch (error) {
+      full.abort(error);
+    }
+  }, SPACE_POLL_MS);
+  try {
+    return await take(AbortSignal.any([interrupted, full.signal]));
+  } catch (error) {
+    throw full.signal.reason ?? error;
+  } finally {
+    clearInterval(timer);
   }
 }
 

@@ -45,6 +45,8 @@ import { ruleProcedures } from "./rules/procedures.ts";
 import { reachedRoute, senderProcedures } from "./senders/procedures.ts";
 import { serverProcedures } from "./servers/procedures.ts";
 import { Servers } from "./servers/servers.ts";
+import { Checklist } from "./setup/checklist.ts";
+import { setupProcedures } from "./setup/procedures.ts";
 import { signatureProcedures } from "./signatures/procedures.ts";
 import { Corruption } from "./state-explorer/corruption.ts";
 import { ObjectValues } from "./state-explorer/object-values.ts";
@@ -93,6 +95,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     rules: ruleProcedures(rules),
     senders: senderProcedures(manager.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),
     servers: serverProcedures(new Servers(manager), rejuvenation),
+    setup: setupProcedures(new Checklist(manager), manager),
     signatures: signatureProcedures(signatures, rules.backtests),
     silences: silenceProcedures(alerts),
     state: stateProcedures(new ObjectValues(manager), explorer, new VersionSearch(manager), new Corruption(manager)),

@@ -1,4 +1,5 @@
 /** The node agent starts the servers in its signed membership, restarts those that exit, and reports on them to the manager. */
+
 import { freemem, loadavg, totalmem } from "node:os";
 import type {
   AskProcessorMessage,
@@ -22,6 +23,7 @@ import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { readNodeFile, writeNodeFile } from "../runtime/configuration/node-file.ts";
 import { IDENTITY_POLL_MS } from "../runtime/identity-renewal.ts";
 import { companionOrder, isSignedMembership, readMembership, writeMembership } from "../runtime/membership-file.ts";
+import { ownVersion } from "../runtime/own-build.ts";
 import { reportPeriod } from "../runtime/report-period.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { type AgentHost, onJoinedHost, readAgentHost } from "./agent-host.ts";
@@ -61,6 +63,8 @@ class NodeAgent {
   #reportSoon: NodeJS.Immediate | undefined;
   /** The version of the last membership whose bundles have been fetched. */
   #appliedVersion = 0;
+  /** Read at the start, because a newer build may be installed while this one runs. */
+  readonly #version = ownVersion();
   #isRemoved = false;
   readonly #processors = new ProcessorReader();
   readonly #startedAt = Date.now();
@@ -310,6 +314,7 @@ class NodeAgent {
         pid: process.pid,
         startedAt: this.#startedAt,
         sequence,
+        version: this.#version,
         at: Date.now(),
         membershipVersion: this.#appliedVersion,
         servers: servers.filter((report) => report.server !== "console"),

@@ -17,6 +17,7 @@ import {
   isControlKind,
   isOnRequestPath,
   type LimitWarning,
+  type OperationsReport,
   type PeerAddress,
   type ServerCondition,
   type ServerHealthMessage,
@@ -29,8 +30,8 @@ import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
 import { IDENTITY_POLL_MS, identityWritten, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
-import { ManagerFence } from "./manager-fence.ts";
 import { isWildcard } from "./joining/addresses.ts";
+import { ManagerFence } from "./manager-fence.ts";
 import { reportPeriod } from "./report-period.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "./wire.ts";
 
@@ -51,6 +52,7 @@ export interface HealthPart {
   readonly counters: Readonly<Record<string, number>>;
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   readonly confinement?: Confinement;
+  readonly operations?: OperationsReport;
   /** Reported once; the provider does not keep them. */
   readonly attempts?: readonly AttemptReport[];
   readonly limitWarnings?: readonly LimitWarning[];

@@ -11,7 +11,7 @@ const CONTRACT = {
   contract: { operations: {} },
   openApi: {},
   validateValue: () => [],
-  regulated: { version: "1" },
+  regulated: { operationOf: () => undefined, version: "1" },
 };
 
 const listeners: ClientListener[] = [];

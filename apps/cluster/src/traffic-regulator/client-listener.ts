@@ -2,6 +2,7 @@
  * Listens on the client address, which only one regulator of a host can bind at a time. Requests go to the core, or from a backup to
  * the primary on another host. During a failover it queues requests until the new primary is ready, so that clients need not retry.
  */
+
 import { setTimeout as pause } from "node:timers/promises";
 import type { AdmitRequest } from "@redoubt/protocol";
 import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
@@ -13,8 +14,9 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 import type { CommonSettings } from "../server-base/component.ts";
 import { EndUserGate } from "./end-users/gate.ts";
 import type { UserKeys } from "./end-users/user-keys.ts";
-import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
+import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
+import { OperationCounts } from "./operation-counts.ts";
 import type { PrimaryRegulator } from "./primary.ts";
 import { NO_PRIMARY, type RelayClient, type RelayServer } from "./relay.ts";
 import { ResponseCounts } from "./response-counts.ts";
@@ -45,6 +47,8 @@ export type Primary = Pick<PrimaryRegulator, "admit" | "lookUp" | "abandon" | "i
 /** A request passes from `http/client-api.ts` to {@link admit}, {@link EndUserGate.admit} and {@link PrimaryRegulator.admit}. */
 export class ClientListener implements ClientApiPorts {
   readonly responses = new ResponseCounts();
+  /** Starts again when this regulator becomes the primary. */
+  operations = new OperationCounts(performance.now());
   /** Set while a primary is cut off from the cluster or has been replaced. */
   isSuspended = false;
   readonly #parts: ClientListenerParts;
@@ -69,6 +73,7 @@ export class ClientListener implements ClientApiPorts {
       primary: () => this.#primary,
       respond: (exchange, answer) => {
         this.responses.count(answer);
+        this.operations.end(exchange, answer, performance.now());
         if (!this.#relayed?.respond(exchange, answer)) this.#api?.respond(exchange, answer);
       },
       logError: (fields, message) => parts.server.log.error(fields, message),
@@ -91,6 +96,7 @@ export class ClientListener implements ClientApiPorts {
   /** From now on requests go to the core. */
   serve(primary: Primary): void {
     this.#primary = primary;
+    this.operations = new OperationCounts(performance.now());
     // Time spent waiting for the former primary to finish does not count.
     if (this.#early) this.#timer?.refresh();
     this.flushIfReady();
@@ -185,8 +191,10 @@ export class ClientListener implements ClientApiPorts {
   }
 
   admit(request: AdmitRequest): void {
-    if (this.#early && this.#early.length < EARLY_MAX) this.#early.push(request);
-    else if (this.#target) this.#target.admit(request);
+    if (this.#early && this.#early.length < EARLY_MAX) return void this.#early.push(request);
+    if (this.#primary && this.#parts.current().regulated.operationOf(request.operation))
+      this.operations.begin(request.exchange, request.operation, performance.now());
+    if (this.#target) this.#target.admit(request);
     else this.respond(request.exchange, NO_PRIMARY);
   }
 
@@ -196,6 +204,7 @@ export class ClientListener implements ClientApiPorts {
   }
 
   abandon(exchange: string): void {
+    this.operations.abandon(exchange);
     this.#relay?.abandon(exchange);
     this.#primary?.abandon(exchange);
   }

@@ -151,10 +151,11 @@ export class PrimaryRegulator {
     return this.#core.ready && !this.#core.isBelowQuorum && !this.#journal.shortage;
   }
 
-  get health(): Pick<HealthPart, "ready" | "role" | "counters"> {
+  get health(): Pick<HealthPart, "ready" | "role" | "counters" | "operations"> {
     return {
       ready: this.#core.ready,
       role: this.#core.epoch > 0 ? "primary" : "backup",
+      operations: this.#listener.operations.report(performance.now()),
       counters: {
         steps: this.#driver.steps,
         epoch: this.#core.epoch,
@@ -162,6 +163,7 @@ export class PrimaryRegulator {
         belowQuorum: Number(this.#core.isBelowQuorum),
         stalledMs: this.#core.stalledMs,
         ...this.#core.logs,
+        clientReplies: this.#core.clientReplies,
         ...this.#core.requestTotals,
         ...journalCounters(this.#journal),
         firstRecord: this.#journal.statistics.firstRecord,

@@ -7,15 +7,29 @@ import type { Answer } from "./http/index.ts";
 
 const REJECTED = `{"type":"${PROBLEM_TYPE_BASE}rejected"`;
 
-export class ResponseCounts {
-  readonly totals = { "responses.succeeded": 0, "responses.clientErrors": 0, "responses.serverErrors": 0 };
+/** Undefined for rejected and held requests, which the core counts as attacks or as blocked. */
+export function outcomeOf({
+  status,
+  headers,
+  bodyText,
+}: Answer): "succeeded" | "clientErrors" | "serverErrors" | undefined {
+  if (status === 403 && bodyText.startsWith(REJECTED)) return undefined;
+  if (status === 202 && headers["retry-after"] !== undefined) return undefined;
+  if (status >= 500) return "serverErrors";
+  return status >= 400 ? "clientErrors" : "succeeded";
+}
 
-  /** Rejected and held requests are left out: the core counts them as attacks or as blocked. */
-  count({ status, headers, bodyText }: Answer): void {
-    if (status === 403 && bodyText.startsWith(REJECTED)) return;
-    if (status === 202 && headers["retry-after"] !== undefined) return;
-    if (status >= 500) this.totals["responses.serverErrors"] += 1;
-    else if (status >= 400) this.totals["responses.clientErrors"] += 1;
-    else this.totals["responses.succeeded"] += 1;
+const COUNTERS = {
+  succeeded: "responses.succeeded",
+  clientErrors: "responses.clientErrors",
+  serverErrors: "responses.serverErrors",
+} as const;
+
+export class ResponseCounts {
+  readonly totals = { [COUNTERS.succeeded]: 0, [COUNTERS.clientErrors]: 0, [COUNTERS.serverErrors]: 0 };
+
+  count(answer: Answer): void {
+    const outcome = outcomeOf(answer);
+    if (outcome !== undefined) this.totals[COUNTERS[outcome]] += 1;
   }
 }

@@ -3,17 +3,21 @@ import { formatBytes, formatDuration } from "@redoubt/shared";
 
 const plain = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
+const twoSignificant = new Intl.NumberFormat("en-GB", { maximumSignificantDigits: 2 });
 
 /** 12 345 → "12,345". */
 export function formatCount(count: number): string {
   return plain.format(count);
 }
 
-/** Per second: one decimal below 100, none above; a true zero is "0". */
+/** Per second: two significant digits below 1, one decimal below 100, none above. Only a true zero is "0". */
 export function formatRate(ratePerSecond: number): string {
   if (ratePerSecond === 0) return "0";
+  if (ratePerSecond < 1) return twoSignificant.format(ratePerSecond);
   return ratePerSecond < 100 ? oneDigit.format(ratePerSecond) : plain.format(ratePerSecond);
 }
+
+export const formatPercent = (percent: number): string => `${formatRate(percent)} %`;
 
 export { formatBytes, formatDuration };
 

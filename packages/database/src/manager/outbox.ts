@@ -188,9 +188,18 @@ export class OutboxRepository {
   }
 
   /** Newest first; of one owner's subscriptions, or of everybody's when `owner` is null. */
-  async list({ owner, limit }: { owner: string | null; limit: number }): Promise<ClaimedDelivery[]> {
+  async list({
+    owner,
+    limit,
+    after,
+  }: {
+    owner: string | null;
+    limit: number;
+    after?: string | undefined;
+  }): Promise<ClaimedDelivery[]> {
     return this.#client.alertDelivery.findMany({
       ...(owner === null ? {} : { where: { subscription: { owner } } }),
+      ...(after === undefined ? {} : { cursor: { id: after }, skip: 1 }),
       include: { subscription: true },
       orderBy: [{ createdAt: "desc" }, { id: "asc" }],
       take: limit,

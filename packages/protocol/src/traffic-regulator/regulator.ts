@@ -130,6 +130,9 @@ export function createTrafficRegulator(
     get epoch() {
       return regulator.epoch;
     },
+    get clientReplies() {
+      return regulator.logs.clientReplies;
+    },
     get logs() {
       return regulator.logs.counts;
     },

@@ -1,4 +1,4 @@
-import type { RequestId, ReviewDecision, ReviewEffects } from "@redoubt/shared";
+import { DRILL_PRINCIPAL, type RequestId, type ReviewDecision, type ReviewEffects } from "@redoubt/shared";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { configurationOf, type Dispatched, fails, SERVERS, Stage } from "./stage.test-support.ts";
@@ -196,3 +196,18 @@ test("after any sequence of attacks and decisions, blocks and signatures equal t
   fc.assert(property, { seed: 1, numRuns: 40 });
   expect([...changedBy].sort()).toEqual(["confirm", "release", "reopen", "rerun", "unblock"]);
 }, 120_000);
+
+test("a drill is quarantined without running, and no decision about it blocks, learns or runs anything", () => {
+  const review = new Review();
+  const { stage } = review;
+  const exchange = stage.admit("", {}, { clientId: DRILL_PRINCIPAL, address: ADDRESSES[0] });
+  expect(stage.responses.get(exchange)?.status).toBe(403);
+  expect(stage.dispatches).toEqual([]);
+  const { requestIds } = review;
+  expect(requestIds).toHaveLength(1);
+  const reopen = { kind: "reopen", requestIds } as const;
+  for (const decision of [release(requestIds, true), reopen, { kind: "confirm", requestIds } as const]) {
+    expect(review.decide(decision).runs).toEqual([]);
+    expect([review.blocked, review.signatures, review.requestIds]).toEqual([[], [], requestIds]);
+  }
+});

@@ -10,6 +10,7 @@
  */
 import {
   anonymousPrincipal,
+  isDrill,
   isSystemPrincipal,
   type RequestId,
   type ReviewDecision,
@@ -137,7 +138,7 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
 function planRerun({ dependencies, logs, application }: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
-  if (logs.held.get(requestId)) return;
+  if (logs.held.get(requestId) || isDrill(entry)) return;
   const runsAs = computeRequestId(dependencies.hasher, clientId, RERUN_KEY_PREFIX + requestId, operation, inputDigest);
   if (logs.which(runsAs) !== undefined || "problem" in findAccess(application, operation, inputText, clientId)) return;
   plan.runs.push({ entry, runsAs });

@@ -8,6 +8,8 @@ export interface RegulatorStatus {
   readonly isBelowQuorum: boolean;
   /** How long clients' requests have been overdue without any being released. */
   readonly stalledMs: number;
+  /** The part of L2 that clients caused. */
+  readonly clientReplies: number;
   /** Requests by outcome and by reason since the process started. */
   readonly requestTotals: Readonly<Record<string, number>>;
   /** The version of the application under which requests are admitted. */

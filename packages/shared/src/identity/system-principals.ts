@@ -4,8 +4,16 @@
 export const OUTBOX_PRINCIPAL = "system:outbox";
 /** Runs the operations that an application has scheduled. */
 export const SCHEDULER_PRINCIPAL = "system:scheduler";
+/** Sends the test request that the regulator always quarantines, as virus scanners do with their test file. */
+export const DRILL_PRINCIPAL = "system:drill";
+export const DRILL_OPERATION = "$drill";
+/** The name of the built-in signature that matches it. */
+export const DRILL_SIGNATURE = "drill";
+
+export const isDrill = ({ reason, check }: { readonly reason: string; readonly check: string }): boolean =>
+  reason === "signature" && check === DRILL_SIGNATURE;
 
 export const isSystemPrincipal = (principal: string | undefined): boolean =>
-  principal === OUTBOX_PRINCIPAL || principal === SCHEDULER_PRINCIPAL;
+  principal === OUTBOX_PRINCIPAL || principal === SCHEDULER_PRINCIPAL || principal === DRILL_PRINCIPAL;
 
 export const isOutboxOperation = (operation: string): boolean => operation.startsWith("$outbox-");

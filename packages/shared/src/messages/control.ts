@@ -11,6 +11,7 @@ import type { Epoch, ServerName } from "../ids.ts";
 import type { LimitWarning } from "../output-limits.ts";
 import type { Separation } from "../separation.ts";
 import type { FailoverMessage } from "./failover.ts";
+import type { OperationsReport } from "./operations-report.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -167,6 +168,8 @@ export type HealthReportMessage = {
   readonly startedAt?: number;
   /** Counts the reports of the agent's process. */
   readonly sequence?: number;
+  /** Of Redoubt; earlier releases do not report it. */
+  readonly version?: string;
   readonly at: number;
   readonly membershipVersion: number;
   readonly servers: readonly ServerReport[];
@@ -206,6 +209,8 @@ export type ServerHealthMessage = {
   readonly role: string;
   /** `lagMs` is the largest timer lag since the previous report. */
   readonly counters: Readonly<Record<string, number>>;
+  /** From the primary regulator. */
+  readonly operations?: OperationsReport | undefined;
   /** Postgres and worker processes this server started. */
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   /** Protocol violations, such as messages that the sender may not send and refused links. */

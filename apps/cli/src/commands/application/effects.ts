@@ -97,7 +97,7 @@ async function setMail(name: string, options: CommonOptions & { domains: string;
     await effects.setMail.mutate({ name, from, domains });
     return senders.show.query();
   });
-  if (mail === null) note("No mail server is set up yet. Set one on the console's Alerts page.");
+  if (mail === null) note("No mail server is set up yet. Set one in the console, under Alerts, Channels.");
   if (json) return printJson({ name, from, domains });
   print(`${name} may send mail to ${domains.includes("*") ? "every domain" : domains.join(", ")}`);
 }

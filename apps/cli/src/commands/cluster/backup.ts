@@ -153,7 +153,11 @@ function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NonN
 }
 
 /** The lines that `redoubt status` prints too. */
-export function describeBackups(summary: Omit<BackupStatus, "schedule" | "lastGood" | "history"> | undefined): string {
+export function describeBackups(
+  summary:
+    | Pick<BackupStatus, "lastGoodAt" | "ageSeconds" | "nextAt" | "isRunning" | "isOverdue" | "failure">
+    | undefined,
+): string {
   if (summary === undefined) return "last good backup: none; no schedule";
   const { lastGoodAt, ageSeconds, nextAt, isRunning, isOverdue, failure } = summary;
   const last = ageSeconds === null ? "none" : `${formatDuration(Math.max(1, ageSeconds) * 1_000)} ago (${lastGoodAt})`;

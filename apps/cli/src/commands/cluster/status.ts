@@ -8,8 +8,8 @@ import { print, printAdvice, printJson, printTable, state } from "../../output.t
 import { currentConnection } from "../../remote/options.ts";
 import { describeAction } from "../../long-actions.ts";
 import { describePause } from "../security/signatures.ts";
-import { describeBackups } from "./backup.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { describeBackups } from "./backup.ts";
 import { type JoinedStatus, printJoinedStatus } from "./joined-status.ts";
 import { printDomains } from "./status-domains.ts";
 import { printHealth } from "./status-health.ts";
@@ -132,7 +132,7 @@ export function registerStatus(program: Command): void {
     const nodes = await administer(options.data, (administration) => administration.cluster.nodes.query());
     if (options.json) return printJson(nodes);
     printTable(
-      ["node", "address", "agent pid", "state", "slots used", "last heartbeat"],
+      ["node", "address", "agent pid", "state", "slots used", "last heartbeat", "version"],
       nodes.map((node) => [
         node.name,
         node.address,
@@ -140,6 +140,7 @@ export function registerStatus(program: Command): void {
         state(node.state),
         `${node.slotsUsed}/${node.slots}`,
         node.lastHeartbeatAt ?? "never",
+        node.version ?? "-",
       ]),
     );
   });

@@ -50,7 +50,8 @@ export async function handOver(data: string, record: RunRecord): Promise<boolean
   }
 }
 
-function spaceCheck(data: string, file: string): () => void {
+/** A function that throws once the backup leaves too little space for the cluster. */
+export function spaceCheck(data: string, file: string): () => void {
   if (statSync(data).dev !== statSync(dirname(file)).dev) return () => undefined;
   return () => {
     const { bavail, bsize } = statfsSync(data);

@@ -247,8 +247,9 @@ export class Alerts {
     return found;
   }
 
-  async deliveries(owner: string | null, limit: number): Promise<Delivery[]> {
-    const rows = await this.#parts.database.answering((store) => store.outbox.list({ owner, limit }));
+  /** Newest first. `after`: the last delivery of the previous page. */
+  async deliveries(owner: string | null, limit: number, after?: string): Promise<Delivery[]> {
+    const rows = await this.#parts.database.answering((store) => store.outbox.list({ owner, limit, after }));
     return rows.map((row) => {
       const attempts = Array.isArray(row.attemptLog)
         ? (row.attemptLog as { at: string; ok: boolean; reply: string }[])

@@ -3,7 +3,7 @@ import { type FeedEventKind, feedEventSchema, feedSeveritySchema } from "@redoub
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
 import { mailboxOf, mailboxSchema } from "../../adapters/mail/index.ts";
-import { addressProblem, type Messenger, MESSENGERS, shownAddress } from "../../adapters/webhook/index.ts";
+import { addressProblem, MESSENGERS, type Messenger, shownAddress } from "../../adapters/webhook/index.ts";
 import { xmppAddress } from "../../adapters/xmpp/index.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../api/actor.ts";
 import { identifierInput, limitInput, nameInput, reasonInput } from "../api/inputs.ts";
@@ -114,8 +114,8 @@ export const subscriptionProcedures = (alerts: Alerts) => ({
     return alerts.testSend(input.subscriptionId);
   }),
   deliveries: read("subscription.own")
-    .input(z.object({ limit: limitInput }))
-    .query(({ ctx, input }) => alerts.deliveries(ownerSeenBy(ctx.actor), input.limit)),
+    .input(z.object({ limit: limitInput, after: identifierInput.optional() }))
+    .query(({ ctx, input }) => alerts.deliveries(ownerSeenBy(ctx.actor), input.limit, input.after)),
 });
 
 const MINUTE_MS = 60_000;

@@ -67,6 +67,10 @@ export const permissions = {
   /** Corrupt a replica's disk to test detection and repair. */
   "state.corrupt": admin,
   "backup.schedule": admin,
+  /** Take a backup or verify one. The caller cannot choose a path. */
+  "backup.run": admin,
+  /** Skip steps of the setup checklist, and run its drill. */
+  "setup.manage": admin,
   /** A limit deletes history for good. */
   "retention.manage": admin,
   "cluster.shutdown": admin,

@@ -9,7 +9,7 @@ import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { type BackupSchedule, readBackupState, type RunRecord, writeRunRecord } from "../../archive/backup-records.ts";
 import type { Actor, AuditCompletion, AuditRecord } from "../api/actor.ts";
 import { addBackupMetrics } from "./backup-metrics.ts";
-import type { ScheduledRequest } from "./backup-process.ts";
+import type { BackupProcessRequest } from "./backup-process.ts";
 import { Backups } from "./backups.ts";
 
 const START = Date.parse("2026-03-01T12:00:00Z");
@@ -21,8 +21,9 @@ const scratch = useScratch();
 let data: string;
 let schedule: BackupSchedule;
 let backups: Backups;
-let started: (ScheduledRequest & { exit: (reason: string) => void })[];
+let started: (BackupProcessRequest & { exit: (reason: string) => void })[];
 let entries: (AuditRecord & Partial<AuditCompletion>)[];
+let verdict: string | null;
 let open: Set<string>;
 
 const audit = {
@@ -38,6 +39,7 @@ function startManager(): void {
     incidents: { report: async ({ key }) => void open.add(key), close: async (key) => void open.delete(key) },
     log: { warn: () => undefined },
     mayStart: () => true,
+    runVerification: async () => verdict,
     runProcess: (request) => new Promise((exit) => started.push({ ...request, exit })),
   });
 }
@@ -79,7 +81,7 @@ async function pollAt(offsetMs: number): Promise<void> {
 /** Ends the last scheduled backup as its process would. */
 async function finish(error: string | null): Promise<void> {
   const { file, scheduled, exit } = started.at(-1) as (typeof started)[number];
-  writeRun({ id: scheduled.id, file, isScheduled: true }, error);
+  writeRun({ id: scheduled?.id ?? "", file, isScheduled: true }, error);
   exit("exit code 0");
   await backups.poll(audit);
 }
@@ -206,4 +208,41 @@ test("a schedule is refused for a folder inside the data folder, a missing key, 
   await expect(set({ keyFile: "/no/such.key" })).rejects.toThrow("cannot read /no/such.key");
   await expect(set({}, { ...admin, via: "token" })).rejects.toThrow("on the cluster's machine");
   expect(backups.show().schedule).toBeNull();
+});
+
+test("a requested backup runs once at a time, is audited under its user, and uses the schedule's folder", async () => {
+  const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
+  expect(backups.startNow(ada)).toMatchObject({ isRunning: true, target: { isDefault: true } });
+  expect(() => backups.startNow(ada)).toThrow("already running");
+  expect(started).toMatchObject([{ file: join(data, "backups", "redoubt-1-20260301T120000Z.backup") }]);
+  started[0]?.exit("the disk is full");
+  await vi.waitFor(async () => {
+    await backups.poll(audit);
+    expect(entries).toMatchObject([{ actor: ada, outcome: "failed", error: "the disk is full" }]);
+  });
+  await backups.setSchedule(schedule, admin);
+  backups.startNow(ada);
+  expect(started[1]).toMatchObject({ file: expect.stringContaining(schedule.folder) });
+  expect(started[1]?.scheduled, "so that it prunes nothing").toBeUndefined();
+});
+
+test("a damaged backup stops counting as good, but one that was moved away does not", async () => {
+  const ids = { older: randomUUID(), newer: randomUUID() };
+  for (const [name, id] of Object.entries(ids)) {
+    writeRun({ id, file: join(scratch.path, name) }, null);
+    await backups.poll(audit);
+  }
+  await expect(backups.verify(ids.newer)).rejects.toThrow("cannot read");
+  expect(backups.show().lastGood?.id).toBe(ids.newer);
+  writeFileSync(join(scratch.path, "newer"), "");
+  for (const [error, lastGood] of [
+    ["it is truncated", ids.older],
+    [null, ids.newer],
+  ] as const) {
+    verdict = error;
+    await backups.verify(ids.newer);
+    await vi.waitFor(() => expect(backups.show().verifying).toBeNull());
+    startManager();
+    expect(backups.show()).toMatchObject({ lastGood: { id: lastGood }, history: [{ verification: { error } }, {}] });
+  }
 });

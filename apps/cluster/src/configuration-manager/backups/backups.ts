@@ -1,9 +1,9 @@
 /**
- * The manager's part of backups: it starts scheduled ones, audits every run that a command has recorded (archive/backup-records.ts),
+ * The manager's part of backups: it starts scheduled and requested ones, audits every run that a command has recorded (archive/backup-records.ts),
  * and opens an incident while the schedule fails or is overdue. It never waits for the backup folder, which may be a hung mount.
  */
 import { randomUUID } from "node:crypto";
-import { constants, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { constants, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { access, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
@@ -17,10 +17,10 @@ import {
   type FinishedRun,
   finishedRun,
   parseRunRecord,
-  readBackupState,
-  runFile,
   type RunRecord,
   type RunResult,
+  readBackupState,
+  runFile,
   writeBackupState,
   writeRunRecord,
 } from "../../archive/backup-records.ts";
@@ -31,7 +31,7 @@ import { dataLayout } from "../../runtime/data-layout.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { type Actor, AdministrationError, type AuditRecord, type AuditTrail } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import { runBackupProcess } from "./backup-process.ts";
+import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
 import { isOverdue, nextStartAt } from "./due-times.ts";
 import type { BackupStatus, BackupSummary } from "./types.ts";
 
@@ -48,6 +48,7 @@ export interface BackupParts {
   /** False while the cluster starts or shuts down. */
   readonly mayStart: () => boolean;
   readonly runProcess?: typeof runBackupProcess;
+  readonly runVerification?: typeof runVerifyProcess;
 }
 
 type Audit = AuditTrail;
@@ -69,6 +70,7 @@ export class Backups {
   /** The run that this manager has started, until its outcome is recorded. */
   #started: { readonly run: Run; exit?: string } | undefined;
   #hasLiveRun = false;
+  #verifying: string | null = null;
   #isPolling = false;
   /** The last problem reported for each kind of incident; null when it was closed. */
   readonly #reported = new Map<string, string | null>();
@@ -111,7 +113,51 @@ export class Backups {
 
   show(): BackupStatus {
     const { schedule, lastGood, history } = this.#state;
-    return { ...this.summary(), schedule, lastGood, history };
+    const pruned = history.filter((run) => this.#isPruned(run)).map(({ id }) => id);
+    const target = { folder: this.#folder, isDefault: schedule === null, isEncrypted: Boolean(schedule?.keyFile) };
+    return { ...this.summary(), schedule, lastGood, history, pruned, verifying: this.#verifying, target };
+  }
+
+  get #folder(): string {
+    return this.#state.schedule?.folder ?? dataLayout(this.#parts.data).defaultBackups;
+  }
+
+  #isPruned({ isScheduled, error, file }: FinishedRun): boolean {
+    return isScheduled && error === null && !this.#state.scheduledFiles.some((kept) => kept.file === file);
+  }
+
+  /** Backs up to the schedule's folder with its key, or else into the data folder. The file is never pruned. */
+  startNow({ name, via }: Actor): BackupStatus {
+    if (this.isRunning) throw new AdministrationError("conflict", "A backup is already running.");
+    if (!this.#parts.mayStart()) throw new AdministrationError("unavailable", "The cluster is starting or stopping.");
+    if (this.#state.schedule === null) mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+    this.#launch({ name, via });
+    return this.show();
+  }
+
+  /** Starts to verify the file of a recent backup. */
+  async verify(id: string): Promise<BackupStatus> {
+    const { data, log, runVerification = runVerifyProcess } = this.#parts;
+    const run = this.#state.history.find((each) => each.id === id && isWritten(each));
+    if (!run) throw new AdministrationError("not-found", "id: no recent backup has this ID.", "id");
+    await requireFiles(run);
+    if (this.#verifying !== null) throw new AdministrationError("conflict", "Another backup is being verified.");
+    this.#verifying = id;
+    runVerification({ data, file: run.file, keyFile: run.keyFile })
+      .then((error) => this.#verified(run, error))
+      .catch((error: unknown) => log.warn({ error: messageOf(error) }, "a verification could not be recorded"));
+    return this.show();
+  }
+
+  /** A damaged backup no longer counts as the last good one. */
+  #verified(run: FinishedRun, error: string | null): void {
+    const state = this.#state;
+    this.#verifying = null;
+    run.verification = { at: new Date().toISOString(), error };
+    if (error === null || state.lastGood?.id === run.id)
+      state.lastGood =
+        state.history.find((each) => isWritten(each) && !each.verification?.error && !this.#isPruned(each)) ?? null;
+    this.#save();
   }
 
   /** Null turns the schedule off. Existing backups stay. */
@@ -206,11 +252,12 @@ export class Backups {
     state.history = [run, ...state.history].slice(0, HISTORY_MAX);
     if (run.action !== "backup.create") return;
     if (run.error === null) state.lastGood = run;
+    else if (run.isScheduled || run.requestedBy) void rm(draftOf(run.file), { force: true }).catch(() => undefined);
     if (!run.isScheduled) return;
     if (run.error === null) {
       const others = state.scheduledFiles.filter(({ file }) => file !== run.file && !record.forgotten?.includes(file));
       state.scheduledFiles = [...others, { file: run.file, bytes: run.bytes }];
-    } else void rm(draftOf(run.file), { force: true }).catch(() => undefined);
+    }
     const startedAt = Date.parse(run.startedAt);
     // It began under an earlier schedule, unless the clock has been set back since.
     if (startedAt < state.scheduledAt && state.scheduledAt <= Date.now()) return;
@@ -219,19 +266,25 @@ export class Backups {
   }
 
   #startIfDue(): void {
-    const { data, cluster, mayStart, runProcess = runBackupProcess } = this.#parts;
     const { schedule } = this.#state;
     const now = Date.now();
-    if (schedule === null || this.isRunning || now < nextStartAt(schedule, this.#state, now) || !mayStart()) return;
-    const startedAt = new Date(now).toISOString();
-    const { folder, keep, keyFile } = schedule;
-    const file = join(folder, `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`);
+    if (schedule === null || this.isRunning || now < nextStartAt(schedule, this.#state, now)) return;
+    if (this.#parts.mayStart()) this.#launch();
+  }
+
+  /** @param by the administrator who asked for it; undefined for the schedule */
+  #launch(by?: RunRecord["requestedBy"]): void {
+    const { data, cluster, runProcess = runBackupProcess } = this.#parts;
+    const { keep = 0, keyFile = null } = this.#state.schedule ?? {};
+    const startedAt = new Date().toISOString();
+    const file = join(this.#folder, `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`);
     const id = randomUUID();
     const isEncrypted = keyFile !== null;
-    const run: Run = { id, action: "backup.create", file, isScheduled: true, isEncrypted, user: "", startedAt };
-    const started: { run: Run; exit?: string } = { run };
+    const run: Run = { id, action: "backup.create", file, isScheduled: !by, isEncrypted, user: "", startedAt };
+    const started: { run: Run; exit?: string } = { run: { ...run, ...(by && { requestedBy: by }) } };
     this.#started = started;
-    void runProcess({ data, file, keyFile: keyFile ?? undefined, scheduled: { id, keep } }).then((exit) => {
+    const origin = by ? { requested: { id, by } } : { scheduled: { id, keep } };
+    void runProcess({ data, file, keyFile: keyFile ?? undefined, ...origin }).then((exit) => {
       started.exit = exit;
     });
   }
@@ -260,6 +313,18 @@ export class Backups {
   }
 }
 
+const isWritten = ({ action, error }: FinishedRun): boolean => action === "backup.create" && error === null;
+
+/** A file that was moved, or is on another manager's host, is not a damaged one. */
+async function requireFiles({ file, isEncrypted, keyFile }: FinishedRun): Promise<void> {
+  const refusal = (cause: string) => new AdministrationError("refused", `${cause}. Use redoubt backup verify instead.`);
+  if (isEncrypted && keyFile === undefined) throw refusal("The key file of this backup was not recorded");
+  for (const path of keyFile === undefined ? [file] : [file, keyFile])
+    await access(path, constants.R_OK).catch(() => {
+      throw refusal(`The active manager's host cannot read ${path}`);
+    });
+}
+
 /** Oldest first. A run whose process is gone without a result gets one. */
 function readRunRecords(data: string): RunRecord[] {
   const folder = dataLayout(data).backupRuns;
@@ -276,10 +341,15 @@ function readRunRecords(data: string): RunRecord[] {
 }
 
 function auditRecordOf(run: FinishedRun): AuditRecord {
-  const { id, action, file, isScheduled, isEncrypted, user, startedAt, moment, bytes } = run;
+  const { id, action, file, isScheduled, isEncrypted, user, requestedBy, startedAt, moment, bytes } = run;
   const verb = action === "backup.restore" ? "Restore the cluster from" : "Back up the cluster to";
   return {
-    actor: { name: isScheduled ? "backup schedule" : `${user} (command line)`, role: "admin", via: "local" },
+    actor: {
+      name: isScheduled ? "backup schedule" : `${user} (command line)`,
+      role: "admin",
+      via: "local",
+      ...requestedBy,
+    },
     at: new Date(startedAt),
     action,
     subject: file,

@@ -1,10 +1,20 @@
 /** The backup schedule and the recent backups. */
+import { z } from "zod";
 import { scheduleSchema } from "../../archive/backup-records.ts";
+import { identifierInput } from "../api/inputs.ts";
 import { change, read } from "../api/trpc.ts";
 import type { Backups } from "./backups.ts";
 
 export const backupProcedures = (backups: Backups) => ({
   show: read("metadata.read").query(() => backups.show()),
+  start: change("backup.run", z.object({}).strict(), () => ({
+    subject: "backups",
+    summary: "Start a backup",
+  })).mutation(({ ctx }) => backups.startNow(ctx.actor)),
+  verify: change("backup.run", z.object({ id: identifierInput }), ({ id }) => ({
+    subject: id,
+    summary: "Start to verify a backup",
+  })).mutation(({ input }) => backups.verify(input.id)),
   setSchedule: change("backup.schedule", scheduleSchema.nullable(), (schedule) =>
     schedule === null
       ? { subject: "backups", summary: "Turn scheduled backups off" }

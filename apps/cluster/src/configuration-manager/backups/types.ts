@@ -18,4 +18,10 @@ export interface BackupStatus extends BackupSummary {
   lastGood: FinishedRun | null;
   /** The last 20 backups and restores, newest first. */
   history: FinishedRun[];
+  /** The IDs of the runs whose file the schedule has deleted. */
+  pruned: string[];
+  /** The ID of the run whose file is being verified. */
+  verifying: string | null;
+  /** Where a backup that is requested now would go. The default folder is inside the data folder. */
+  target: { folder: string; isDefault: boolean; isEncrypted: boolean };
 }

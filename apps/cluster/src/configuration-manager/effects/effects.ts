@@ -6,7 +6,7 @@ import type { ApplicationVersions } from "../applications/application-versions.t
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { MailServer } from "../senders/mail-server.ts";
-import { deliver, type DeliveryParts, recipientOf } from "./deliver.ts";
+import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
 import { Destinations } from "./destinations.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
@@ -57,7 +57,7 @@ export const effectsOf = ({ server, incidents, alerts, regulator, applications }
 export class Effects {
   readonly #parts: EffectsParts;
   readonly #destinations: Destinations;
-  readonly #requests: SystemRequests;
+  readonly requests: SystemRequests;
   readonly #known = new Map<string, Known>();
   #declared: ReadonlySet<string> = new Set();
   #versions = "";
@@ -68,7 +68,7 @@ export class Effects {
   constructor(parts: EffectsParts) {
     this.#parts = parts;
     this.#destinations = new Destinations(parts.secretsFolder);
-    this.#requests = new SystemRequests(parts.send);
+    this.requests = new SystemRequests(parts.send);
   }
 
   /** To be called once the deployed versions are known. */
@@ -93,7 +93,7 @@ export class Effects {
   }
 
   take(message: ControlMessage): void {
-    if (message.kind === "systemReply") this.#requests.take(message);
+    if (message.kind === "systemReply") this.requests.take(message);
     if (message.kind !== "effectsEmitted") return;
     if (message.number === this.#notifications + 1) this.#notifications = message.number;
     this.#wake(message.names);
@@ -142,13 +142,13 @@ export class Effects {
       if (entries.some(({ error }) => error === null))
         throw new AdministrationError("conflict", "This delivery has not been attempted yet.", "id");
       const update = entries.map(({ id, error, closedKeys }) => ({ id, error, closedKeys, ...fresh }));
-      return this.#requests.outbox("$outbox-record", { remove: [], update });
+      return this.requests.outbox("$outbox-record", { remove: [], update });
     });
   }
 
   discard(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
     return this.#change(selection, (entries) =>
-      this.#requests.outbox("$outbox-record", { remove: entries.map(({ id }) => id), update: [] }),
+      this.requests.outbox("$outbox-record", { remove: entries.map(({ id }) => id), update: [] }),
     );
   }
 
@@ -196,14 +196,14 @@ export class Effects {
   }
 
   async #entry(name: string, id: string): Promise<OutboxEntry> {
-    const [effect] = (await this.#requests.outbox("$outbox-read", { ids: [id] })).effects;
+    const [effect] = (await this.requests.outbox("$outbox-read", { ids: [id] })).effects;
     if (effect?.name === name) return effect;
     throw new AdministrationError("not-found", `${name} has no delivery ${id}. It may have succeeded by now.`, "id");
   }
 
   async #page(name: string, state: OutboxState, after?: string) {
     const { dispatcher } = this.#find(name);
-    const page = await this.#requests.outbox("$outbox-list", {
+    const page = await this.requests.outbox("$outbox-list", {
       name,
       state,
       ...(after === undefined ? {} : { after }),
@@ -253,7 +253,7 @@ export class Effects {
 
   #dispatcherFor(name: string): Dispatcher {
     const incidents = new EffectIncidents(name, this.#parts.incidents);
-    const { outbox, request } = this.#requests;
+    const { outbox, request } = this.requests;
     const parts = { destinations: this.#destinations, sendMail: this.#parts.sendMail, request };
     return new Dispatcher({
       name,

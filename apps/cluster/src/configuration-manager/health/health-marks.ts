@@ -31,7 +31,7 @@ export async function healthMarks(store: Store, from: Date, rows: readonly Proce
   const ofDegrees = plans.map(({ component, fromCount, toCount, startedAt, createdAt, finishedAt }): HealthMark => {
     const text = `${component}: from ${fromCount} to ${toCount}`;
     const [at, until] = [(startedAt ?? createdAt).toISOString(), finishedAt?.toISOString() ?? null];
-    return { kind: "degree", at, until, text, severity: "info", path: "/degrees" };
+    return { kind: "degree", at, until, text, severity: "info", path: "/replication" };
   });
   return [...ofIncidents, ...ofDegrees, ...processMarks(rows)].sort((one, other) => (one.at < other.at ? 1 : -1));
 }

@@ -9,6 +9,7 @@ import {
   attemptWitnesses,
   LIMIT_WARNING_LENGTH_MAX,
   limitNames,
+  OPERATIONS_REPORTED_MAX,
   SERVER_CONDITIONS,
   type ServerHealthMessage,
 } from "@redoubt/shared";
@@ -32,6 +33,16 @@ const attempt = z.object({
   count: z.int().positive().max(1_000_000),
 });
 
+const operationFigures = z.object({
+  operation: z.string().max(200),
+  requests: z.number(),
+  requestsPerSecond: z.number(),
+  clientErrors: z.number(),
+  serverErrors: z.number(),
+  p50Ms: z.number().nullable(),
+  p99Ms: z.number().nullable(),
+});
+
 const schema = z.object({
   kind: z.literal("serverHealth"),
   server: z.string().min(1).max(64),
@@ -46,6 +57,12 @@ const schema = z.object({
   violations: z
     .array(z.object({ at: z.number(), peer: z.string().max(200), reason: z.string().max(500) }))
     .max(VIOLATIONS_MAX),
+  operations: z
+    .object({
+      seconds: z.number().min(0).max(86_400),
+      operations: z.array(operationFigures).max(OPERATIONS_REPORTED_MAX),
+    })
+    .optional(),
   applications: z.array(z.string().max(64)).max(APPLICATIONS_MAX).optional(),
   condition: z.enum(SERVER_CONDITIONS).optional(),
   confinement: z.object({ means: z.array(z.string().max(80)).max(12), sentence: z.string().max(500) }).optional(),

@@ -17,10 +17,10 @@ import type {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { REPORT_PERIOD_MS, RESTING_REPORT_PERIOD_MS } from "../../runtime/report-period.ts";
-import { nodesOf } from "./node-list.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
+import { nodesOf } from "./node-list.ts";
 import { judgeSilentNode } from "./node-liveness.ts";
 
 const TICK_MS = 500;
@@ -39,6 +39,8 @@ export interface NodeView {
   startedAt: number | null;
   /** Of its agent's latest report. */
   sequence?: number | undefined;
+  /** Of Redoubt, as its agent last reported. */
+  version?: string | undefined;
   membershipVersion: number;
   lastReportAt: number | null;
   /** How far its clock was ahead of the manager's at that report. */
@@ -231,6 +233,7 @@ export class Registry {
     node.clockOffsetMs = message.at - node.lastReportAt;
     node.heartbeats.beat(node.lastReportAt);
     node.pid = message.pid;
+    node.version = message.version;
     node.startedAt = message.startedAt ?? null;
     node.sequence = message.sequence;
     node.membershipVersion = message.membershipVersion;

@@ -58,6 +58,7 @@ const report = z.object({
   pid,
   startedAt: time.optional(),
   sequence: z.int().optional(),
+  version: name.optional(),
   at: time,
   membershipVersion: time.int(),
   servers: z.array(serverReport).max(SERVERS_MAX),

@@ -20,7 +20,14 @@ import type { NodeRecords } from "../nodes/node-records.ts";
 import { layoutOf } from "../placement/layout.ts";
 import type { Moves } from "../placement/moves.ts";
 import type { Signatures } from "../signatures/signatures.ts";
-import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "./types.ts";
+import type {
+  ClusterSettings,
+  ClusterStatus,
+  NodeDetail,
+  NodeStatus,
+  RecentOperations,
+  ServerStatus,
+} from "./types.ts";
 
 /** The fields in which events name a node, a server or a client. */
 const eventFields = {
@@ -57,6 +64,7 @@ export class ClusterView {
     const backup = this.#backups.summary();
     const convictions = this.#parts.convictions.list().convictions.filter(({ endedAt }) => endedAt === null);
     const actions = this.#parts.longActions.list();
+    const clientReplies = this.#regulatorHealth?.counters.clientReplies;
     const paused = this.#parts.signatures.pauses;
     return {
       asOf: new Date().toISOString(),
@@ -65,6 +73,7 @@ export class ClusterView {
       degrees: degrees.all(),
       domains: domainTolerance(layoutOf(this.#parts)),
       logs: traffic.logs,
+      ...(clientReplies !== undefined && { clientReplies }),
       processes: processesOf(this.#parts),
       health: this.#parts.monitoring.health,
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
@@ -75,6 +84,21 @@ export class ClusterView {
     };
   }
 
+  get #regulatorHealth(): ServerView["health"] {
+    const { registry, regulator } = this.#parts;
+    const view = registry.server(regulator.name);
+    return view?.state === "up" ? view.health : undefined;
+  }
+
+  /** Null while no primary regulator reports them. */
+  operations(): RecentOperations | null {
+    const report = this.#regulatorHealth?.operations;
+    if (report === undefined) return null;
+    // To the minute, so that it does not waver with the age of the report.
+    const since = Math.floor((Date.now() - report.seconds * 1_000) / 60_000) * 60_000;
+    return { since: new Date(since).toISOString(), operations: report.operations };
+  }
+
   async nodes(): Promise<NodeDetail[]> {
     const asOf = new Date().toISOString();
     return this.#parts.registry.nodes.map((node) => {
@@ -82,6 +106,7 @@ export class ClusterView {
       return {
         ...status,
         asOf,
+        version: node.version ?? null,
         slotsUsed: status.servers.length,
         since: new Date(node.since).toISOString(),
         lastHeartbeatAt: node.lastReportAt === null ? null : new Date(node.lastReportAt).toISOString(),

@@ -14,6 +14,7 @@ export const clusterProcedures = (cluster: ClusterView, traffic: TrafficView, fe
   status: read("metadata.read").query(() => cluster.status()),
   nodes: read("metadata.read").query(() => cluster.nodes()),
   traffic: read("metadata.read").query(() => traffic.current),
+  operations: read("metadata.read").query(() => cluster.operations()),
   trafficHistory: read("metadata.read")
     .input(z.object({ range: z.enum(ranges).default("15m") }))
     .query(({ input }) => traffic.history.show(input.range)),

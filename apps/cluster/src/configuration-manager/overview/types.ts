@@ -1,6 +1,6 @@
 /** API types for the status of the cluster, its nodes and its servers. Times are ISO 8601 UTC. */
 import type { DomainTolerance } from "@redoubt/protocol";
-import type { Confinement, FeedComponent, NodeState, Separation, ServerState } from "@redoubt/shared";
+import type { Confinement, FeedComponent, NodeState, OperationFigures, Separation, ServerState } from "@redoubt/shared";
 import type { BackupSummary } from "../backups/types.ts";
 import type { Conviction } from "../convictions/types.ts";
 import type { DegreeStatus } from "../degrees/types.ts";
@@ -53,6 +53,8 @@ export interface ClusterStatus {
   /** `degrees` counts the faults of single servers; this counts the loss of whole failure domains. */
   domains: DomainTolerance;
   logs: { L1: number; L2: number; L3: number };
+  /** The part of L2 that clients caused, without the cluster's own requests. Absent while no regulator reports it. */
+  clientReplies?: number;
   processes: { name: string; pid: number }[];
   health: ClusterHealth;
   /** The builds that run the bundled databases. External databases are not listed. */
@@ -80,6 +82,8 @@ export interface PostgresBuildStatus {
 export interface NodeDetail extends NodeStatus {
   asOf: string;
   slotsUsed: number;
+  /** The version and build of Redoubt that its agent runs; null if it has not reported one. */
+  version: string | null;
   since: string;
   /** The last heartbeat from this node's agent; null if there has been none. */
   lastHeartbeatAt: string | null;
@@ -90,6 +94,12 @@ export interface NodeDetail extends NodeStatus {
     received: number;
     expected: number;
   }[];
+}
+
+/** The responses of the primary regulator since a moment, by operation. */
+export interface RecentOperations {
+  since: string;
+  operations: readonly OperationFigures[];
 }
 
 export interface ClusterSettings {

@@ -3,6 +3,7 @@ import { causeSentence } from "@redoubt/protocol";
 import {
   type Diagnosis,
   type Finding,
+  isDrill,
   isLearnedSignatureId,
   type RequestHop,
   type RequestTraceSeen,
@@ -109,7 +110,15 @@ const CONCLUSIONS: Readonly<Record<Finding, Pick<Conclusion, "title" | "advice">
   },
 };
 
+const DRILL: Conclusion = {
+  finding: "attack",
+  title: "A drill: this is how an attack appears.",
+  advice: "Confirm or release it to try a review. Neither blocks anybody.",
+  proof: ["An administrator sent this test request. It matches a built-in signature, and was not executed."],
+};
+
 export function conclusionOf(row: Case): Conclusion {
+  if (isDrill(row)) return DRILL;
   const finding = findingOf(row);
   const { diagnosis, hops, signature } = evidenceOf(row);
   const servers = failedOn(hops);

@@ -3,7 +3,7 @@
  * and incidents. Pure.
  */
 import { causeSentence } from "@redoubt/protocol";
-import { checkTitle, type Diagnosis, isServiceFault, type RequestHop } from "@redoubt/shared";
+import { checkTitle, type Diagnosis, isDrill, isServiceFault, type RequestHop } from "@redoubt/shared";
 import type { HopTone, RequestAttribution, RequestFault } from "./types.ts";
 
 /** The manager's records; each may be missing. */
@@ -14,6 +14,7 @@ export interface FaultSources {
     | {
         readonly blamed: boolean;
         readonly diagnosis?: Diagnosis | undefined;
+        readonly reason?: string;
         readonly check: string;
         readonly detail: string;
         readonly executionServer: string;
@@ -58,6 +59,12 @@ function verdictOf(sources: FaultSources): Verdict {
     const sentence = `It failed “${checkTitle(quarantined.check)}”. ${causeSentence(diagnosis)} Its sender is not sanctioned.`;
     return { guilty: "nobody", sentence };
   }
+  if (quarantined?.reason === "rule")
+    return { guilty: "nobody", sentence: `The rule “${quarantined.check}” held it for review before it was executed.` };
+  if (quarantined?.reason === "signature")
+    return isDrill({ reason: quarantined.reason, check: quarantined.check })
+      ? { guilty: "nobody", sentence: "It is a drill: a test request that is never executed." }
+      : { guilty: "request", sentence: `It matched the signature ${quarantined.check} of an earlier attack.` };
   if (quarantined?.blamed) {
     const count = new Set(failuresOf(hops).map(({ server }) => server)).size;
     const where = count > 1 ? ` on ${count} distinct servers` : "";

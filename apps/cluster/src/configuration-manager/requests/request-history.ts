@@ -307,7 +307,7 @@ export function unknownOf(known: {
     sentences.push("It has left the regulator's logs: its client and response are no longer available.");
   if (found.answered && trace === undefined)
     sentences.push(
-      "The regulator keeps the hops of the newest requests only, in memory: this one's timeline is no longer available.",
+      "It has no timeline. The regulator keeps one for the newest requests only, and none for those stopped at admission.",
     );
   if (trace?.hops[0]?.kind === "restored")
     sentences.push("The regulator has restarted since its admission: what happened before that is not known.");

@@ -23,6 +23,7 @@ export interface Recorded {
         readonly at: string;
         readonly blamed: boolean;
         readonly diagnosis: Diagnosis | undefined;
+        readonly reason: string;
         readonly check: string;
         readonly detail: string;
         readonly executionServer: string;
@@ -87,6 +88,7 @@ function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]>
     at: row.at.toISOString(),
     blamed: evidenceOf(row).blamed !== false,
     diagnosis: diagnosisOf(evidenceOf(row)),
+    reason: row.reason,
     check: row.check,
     detail: text(detail) ?? "",
     executionServer: text(executionServer) ?? "",

@@ -59,7 +59,7 @@ export const exactRow = ({ id, operation, requestId, stopped, createdAt }: Exact
   requestId: requestId ?? "",
   check: null,
   mode: "enforce",
-  reason: "Whoever sends this input is rejected and blocked.",
+  reason: "This input is rejected, and its sender blocked. For a known client it is tested first.",
   mayEnforce: true,
   awaitsRecheck: false,
   hits: stopped,

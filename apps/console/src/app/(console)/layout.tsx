@@ -1,8 +1,8 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { ConnectionBanner } from "@/features/shell/connection-banner";
-import { navigation } from "@/features/shell/navigation";
 import { openIncidentsInput, undecidedInput } from "@/features/shell/open-counts";
+import { SectionTabs } from "@/features/shell/section-tabs";
 import { Sidebar } from "@/features/shell/sidebar";
 import { TopBar } from "@/features/shell/top-bar";
 import { PauseBanner } from "@/features/signatures/pause-banner";
@@ -36,9 +36,10 @@ export default async function ConsoleLayout({ children }: { children: ReactNode 
           Skip to content
         </a>
         <div className="lg:grid lg:grid-cols-[auto_minmax(0,1fr)]">
-          <Sidebar navigation={navigation} />
+          <Sidebar />
           <div className="min-w-0">
             <TopBar person={person} />
+            <SectionTabs />
             <ConnectionBanner />
             <PauseBanner />
             <main id="content" className="mx-auto w-full max-w-[1480px] px-4 py-6 sm:px-6">

@@ -7,7 +7,11 @@ export default async function OverviewPage({ searchParams }: PageProps<"/">) {
   const { queryClient, trpc } = await manager();
   const range = readRange((await searchParams).range).value;
   // The layout has already fetched the status.
-  await queryClient.prefetchQuery(trpc.cluster.trafficHistory.queryOptions({ range }));
+  await Promise.all([
+    queryClient.prefetchQuery(trpc.cluster.trafficHistory.queryOptions({ range })),
+    queryClient.prefetchQuery(trpc.cluster.operations.queryOptions()),
+    queryClient.prefetchQuery(trpc.setup.checklist.queryOptions()),
+  ]);
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
       <OverviewPanel />

@@ -6,7 +6,12 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
 
-const tones: Record<Delivery["state"], Tone> = { queued: "accent", sent: "good", delayed: "warn", failed: "bad" };
+export const deliveryTones: Record<Delivery["state"], Tone> = {
+  queued: "accent",
+  sent: "good",
+  delayed: "warn",
+  failed: "bad",
+};
 
 export function DeliveriesTable({ deliveries }: { deliveries: readonly Delivery[] }) {
   return (
@@ -26,7 +31,7 @@ export function DeliveriesTable({ deliveries }: { deliveries: readonly Delivery[
               {inert(delivery.address)}
             </Cell>
             <Cell>
-              <Status tone={tones[delivery.state]}>{delivery.state}</Status>
+              <Status tone={deliveryTones[delivery.state]}>{delivery.state}</Status>
               {delivery.nextAttemptAt !== null && (
                 <span className="block text-2xs text-ink-faint leading-[14px]">
                   next attempt <Time iso={delivery.nextAttemptAt} />

@@ -10,7 +10,7 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
-import { Section } from "@/ui/page";
+import { PageHeader } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
@@ -19,13 +19,17 @@ import { usePermission } from "../shell/use-permission";
 
 type HeartbeatStatus = Answers["monitoring"]["heartbeat"];
 
-export function Heartbeat() {
+export function HeartbeatPanel() {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.monitoring.heartbeat.queryOptions(), refetchInterval: beatMs });
   const mayChange = usePermission("alert.configure");
   const [isOpen, setOpen] = useState(false);
   return (
-    <Section id="heartbeat" title="Heartbeat" aside="so that a dead cluster is noticed">
+    <>
+      <PageHeader
+        title="Outside heartbeat"
+        sentence="A cluster that is down cannot send alerts. It therefore calls an outside monitor regularly, which raises an alarm when the calls stop."
+      />
       {data === undefined ? (
         <Unavailable error={error} what="the heartbeat" />
       ) : (
@@ -39,7 +43,7 @@ export function Heartbeat() {
           {isOpen && <HeartbeatDialog heartbeat={data} onClose={() => setOpen(false)} />}
         </div>
       )}
-    </Section>
+    </>
   );
 }
 

@@ -1,15 +1,18 @@
 "use client";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import Link from "next/link";
 import { type FormEvent, useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { Senders } from "@/live/types";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { Button, buttonClasses } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
+import { usePermission } from "../shell/use-permission";
 import { type Channel, channels, channelTexts } from "./channels";
 import { type Filter, FilterFields } from "./filter-fields";
+import { MailServerDialog } from "./mail-server-dialog";
 
 /** The sender that must be configured before a channel can be used. */
 const needs: Partial<Record<Channel, (senders: Senders) => unknown>> = {
@@ -18,15 +21,27 @@ const needs: Partial<Record<Channel, (senders: Senders) => unknown>> = {
   sms: ({ sms }) => sms,
 };
 
-function Missing() {
+/** The mail server can be set up right here, because most first subscriptions need it. */
+function Missing({ channel, onSetUpMail }: { channel: Channel; onSetUpMail: () => void }) {
+  const mayConfigure = usePermission("alert.configure");
+  const isMail = channel === "email";
+  const action = isMail ? (
+    <Button size="sm" onClick={onSetUpMail}>
+      Set up the mail server…
+    </Button>
+  ) : (
+    <Link href="/alerts/channels" className={buttonClasses("secondary", "sm")}>
+      Set up the channel
+    </Link>
+  );
   return (
-    <span className="text-warn">
-      Nothing can be sent until{" "}
-      <a href="#set-up" className="underline">
-        this channel is configured
-      </a>
-      .
-    </span>
+    <Banner
+      tone="warn"
+      title={isMail ? "E-mail needs a mail server" : `${channelTexts[channel].title} needs an account to send from`}
+      action={mayConfigure ? action : undefined}
+    >
+      Nothing can be sent on this channel until an administrator has set it up.
+    </Banner>
   );
 }
 
@@ -36,6 +51,7 @@ export function NewSubscription() {
   const [channel, setChannel] = useState<Channel>("email");
   const [address, setAddress] = useState("");
   const [filter, setFilter] = useState<Filter>({ minimumSeverity: "warning", afterMinutes: 0 });
+  const [isSettingUp, setSettingUp] = useState(false);
   const add = useMutation(
     trpc.subscriptions.add.mutationOptions({
       onSuccess: () => setAddress(""),
@@ -51,30 +67,33 @@ export function NewSubscription() {
     add.mutate({ channel, address: address.trim(), kinds: [], ...filter });
   }
   return (
-    <form onSubmit={submit} className="flex max-w-5xl flex-col gap-3">
-      <div className="grid items-start gap-3 md:grid-cols-[130px_minmax(0,1fr)_170px_230px_auto]">
-        <SelectField
-          label="Channel"
-          value={channel}
-          onChange={(event) => setChannel(channels.find((each) => each === event.target.value) ?? "email")}
-          options={channels.map((each) => ({ value: each, label: channelTexts[each].title }))}
-        />
-        <TextField
-          {...field}
-          {...(isMissing && { hint: <Missing /> })}
-          value={address}
-          onChange={(event) => setAddress(event.target.value)}
-          error={problem?.fields.address}
-          required
-        />
-        <FilterFields filter={filter} onChange={setFilter} />
-        <Button type="submit" look="primary" className="md:mt-[21px]" disabled={add.isPending}>
-          Subscribe
-        </Button>
-      </div>
-      {problem !== null && problem.fields.address === undefined && (
-        <Banner tone="bad" title={problem.sentence} urgent />
-      )}
-    </form>
+    <>
+      <form onSubmit={submit} className="flex flex-col gap-3">
+        {isMissing && <Missing channel={channel} onSetUpMail={() => setSettingUp(true)} />}
+        <div className="grid max-w-5xl items-start gap-3 md:grid-cols-[130px_minmax(0,1fr)_170px_230px_auto]">
+          <SelectField
+            label="Channel"
+            value={channel}
+            onChange={(event) => setChannel(channels.find((each) => each === event.target.value) ?? "email")}
+            options={channels.map((each) => ({ value: each, label: channelTexts[each].title }))}
+          />
+          <TextField
+            {...field}
+            value={address}
+            onChange={(event) => setAddress(event.target.value)}
+            error={problem?.fields.address}
+            required
+          />
+          <FilterFields filter={filter} onChange={setFilter} />
+          <Button type="submit" look="primary" className="md:mt-[21px]" disabled={add.isPending}>
+            Subscribe
+          </Button>
+        </div>
+        {problem !== null && problem.fields.address === undefined && (
+          <Banner tone="bad" title={problem.sentence} urgent />
+        )}
+      </form>
+      {isSettingUp && <MailServerDialog server={senders?.mail ?? null} onClose={() => setSettingUp(false)} />}
+    </>
   );
 }

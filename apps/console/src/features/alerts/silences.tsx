@@ -8,14 +8,29 @@ import { useTRPC } from "@/live/trpc";
 import type { Silence } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
-import { Empty, Section } from "@/ui/page";
+import { Empty, PageHeader, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { usePage } from "@/ui/use-page";
+import { Maintenance } from "../maintenance/maintenance";
 import { usePermission } from "../shell/use-permission";
 import { SilenceDialog } from "./silence-dialog";
 
-export function Silences() {
+export function SilencesPanel() {
+  return (
+    <>
+      <PageHeader
+        title="Silences and maintenance"
+        sentence="Both suppress alerts for a limited time. Incidents are still recorded."
+      />
+      <Silences />
+      <Maintenance className="mt-8" />
+    </>
+  );
+}
+
+function Silences() {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.silences.list.queryOptions(), refetchInterval: beatMs });
   const maySilence = usePermission("alert.silence");
@@ -47,6 +62,7 @@ export function Silences() {
 function SilencesTable({ silences, mayEnd }: { silences: readonly Silence[]; mayEnd: boolean }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
+  const { shown, pager } = usePage(silences, "silences");
   const end = useMutation(
     trpc.silences.end.mutationOptions({
       onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.silences.pathKey() }),
@@ -57,7 +73,7 @@ function SilencesTable({ silences, mayEnd }: { silences: readonly Silence[]; may
       <Table label="Silences" stacks>
         <Head titles={["Subject", "Reason", "Created by", "Expires", { unseen: "Action" }]} />
         <tbody>
-          {silences.map(({ silenceId, about, reason, by, until }) => (
+          {shown.map(({ silenceId, about, reason, by, until }) => (
             <Row key={silenceId}>
               <RowHeader className="break-words">{about === null ? "Everything" : inert(about)}</RowHeader>
               <Cell className="min-w-44 max-w-96 break-words">{inert(reason)}</Cell>
@@ -81,6 +97,7 @@ function SilencesTable({ silences, mayEnd }: { silences: readonly Silence[]; may
           ))}
         </tbody>
       </Table>
+      {pager}
       {end.isError && (
         <p role="alert" className="mt-2 text-bad text-xs">
           {problemOf(end.error).sentence}

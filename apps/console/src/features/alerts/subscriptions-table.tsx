@@ -3,47 +3,72 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
-import type { Subscription } from "@/live/types";
+import type { Delivery, Subscription } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import type { Tone } from "@/ui/tone";
+import { usePage } from "@/ui/use-page";
 import { channelTexts } from "./channels";
+import { deliveryTones } from "./deliveries-table";
 import { EditSubscription } from "./edit-subscription";
 import { delayTitle, severityTitles } from "./filter-fields";
 
+const rowsShown = 20;
 const tones: Record<Subscription["state"], Tone> = { unverified: "warn", active: "good", flagged: "bad" };
+
+/** The error of the last attempt for each subscription whose delivery failed. */
+function objectionsIn(newestFirst: readonly Delivery[]): ReadonlyMap<string, string> {
+  const last = new Map<string, Delivery["attempts"][number]>();
+  for (const { subscriptionId, attempts } of newestFirst) {
+    const attempt = attempts.at(-1);
+    if (attempt && attempt.at > (last.get(subscriptionId)?.at ?? "")) last.set(subscriptionId, attempt);
+  }
+  return new Map([...last].flatMap(([id, { ok, reply }]) => (ok ? [] : [[id, reply] as const])));
+}
 
 export interface SubscriptionsTableProps {
   readonly subscriptions: readonly Subscription[];
-  /** The delivery error of each subscription. */
-  readonly objections: ReadonlyMap<string, string>;
+  /** The most recent ones, newest first. */
+  readonly deliveries: readonly Delivery[];
 }
 
-export function SubscriptionsTable({ subscriptions, objections }: SubscriptionsTableProps) {
+export function SubscriptionsTable({ subscriptions, deliveries }: SubscriptionsTableProps) {
+  const objections = objectionsIn(deliveries);
+  // An address that has just been added needs its code, so it must be on the first page.
+  const unverifiedFirst = subscriptions.toSorted(
+    (one, other) => Number(one.verifiedAt !== null) - Number(other.verifiedAt !== null),
+  );
+  const isPaged = subscriptions.length > rowsShown;
+  const { shown, pager } = usePage(isPaged ? unverifiedFirst : subscriptions, "subscriptions", rowsShown);
   return (
-    <Table label="Subscriptions" stacks>
-      <Head titles={["Address", "Channel", "Severity", "Status", "Owner", { unseen: "Actions" }]} />
-      <tbody>
-        {subscriptions.map((subscription) => (
-          <SubscriptionRow
-            key={subscription.subscriptionId}
-            subscription={subscription}
-            objection={objections.get(subscription.subscriptionId)}
-          />
-        ))}
-      </tbody>
-    </Table>
+    <>
+      <Table label="Subscriptions" stacks>
+        <Head titles={["Address", "Channel", "Severity", "Status", "Owner", { unseen: "Actions" }]} />
+        <tbody>
+          {shown.map((subscription) => (
+            <SubscriptionRow
+              key={subscription.subscriptionId}
+              subscription={subscription}
+              objection={objections.get(subscription.subscriptionId)}
+              deliveries={deliveries}
+            />
+          ))}
+        </tbody>
+      </Table>
+      {pager}
+    </>
   );
 }
 
 interface SubscriptionRowProps {
   readonly subscription: Subscription;
   readonly objection: string | undefined;
+  readonly deliveries: readonly Delivery[];
 }
 
-function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
+function SubscriptionRow({ subscription, objection, deliveries }: SubscriptionRowProps) {
   const { subscriptionId, address, state } = subscription;
   const trpc = useTRPC();
   const queryClient = useQueryClient();
@@ -51,6 +76,7 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
   const testSend = useMutation(trpc.subscriptions.testSend.mutationOptions({ onSettled }));
   const remove = useMutation(trpc.subscriptions.remove.mutationOptions({ onSettled }));
   const [isEditing, setEditing] = useState(false);
+  const test = deliveries.find(({ deliveryId }) => deliveryId === testSend.data?.deliveryId) ?? testSend.data;
   const failure = testSend.error ?? remove.error;
   return (
     <Row>
@@ -74,7 +100,9 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
       <Cell className="text-right">
         <span className="flex flex-wrap items-center gap-2 sm:justify-end">
           {failure !== null && <span className="text-bad text-xs">{problemOf(failure).sentence}</span>}
-          {testSend.isSuccess && <span className="text-ink-soft text-xs">Queued; see Deliveries.</span>}
+          <span role="status" className="text-xs">
+            {test && <Status tone={deliveryTones[test.state]}>Test {test.state}</Status>}
+          </span>
           {subscription.verifiedAt === null ? (
             <VerifyForm subscriptionId={subscriptionId} address={address} />
           ) : (

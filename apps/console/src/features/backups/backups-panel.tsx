@@ -1,29 +1,43 @@
 "use client";
 /** The backup schedule and the most recent backups. The schedule is set on the command line. */
-import { useQuery } from "@tanstack/react-query";
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
-import { formatBytes, formatDuration, plural } from "@/text/format";
+import { formatDuration, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
 import { type Fact, Facts } from "@/ui/facts";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
-import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { FormDialog } from "../shell/form-dialog";
+import { usePermission } from "../shell/use-permission";
+import { BackupsTable } from "./backups-table";
 
 type Backups = Answers["backups"]["show"];
 
 export function BackupsPanel() {
   const { data, error } = useQuery({ ...useTRPC().backups.show.queryOptions(), refetchInterval: beatMs });
+  const mayRun = usePermission("backup.run");
+  const [isAsking, setAsking] = useState(false);
   return (
     <>
       <PageHeader
         title="Backups"
         sentence="A backup counts as good once it has been read back and verified. The schedule is set on the command line."
+        actions={
+          mayRun &&
+          data && (
+            <Button look="primary" disabled={data.isRunning} onClick={() => setAsking(true)}>
+              Back up now…
+            </Button>
+          )
+        }
       />
       {data === undefined ? (
         <Unavailable error={error} what="the backups" />
@@ -35,9 +49,15 @@ export function BackupsPanel() {
             </Banner>
           )}
           {data.isOverdue && <Banner tone="bad" title="The scheduled backup is overdue" className="mb-4" />}
+          {data.isRunning && <Banner tone="accent" title="A backup is running" className="mb-4" />}
+          {isAsking && <BackUpDialog target={data.target} onClose={() => setAsking(false)} />}
           <Facts facts={[["Last good backup", lastGood(data)], ...scheduleFacts(data)]} />
           <Section id="recent" title="Recent backups" className="mt-6">
-            {data.history.length === 0 ? <Empty title="No backups yet" /> : <History runs={data.history} />}
+            {data.history.length === 0 ? (
+              <Empty title="No backups yet" />
+            ) : (
+              <BackupsTable backups={data} mayVerify={mayRun} />
+            )}
           </Section>
         </>
       )}
@@ -51,47 +71,60 @@ export function BackupsPanel() {
 const lastGood = ({ lastGoodAt }: Backups) =>
   lastGoodAt === null ? <Status tone="warn">None</Status> : <Ago iso={lastGoodAt} />;
 
-function scheduleFacts({ schedule, nextAt, isRunning }: Backups): Fact[] {
-  if (schedule === null) return [["Schedule", "None"]];
+function scheduleFacts({ schedule, nextAt }: Backups): Fact[] {
+  if (schedule === null)
+    return [
+      [
+        "Schedule",
+        <Status key="none" tone="warn">
+          None
+        </Status>,
+      ],
+    ];
   const { intervalSeconds, dailyAt, folder, keep, keyFile } = schedule;
   return [
     [
       "Schedule",
       intervalSeconds === null ? `Daily at ${dailyAt} UTC` : `Every ${formatDuration(intervalSeconds * 1000)}`,
     ],
-    ["Next backup", isRunning || nextAt === null ? "Running now" : <Time key="next" iso={nextAt} />],
+    ["Next backup", nextAt && <Time key="next" iso={nextAt} />],
     ["Folder", inert(folder)],
     ["Retention", plural(keep, "backup")],
     ["Encryption", keyFile === null ? "Off" : `Key file ${inert(keyFile)}`],
   ];
 }
 
-function History({ runs }: { runs: Backups["history"] }) {
+function BackUpDialog({ target, onClose }: { target: Backups["target"]; onClose: () => void }) {
+  const trpc = useTRPC();
+  const queryClient = useQueryClient();
+  const start = useMutation(
+    trpc.backups.start.mutationOptions({
+      onSuccess(status) {
+        queryClient.setQueryData(trpc.backups.show.queryKey(), status);
+        onClose();
+      },
+    }),
+  );
   return (
-    <Table label="Recent backups">
-      <Head titles={["Started", "Kind", "File", { figures: "Size" }, { figures: "Duration" }, "Result"]} />
-      <tbody>
-        {runs.map(({ id, startedAt, endedAt, action, isScheduled, file, bytes, error, warnings }) => (
-          <Row key={id}>
-            <RowHeader>
-              <Time iso={startedAt} />
-            </RowHeader>
-            <Cell>{action === "backup.restore" ? "Restore" : isScheduled ? "Scheduled" : "Manual"}</Cell>
-            <Cell className="min-w-48 break-all font-mono text-xs">{inert(file)}</Cell>
-            <Cell numeric className="whitespace-nowrap">
-              {error === null ? formatBytes(bytes) : "–"}
-            </Cell>
-            <Cell numeric className="whitespace-nowrap">
-              {formatDuration(Math.max(0, Date.parse(endedAt) - Date.parse(startedAt)))}
-            </Cell>
-            <Cell className="min-w-48">
-              <Status tone={error !== null ? "bad" : warnings.length > 0 ? "warn" : "good"} wrap>
-                {inert(error === null ? ["Verified", ...warnings].join("; ") : `Failed: ${error}`)}
-              </Status>
-            </Cell>
-          </Row>
-        ))}
-      </tbody>
-    </Table>
+    <FormDialog
+      title="Back up now"
+      description="The servers pause for at most two seconds. The file contains the cluster’s secrets, and is kept until you delete it."
+      action="Back up"
+      sending={start}
+      onSend={() => start.mutate({})}
+      onClose={onClose}
+    >
+      <Facts
+        facts={[
+          ["Folder", inert(target.folder)],
+          ["Encryption", target.isEncrypted ? "With the schedule’s key" : "Off"],
+        ]}
+      />
+      {target.isDefault && (
+        <Banner tone="warn" title="This folder is lost together with the data">
+          Copy the file to another machine, or set a schedule, whose folder is then used here too.
+        </Banner>
+      )}
+    </FormDialog>
   );
 }

@@ -68,7 +68,9 @@ function Lists({ data, filters }: { data: Answers["hosts"]["blocks"]; filters: B
         ) : data.blocks.length > 0 ? (
           <Empty title="No block matches these filters" />
         ) : (
-          <Empty title="Nobody is blocked">The sender of a quarantined request is blocked automatically.</Empty>
+          <Empty title="Nobody is blocked">
+            A client is blocked automatically when its own input is proved to be an attack.
+          </Empty>
         )}
       </Section>
       <Section id="allowed" title="Allow list" aside="overrides every block; requests are still tested">

@@ -110,9 +110,9 @@ export function MailDialog({ effect: { name, destination }, onClose }: Props) {
         <>
           {mailServer === null && (
             <Banner tone="warn" title="No mail server is set up">
-              Set one on the{" "}
-              <Link href="/alerts" className="underline">
-                Alerts page
+              Set one under{" "}
+              <Link href="/alerts/channels" className="underline">
+                Alerts, Channels
               </Link>
               .
             </Banner>

@@ -1,14 +1,13 @@
 "use client";
 /** One metric, as a chart or as a table. */
-import dynamic from "next/dynamic";
 import { memo, useMemo, useState } from "react";
 import type { HealthHistory } from "@/live/types";
 import { Button } from "@/ui/button";
+import { Chart } from "@/ui/chart/chart";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import { type Figure, summaryOf } from "./words";
-
-const Chart = dynamic(() => import("./chart"), { ssr: false, loading: () => <div className="h-[150px]" /> });
+import { chartMarkOf } from "./marks";
+import type { Figure } from "./words";
 
 interface HealthFigureProps {
   figure: Figure;
@@ -23,19 +22,6 @@ export const HealthFigure = memo(function HealthFigure({ figure, history, ofNode
   const { name, title, what, format } = figure;
   const { from, step, count, series, marks } = history;
   const lines = useMemo(() => series.map((each) => ({ name: each.subject, values: each[name] })), [series, name]);
-  const chart = useMemo(
-    () => ({
-      from,
-      step,
-      count,
-      lines,
-      format,
-      marks,
-      isBytes: name.endsWith("Bytes"),
-      label: `${title}: ${summaryOf(lines, format)}`,
-    }),
-    [from, step, count, lines, format, marks, name, title],
-  );
   return (
     <section aria-label={title} className="min-w-0">
       <div className="mb-1 flex items-baseline gap-2">
@@ -69,7 +55,16 @@ export const HealthFigure = memo(function HealthFigure({ figure, history, ofNode
           </tbody>
         </Table>
       ) : (
-        <Chart {...chart} />
+        <Chart
+          title={title}
+          from={from}
+          step={step}
+          count={count}
+          lines={lines}
+          format={format}
+          scale={name.endsWith("Bytes") ? "bytes" : undefined}
+          marks={marks.map(chartMarkOf)}
+        />
       )}
     </section>
   );

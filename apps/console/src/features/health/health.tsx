@@ -5,13 +5,12 @@ import { useSearchParams } from "next/navigation";
 import { useCallback } from "react";
 import { useTRPC } from "@/live/trpc";
 import type { HealthHistory } from "@/live/types";
-import { classes } from "@/ui/classes";
+import { Legend } from "@/ui/chart/chart";
 import { SelectField } from "@/ui/field";
 import { Empty, Section } from "@/ui/page";
 import { RangePicker } from "@/ui/range-picker";
 import { ranges } from "@/ui/ranges";
 import { Unavailable } from "@/ui/unavailable";
-import { lineLook } from "./drawing";
 import { HealthFigure } from "./health-figure";
 import { Marks } from "./marks";
 import { type Choice, figures, readChoice, subjects, writeChoice } from "./words";
@@ -113,19 +112,7 @@ function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
 function Lines({ names }: { names: readonly string[] }) {
   return (
     <ul aria-label="Lines" className="mb-3 flex flex-wrap gap-x-4 gap-y-1 text-ink-soft text-xs">
-      {names.map((name, index) => {
-        const { colour, dash } = lineLook(index);
-        return (
-          <li key={name} className="flex items-center gap-1.5 whitespace-nowrap">
-            <span
-              aria-hidden
-              className={classes("w-4 border-t-2", dash.length > 0 && "border-dashed")}
-              style={{ borderColor: `var(--${colour})` }}
-            />
-            {name}
-          </li>
-        );
-      })}
+      <Legend lines={names.map((name) => ({ name }))} />
       <li className="flex items-center gap-1.5 whitespace-nowrap">
         <span aria-hidden className="h-3 w-4 border border-line bg-sunken" />
         no data

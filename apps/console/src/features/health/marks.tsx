@@ -4,6 +4,7 @@ import Link from "next/link";
 import type { HealthMark } from "@/live/types";
 import { formatDuration, titleOf } from "@/text/format";
 import { inert } from "@/text/inert";
+import type { ChartMark } from "@/ui/chart/lines";
 import { Empty } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -16,13 +17,20 @@ const words: Record<HealthMark["kind"], string> = {
 };
 
 /** Name of a colour of the theme. */
-export function markColour({ kind, severity }: HealthMark): string {
+function markColour({ kind, severity }: HealthMark): string {
   if (kind === "incident") return severity === "critical" ? "bad-mark" : "warn-mark";
   if (kind === "degree") return "accent";
   return kind === "restart" ? "warn-mark" : "idle-mark";
 }
 
 const textOf = ({ kind, text }: HealthMark): string => inert(kind === "degree" ? titleOf(text) : text);
+
+export const chartMarkOf = (mark: HealthMark): ChartMark => ({
+  at: Date.parse(mark.at) / 1_000,
+  text: textOf(mark),
+  colour: markColour(mark),
+  isTall: mark.kind === "incident" || mark.kind === "degree",
+});
 
 export function Marks({ marks, spoken }: { marks: readonly HealthMark[]; spoken: string }) {
   if (marks.length === 0) return <Empty title={`No incidents or changes in ${spoken}`} />;

@@ -83,33 +83,3 @@ export const figures: readonly Figure[] = [
     format: formatShortTime,
   },
 ];
-
-type Values = readonly (number | null)[];
-
-/** A chart's text alternative: the maximum of each line. */
-export function summaryOf(lines: readonly { name: string; values: Values }[], format: Figure["format"]): string {
-  return lines
-    .map(({ name, values }) => {
-      const known = values.filter((value) => value !== null);
-      return known.length === 0 ? `${name} no data` : `${name} at most ${format(Math.max(...known))}`;
-    })
-    .join(", ");
-}
-
-/** Isolated values, which have no neighbours and so draw no line. */
-export const aloneIn = (values: Values): number[] =>
-  values.flatMap((value, at) =>
-    value !== null && (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null ? [at] : [],
-  );
-
-/** Ranges of steps with no data in any line, as [first, one past the last]. */
-export function gapsOf(lines: readonly { values: Values }[], count: number): [from: number, to: number][] {
-  const gaps: [number, number][] = [];
-  for (let index = 0; index < count; index++) {
-    if (lines.some(({ values }) => values[index] !== null)) continue;
-    const last = gaps.at(-1);
-    if (last?.[1] === index) last[1] = index + 1;
-    else gaps.push([index, index + 1]);
-  }
-  return gaps;
-}

@@ -13,6 +13,7 @@ import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { usePage } from "@/ui/use-page";
 import { usePermission } from "../shell/use-permission";
 import { MaintenanceDialog } from "./maintenance-dialog";
 
@@ -54,13 +55,14 @@ export function Maintenance({ className }: { className?: string }) {
 
 function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWindow[]; mayEnd: boolean }) {
   const trpc = useTRPC();
+  const { shown, pager } = usePage(windows, "maintenance windows");
   const end = useMutation(trpc.maintenance.end.mutationOptions(useRefresh(trpc.maintenance.pathKey())));
   return (
     <>
       <Table label="Maintenance" stacks>
         <Head titles={["Node", "Reason", "By", "From", "Until", { unseen: "Action" }]} />
         <tbody>
-          {windows.map(({ windowId, node, reason, by, since, until }) => (
+          {shown.map(({ windowId, node, reason, by, since, until }) => (
             <Row key={windowId}>
               <RowHeader className="whitespace-nowrap">{node}</RowHeader>
               <Cell className="min-w-44 max-w-96 break-words">{inert(reason)}</Cell>
@@ -87,6 +89,7 @@ function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWi
           ))}
         </tbody>
       </Table>
+      {pager}
       <ErrorText error={end.error} className="mt-2" />
     </>
   );

@@ -12,7 +12,6 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/backups", "docs/operate/backup.md"],
   ["/blocks", "docs/security/quarantine.md#blocks"],
   ["/clients", "docs/operate/clients.md"],
-  ["/degrees", "docs/operate/replication.md"],
   ["/effects", "docs/develop/effects.md#set-destinations"],
   ["/incidents", "docs/operate/incidents.md"],
   ["/masters", "docs/operate/storage.md"],

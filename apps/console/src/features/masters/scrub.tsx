@@ -45,7 +45,7 @@ export function Scrub({ replicas, stale }: { replicas: readonly Replica[]; stale
                 {replica.lastPassBytes === null ? "–" : formatBytes(replica.lastPassBytes)}
               </Cell>
               <Cell data-label="Corruption found">
-                <Found found={replica.found} />
+                <Found replica={replica} />
               </Cell>
               <Cell data-label="Repaired">
                 <Repaired replica={replica} />
@@ -60,8 +60,9 @@ export function Scrub({ replicas, stale }: { replicas: readonly Replica[]; stale
 
 const unknown = <span className="text-ink-faint">unknown</span>;
 
-function Found({ found }: { found: number | null }) {
+function Found({ replica: { found, passes } }: { replica: Replica }) {
   if (found === null) return unknown;
+  if (found === 0 && passes === 0) return <span className="text-ink-faint">first pass not finished</span>;
   return found === 0 ? "none" : <Status tone="warn">{plural(found, "record")}</Status>;
 }
 

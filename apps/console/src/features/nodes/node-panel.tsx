@@ -26,6 +26,7 @@ import { nodeStateTones } from "./node-tones";
 import { RenewDialog } from "./renew-dialog";
 import { ServersTable } from "./servers-table";
 import { InMaintenance, Suspected } from "./state-notes";
+import { versionText } from "./versions";
 
 export function NodePanel({ name }: { name: string }) {
   const trpc = useTRPC();
@@ -78,8 +79,13 @@ function Node({ node }: { node: NodeDetail }) {
             ],
             ["Last heartbeat", lastHeartbeatAt === null ? "never" : <Ago key="beat" iso={lastHeartbeatAt} />],
             ["Address", node.address],
-            ["Roles", record ? rolesText(record.roles) : "unknown"],
-            ["Failure domain", record?.domain ?? "unknown"],
+            ...(record
+              ? ([
+                  ["Roles", rolesText(record.roles)],
+                  ["Failure domain", record.domain],
+                ] as const)
+              : []),
+            ["Redoubt version", versionText(node)],
             ["Agent process", node.pid ?? "none"],
           ]}
         />

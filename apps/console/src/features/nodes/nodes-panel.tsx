@@ -40,6 +40,7 @@ import { Resources } from "./resources";
 import { SeparationBanner } from "./separation-banner";
 import { ServersTable } from "./servers-table";
 import { InMaintenance, Suspected, Why } from "./state-notes";
+import { MixedVersions, versionText } from "./versions";
 
 const neverAsked = "1970-01-01T00:00:00.000Z";
 
@@ -76,6 +77,7 @@ export function NodesPanel() {
       ) : (
         <>
           <SeparationBanner nodes={data} />
+          <MixedVersions nodes={data} />
           <RevokedNodes open={open} />
           <NodesTable nodes={orderByTrouble(data)} stale={stale} open={open} />
           <Legend />
@@ -125,6 +127,7 @@ function NodesTable({ nodes, stale, open }: Shown) {
           "Address",
           "Roles",
           "Domain",
+          "Version",
           { figures: "Agent process" },
           { figures: "Slots used" },
           open !== undefined && { unseen: "Actions" },
@@ -159,6 +162,9 @@ function NodesTable({ nodes, stale, open }: Shown) {
               </Cell>
               <Cell data-label="Roles">{record && rolesText(record.roles)}</Cell>
               <Cell data-label="Domain">{record?.domain}</Cell>
+              <Cell data-label="Version" className="whitespace-nowrap">
+                {versionText(node)}
+              </Cell>
               <Cell data-label="Agent process" numeric>
                 {node.pid ?? "none"}
               </Cell>

@@ -40,7 +40,7 @@ export function Rejuvenation() {
       }
     >
       <p className="mb-2 max-w-3xl text-ink-soft">
-        Processes are regularly replaced by clean ones, so an undetected intruder stays no longer than the age of the
+        Rejuvenation replaces a process by a clean one, so an undetected intruder stays no longer than the age of the
         process.
       </p>
       <LongActions kind="rejuvenation" />

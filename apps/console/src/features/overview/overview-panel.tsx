@@ -18,8 +18,10 @@ import { Status } from "@/ui/status";
 import { LongActions } from "../shell/long-actions";
 import { type OpenItems, useOpenItems } from "../shell/use-open-counts";
 import { Attention, needsAttention } from "./attention";
+import { Checklist, isUnfinished, useChecklist } from "./checklist";
 import { EventList } from "./event-list";
 import { NodeStrip } from "./node-strip";
+import { Operations } from "./operations";
 import { headlineOf } from "./tolerance";
 import { ToleranceTable } from "./tolerance-table";
 import { Topology } from "./topology/topology";
@@ -39,6 +41,7 @@ export function OverviewPanel() {
   const { data: status, error } = useQuery({ ...trpc.cluster.status.queryOptions(), refetchInterval: beatMs });
   const { traffic, events } = useLive();
   const open = useOpenItems();
+  const steps = useChecklist();
   const stale = useStale(status?.asOf ?? neverAsked);
   if (status === undefined) return <Unavailable error={error} open={open} />;
   const { findings } = status.health;
@@ -48,7 +51,14 @@ export function OverviewPanel() {
       <PageHeader
         title="Overview"
         sentence={
-          <Status tone={stale || (headline.tone === "good" && needsAttention(open)) ? "idle" : headline.tone} wrap>
+          <Status
+            tone={
+              stale || (headline.tone === "good" && (needsAttention(open) || isUnfinished(steps)))
+                ? "idle"
+                : headline.tone
+            }
+            wrap
+          >
             {stale ? "This data is stale: the manager is not responding." : headline.sentence}
           </Status>
         }
@@ -66,7 +76,9 @@ export function OverviewPanel() {
           <SeparationBanner nodes={status.nodes} />
         </Suspense>
       )}
+      {steps && isUnfinished(steps) && <Checklist steps={steps} />}
       <Traffic stale={stale} />
+      <Operations className="mt-6" />
       {/* Two columns where the whole topology has room in the first. */}
       <div className="mt-6 grid grid-cols-[minmax(0,1fr)] gap-x-6 gap-y-6 min-[1420px]:grid-cols-[minmax(0,1fr)_minmax(0,470px)]">
         <Section id="topology" title="Topology" aside="in request order">
@@ -74,6 +86,7 @@ export function OverviewPanel() {
             nodes={status.nodes}
             degrees={status.degrees}
             logs={traffic?.logs ?? status.logs}
+            clientReplies={status.clientReplies}
             traffic={traffic}
             stale={stale}
           />

@@ -1,19 +1,18 @@
 "use client";
-/** Throughput, errors, latency and attacks over a chosen range. Pointing at a chart shows that step in all four figures. */
+/** Throughput, errors, latency and attacks over a chosen range. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useSearchParams } from "next/navigation";
-import { useState } from "react";
+import { memo } from "react";
 import { beatMs } from "@/live/freshness";
 import { useLive } from "@/live/live-provider";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { TrafficHistory } from "@/live/types";
-import { formatCount, formatDuration, formatRate, plural } from "@/text/format";
+import { formatCount, formatDuration, formatPercent, formatRate, plural } from "@/text/format";
 import { Banner } from "@/ui/banner";
+import { Chart, Legend } from "@/ui/chart/chart";
 import { Section } from "@/ui/page";
 import { RangePicker } from "@/ui/range-picker";
-import { Time } from "@/ui/time";
-import { TrafficChart } from "./traffic-chart";
 import { readRange, trafficRanges } from "./traffic-range";
 
 type Summary = TrafficHistory["total"];
@@ -21,32 +20,39 @@ type Summary = TrafficHistory["total"];
 interface Figure {
   title: string;
   format: (value: number) => string;
+  /** Shown after the values in the chart, unless `format` includes it. */
+  unit?: string;
+  scale?: "whole";
   /** The first line is also the large number. */
   lines: readonly (readonly [name: string, colour: string, read: (summary: Summary) => number | null])[];
   note: (summary: Summary) => string;
 }
 
-const percent = (share: number): string => (share > 0 && share < 0.001 ? "< 0.1 %" : `${formatRate(share * 100)} %`);
+/** Without requests there is no error rate. */
+const shareOf = (count: number, { requests }: Summary): number | null =>
+  requests === 0 ? null : (100 * count) / requests;
 
 const figures: readonly Figure[] = [
   {
     title: "Requests per second",
     format: formatRate,
+    unit: "/s",
     lines: [["all requests", "accent", (each) => each.requestsPerSecond]],
     note: ({ requests }) => plural(requests, "request"),
   },
   {
     title: "Error rate",
-    format: percent,
+    format: formatPercent,
     lines: [
-      ["5xx", "bad-mark", (each) => each.serverErrors / (each.requests || 1)],
-      ["4xx", "idle-mark", (each) => each.clientErrors / (each.requests || 1)],
+      ["5xx", "bad-mark", (each) => shareOf(each.serverErrors, each)],
+      ["4xx", "idle-mark", (each) => shareOf(each.clientErrors, each)],
     ],
     note: (each) => `${plural(each.serverErrors, "server error")}, ${plural(each.clientErrors, "client error")}`,
   },
   {
     title: "Reply latency, p99",
     format: formatDuration,
+    scale: "whole",
     lines: [
       ["p99", "accent", (each) => each.p99Ms],
       ["p50", "idle-mark", (each) => each.p50Ms],
@@ -56,6 +62,7 @@ const figures: readonly Figure[] = [
   {
     title: "Attacks",
     format: formatCount,
+    scale: "whole",
     lines: [
       ["quarantined", "bad-mark", (each) => each.attacks],
       ["blocked", "idle-mark", (each) => each.blocked],
@@ -73,8 +80,6 @@ export function Traffic({ stale }: { stale: boolean }) {
     placeholderData: keepPreviousData,
   });
   const { traffic } = useLive();
-  const [pointed, setPointed] = useState<number | null>(null);
-  const shown = pointed === null ? data?.total : data?.steps[pointed];
   return (
     <Section
       id="traffic"
@@ -87,36 +92,49 @@ export function Traffic({ stale }: { stale: boolean }) {
           value={range.value}
           onChange={(value) => window.history.replaceState(null, "", `/?range=${value}`)}
         />
-        {data && pointed !== null ? (
-          <span>
-            {formatDuration(data.step * 1_000)} from{" "}
-            <Time iso={new Date((data.from + pointed * data.step) * 1_000).toISOString()} />
-          </span>
-        ) : (
-          `Figures cover ${range.spoken}`
-        )}
+        Figures cover {range.spoken}
       </div>
       {error && !stale && <Banner tone="warn" title={problemOf(error).sentence} className="mb-3" />}
-      <dl className="grid grid-cols-2 gap-x-6 gap-y-4 xl:grid-cols-4">
-        {figures.map(({ title, format, lines, note }) => {
-          const value = shown && lines[0]?.[2](shown);
-          const series = lines.map(([name, colour, read]) => ({
-            name,
-            colour,
-            values: data?.steps.map((step) => step && read(step)) ?? [null, null],
-          }));
-          return (
-            <div key={title} className="flex min-w-0 flex-col">
-              <dt className="text-ink-faint text-xs">{title}</dt>
-              <dd className="font-semibold text-xl tracking-tight">{value == null ? "–" : format(value)}</dd>
-              <dd className="flex-1 text-ink-faint text-xs">{shown ? note(shown) : "no data"}</dd>
-              <dd>
-                <TrafficChart title={title} lines={series} format={format} pointed={pointed} onPoint={setPointed} />
-              </dd>
-            </div>
-          );
-        })}
+      <dl className="grid grid-cols-1 gap-x-6 gap-y-4 sm:grid-cols-2 xl:grid-cols-4">
+        {figures.map((figure) => (
+          <TrafficFigure key={figure.title} figure={figure} history={data} />
+        ))}
       </dl>
     </Section>
   );
 }
+
+/** Memoised: the section renders every second, but this only when there is new data. */
+const TrafficFigure = memo(function TrafficFigure(props: { figure: Figure; history: TrafficHistory | undefined }) {
+  const { title, format, unit = "", scale, note } = props.figure;
+  const { from = 0, step = 1, steps = [], total } = props.history ?? {};
+  const value = total && props.figure.lines[0]?.[2](total);
+  const lines = props.figure.lines.map(([name, colour, read]) => ({
+    name,
+    colour,
+    values: steps.map((each) => each && read(each)),
+  }));
+  return (
+    <div className="flex min-w-0 flex-col">
+      <dt className="text-ink-faint text-xs">{title}</dt>
+      <dd className="font-semibold text-xl tracking-tight">{value == null ? "–" : format(value)}</dd>
+      <dd className="flex-1 text-ink-faint text-xs">{total ? note(total) : "no data"}</dd>
+      {total && (
+        <dd className="mt-1">
+          <Chart
+            title={title}
+            from={from}
+            step={step}
+            lines={lines}
+            scale={scale}
+            count={steps.length}
+            format={(each) => format(each) + unit}
+          />
+          <ul className="flex flex-wrap justify-center gap-x-3 text-2xs text-ink-faint">
+            <Legend lines={lines} />
+          </ul>
+        </dd>
+      )}
+    </div>
+  );
+});

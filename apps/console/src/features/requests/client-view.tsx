@@ -19,7 +19,7 @@ export function ClientView({ request }: { request: RequestHistory }) {
           ? "No response yet: the reply is released once it is verified."
           : replyStatus === null
             ? "No longer available."
-            : `Status ${replyStatus}. Times and retries are no longer available.`}
+            : `Status ${replyStatus}. Times and retries are not recorded.`}
       </p>
     );
   return (

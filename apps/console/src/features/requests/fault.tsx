@@ -32,7 +32,7 @@ export function Fault({ request, fault }: { request: RequestHistory; fault: Foun
           {evidence.map(({ server, text, tone }) => (
             <li key={`${server} ${text}`} className="flex items-start gap-x-3">
               <Status tone={hopTones[tone]} className="w-40 shrink-0">
-                {server === "" ? "unknown" : server}
+                {server === "" ? "traffic regulator" : server}
               </Status>
               <span className="min-w-0 break-words text-ink-soft">{inert(text)}</span>
             </li>

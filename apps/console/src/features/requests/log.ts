@@ -2,7 +2,7 @@
 export const logs = [
   { log: "L2", title: "Verified", sentence: "L2: verified requests, newest first." },
   { log: "L3", title: "Pending", sentence: "L3: admitted requests that have no outcome yet, newest first." },
-  { log: "L1", title: "Malformed", sentence: "L1: quarantined, invalid and unauthorised requests." },
+  { log: "L1", title: "Quarantined or invalid", sentence: "L1: quarantined, invalid and unauthorised requests." },
 ] as const;
 
 export type LogName = (typeof logs)[number]["log"];

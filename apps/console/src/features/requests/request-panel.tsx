@@ -4,7 +4,6 @@ import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { RequestHistory } from "@/live/types";
-import { formatTime } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Facts } from "@/ui/facts";
@@ -147,7 +146,11 @@ function RequestFacts({ request }: { request: RequestHistory }) {
                 <span key="quarantine">
                   {quarantine.state}
                   {quarantine.decidedBy !== null && ` by ${inert(quarantine.decidedBy)}`}
-                  {quarantine.decidedAt !== null && `, ${formatTime(quarantine.decidedAt, null, undefined)}`}
+                  {quarantine.decidedAt !== null && (
+                    <>
+                      , <Time iso={quarantine.decidedAt} />
+                    </>
+                  )}
                   {quarantine.decisionReason !== null && `: ${inert(quarantine.decisionReason)}`}{" "}
                   <AccentLink href={`/quarantine/${request.requestId}`}>View evidence</AccentLink>
                 </span>,

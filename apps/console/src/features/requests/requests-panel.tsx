@@ -58,7 +58,8 @@ export function RequestsPanel() {
         <>
           <p className="mb-2 text-ink-soft text-xs">
             {sentence} Showing {formatCount(data.entries.length)}
-            {client === "" && ` of ${formatCount(data.total)}`}.{" "}
+            {/* The total of L2 includes the cluster's own requests. */}
+            {client === "" && (internal || log !== "L2") && ` of ${formatCount(data.total)}`}.{" "}
             <Link
               href={addressOfLog({ ...view, internal: !internal })}
               className="underline underline-offset-2 hover:text-ink"

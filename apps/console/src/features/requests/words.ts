@@ -3,7 +3,7 @@ import type { Tone } from "../../ui/tone.ts";
 
 export const logTones: Record<RequestHistory["log"], Tone> = { L1: "bad", L2: "good", L3: "accent" };
 export const logWords: Record<RequestHistory["log"], string> = {
-  L1: "L1, malformed",
+  L1: "L1, quarantined",
   L2: "L2, verified",
   L3: "L3, pending",
 };

@@ -116,7 +116,7 @@ const size = (bytes: number | null): string => (bytes === null ? "–" : formatB
 
 function Disks({ disks }: { disks: readonly Disk[] }) {
   return (
-    <Table label="Disks">
+    <Table label="Disks" stacks>
       <Head
         titles={[
           "Nodes",
@@ -131,11 +131,19 @@ function Disks({ disks }: { disks: readonly Disk[] }) {
         {disks.map((disk) => (
           <Row key={disk.nodes.join()}>
             <RowHeader>{disk.nodes.join(", ")}</RowHeader>
-            <Cell numeric>{size(disk.usedBytes)}</Cell>
-            <Cell numeric>{size(disk.freeBytes)}</Cell>
-            <Cell numeric>{size(disk.bytesPerDay === null ? null : Math.max(0, disk.bytesPerDay))}</Cell>
-            <Cell numeric>{disk.bytesPerDay === null ? "–" : formatDuration(disk.measuredMs)}</Cell>
-            <Cell>
+            <Cell numeric data-label="Used">
+              {size(disk.usedBytes)}
+            </Cell>
+            <Cell numeric data-label="Free">
+              {size(disk.freeBytes)}
+            </Cell>
+            <Cell numeric data-label="Growth per day">
+              {size(disk.bytesPerDay === null ? null : Math.max(0, disk.bytesPerDay))}
+            </Cell>
+            <Cell numeric data-label="Measured over">
+              {disk.bytesPerDay === null ? "–" : formatDuration(disk.measuredMs)}
+            </Cell>
+            <Cell data-label="Days until full">
               <DaysUntilFull disk={disk} />
             </Cell>
           </Row>
@@ -157,7 +165,7 @@ function DaysUntilFull({ disk: { bytesPerDay, daysUntilFull: days } }: { disk: D
 
 function Replicas({ replicas }: { replicas: Retention["replicas"] }) {
   return (
-    <Table label="Replicas">
+    <Table label="Replicas" stacks>
       <Head
         titles={[
           "Replica",
@@ -173,10 +181,16 @@ function Replicas({ replicas }: { replicas: Retention["replicas"] }) {
             <RowHeader>
               <NameLink href={`/servers/${server}`}>{server}</NameLink>
             </RowHeader>
-            <Cell>{node}</Cell>
-            <Cell numeric>{size(historyBytes)}</Cell>
-            <Cell numeric>{size(snapshotBytes || null)}</Cell>
-            <Cell numeric>{unarchivedSegments === null ? "–" : formatCount(unarchivedSegments)}</Cell>
+            <Cell data-label="Node">{node}</Cell>
+            <Cell numeric data-label="History">
+              {size(historyBytes)}
+            </Cell>
+            <Cell numeric data-label="Snapshot">
+              {size(snapshotBytes || null)}
+            </Cell>
+            <Cell numeric data-label="Segments to archive">
+              {unarchivedSegments === null ? "–" : formatCount(unarchivedSegments)}
+            </Cell>
           </Row>
         ))}
       </tbody>

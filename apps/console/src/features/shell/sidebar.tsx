@@ -1,68 +1,87 @@
 "use client";
+/** The sections of the console: a column on a wide screen, and a menu on a narrow one. */
 import { useQuery } from "@tanstack/react-query";
+import { Bell, Boxes, KeyRound, Layers, LayoutDashboard, Menu, Package, ShieldAlert, Siren, X } from "lucide-react";
 import Link from "next/link";
 import { usePathname } from "next/navigation";
-import { useEffect, useRef } from "react";
+import { type KeyboardEvent, useRef, useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { formatCount } from "@/text/format";
+import { Button } from "@/ui/button";
 import { classes } from "@/ui/classes";
 import { Mark } from "@/ui/mark";
-import type { Navigation } from "./navigation";
+import { locate, type NavigationSection, sections } from "./navigation";
 import { useOpenItems } from "./use-open-counts";
 
-/** "/" only by itself; every other page also for what is below it. Servers are below Nodes. */
-function isCurrent(href: string, pathname: string): boolean {
-  if (href === "/nodes" && pathname.startsWith("/servers/")) return true;
-  return href === "/" ? pathname === "/" : pathname === href || pathname.startsWith(`${href}/`);
-}
+type Title = NavigationSection["title"];
+type Counts = Partial<Record<Title, number>>;
 
-export function Sidebar({ navigation }: { navigation: Navigation }) {
-  const pathname = usePathname();
-  const trpc = useTRPC();
-  const { data: status } = useQuery(trpc.cluster.status.queryOptions());
+const icons = {
+  Overview: LayoutDashboard,
+  Incidents: Siren,
+  Quarantine: ShieldAlert,
+  Replication: Layers,
+  Alerts: Bell,
+  Cluster: Boxes,
+  Application: Package,
+  Access: KeyRound,
+} as const satisfies Record<Title, unknown>;
+
+export function Sidebar() {
+  const current = locate(usePathname())?.section;
+  const { data: status } = useQuery(useTRPC().cluster.status.queryOptions());
   const { incidents, undecided } = useOpenItems();
-  const counts: Record<string, number> = { "/quarantine": undecided, "/incidents": incidents.length };
-  const pages = useRef<HTMLElement>(null);
-  // On a phone the links form one row that is wider than the screen.
-  useEffect(() => {
-    const shown = pages.current?.querySelector<HTMLElement>(`a[href="/${pathname.split("/")[1]}"]`);
-    if (pages.current && shown)
-      pages.current.scrollLeft = shown.offsetLeft - (pages.current.clientWidth - shown.offsetWidth) / 2;
-  }, [pathname]);
+  const counts: Counts = { Incidents: incidents.length, Quarantine: undecided };
+  const [isOpen, setOpen] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  const closeOnEscape = ({ key }: KeyboardEvent) => {
+    if (key !== "Escape" || !isOpen) return;
+    setOpen(false);
+    button.current?.focus();
+  };
+  const MenuIcon = isOpen ? X : Menu;
   return (
-    <aside className="border-line border-b bg-surface lg:w-52 lg:border-r lg:border-b-0">
+    <aside onKeyDown={closeOnEscape} className="border-line border-b bg-surface lg:w-52 lg:border-r lg:border-b-0">
       <div className="flex flex-col lg:sticky lg:top-0 lg:h-dvh">
-        <Link href="/" className="flex h-12 items-center gap-2 px-4 font-semibold text-base tracking-tight">
-          <Mark className="size-[22px] text-accent" />
-          Redoubt
-        </Link>
-        <nav
-          ref={pages}
-          aria-label="Pages"
-          className="relative flex gap-x-4 overflow-x-auto px-2 pb-2 lg:flex-col lg:gap-y-3 lg:pt-3"
-        >
-          {navigation.map((group) => (
-            <div key={group.title} className="flex gap-1 lg:block">
-              <p className="mb-1 hidden px-2 text-ink-faint text-xs lg:block">{group.title}</p>
-              {group.pages.map(({ href, title, icon }) => (
-                <Link
-                  key={href}
-                  href={href}
-                  aria-current={isCurrent(href, pathname) ? "page" : undefined}
-                  className={classes(
-                    "flex h-8 items-center gap-2 rounded-md px-2",
-                    isCurrent(href, pathname)
-                      ? "bg-accent-soft font-medium text-ink"
-                      : "text-ink-soft hover:bg-hover hover:text-ink",
-                  )}
-                >
-                  {icon}
-                  {title}
-                  <Count count={counts[href]} />
-                </Link>
-              ))}
-            </div>
-          ))}
+        <div className="flex h-12 items-center justify-between px-4">
+          <Link href="/" className="flex items-center gap-2 font-semibold text-base tracking-tight">
+            <Mark className="size-[22px] text-accent" />
+            Redoubt
+          </Link>
+          <Button
+            ref={button}
+            aria-expanded={isOpen}
+            aria-controls="sections"
+            className="lg:hidden"
+            onClick={() => setOpen(!isOpen)}
+          >
+            <MenuIcon aria-hidden className="size-4" />
+            Menu
+            {!isOpen && <CountsInBrief counts={counts} />}
+          </Button>
+        </div>
+        <nav id="sections" aria-label="Pages" className={classes("px-2 pb-2 lg:pt-3", !isOpen && "max-lg:hidden")}>
+          {sections.map((section) => {
+            const Icon = icons[section.title];
+            return (
+              <Link
+                key={section.title}
+                href={section.tabs[0].href}
+                aria-current={section === current ? "page" : undefined}
+                onClick={() => setOpen(false)}
+                className={classes(
+                  "flex h-10 items-center gap-2 rounded-md px-2 lg:h-9",
+                  section === current
+                    ? "bg-accent-soft font-medium text-ink"
+                    : "text-ink-soft hover:bg-hover hover:text-ink",
+                )}
+              >
+                <Icon aria-hidden className="size-4" strokeWidth={1.9} />
+                {section.title}
+                <Count count={counts[section.title]} />
+              </Link>
+            );
+          })}
         </nav>
         {status !== undefined && (
           <dl className="mt-auto hidden grid-cols-[auto_1fr] gap-x-3 px-4 pb-4 text-xs lg:grid">
@@ -77,12 +96,28 @@ export function Sidebar({ navigation }: { navigation: Navigation }) {
   );
 }
 
+const badge = "rounded-sm bg-warn-soft px-1.5 font-medium text-2xs text-warn";
+
 function Count({ count }: { count: number | undefined }) {
-  if (count === undefined || count === 0) return null;
+  if (!count) return null;
   return (
-    <span className="ml-auto rounded-sm bg-warn-soft px-1.5 font-medium text-2xs text-warn">
+    <span className={classes("ml-auto", badge)}>
       {formatCount(count)}
       <span className="sr-only"> open</span>
     </span>
   );
+}
+
+/** On the button of the closed menu. */
+function CountsInBrief({ counts }: { counts: Counts }) {
+  return sections.map(({ title }) => {
+    const [Icon, count] = [icons[title], counts[title]];
+    return count ? (
+      <span key={title} className={classes("flex items-center gap-1", badge)}>
+        <Icon aria-hidden className="size-3" />
+        <span className="sr-only">{title}: </span>
+        {formatCount(count)}
+      </span>
+    ) : null;
+  });
 }

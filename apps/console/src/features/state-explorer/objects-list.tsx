@@ -12,11 +12,11 @@ import { TextField } from "@/ui/field";
 import { Hash } from "@/ui/hash";
 import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
+import { Pages } from "@/ui/pages";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { Pages } from "./pages";
 import { addressOf, addressOfObject, addressOfRequest, isObjectName, objectsInput, type Search } from "./search";
 import { versionTones } from "./version-tones";
 

@@ -2,6 +2,7 @@
 /** A version's provenance: who requested, executed and tested it, when it was decided, and who stores it. */
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
+import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { StateVersion } from "@/live/types";
 import { formatCount } from "@/text/format";
@@ -53,7 +54,7 @@ export function VersionDetail({ object, version, copies, parentPage, onSelect }:
 function Asked({ object, version }: { object: string; version: StateVersion }) {
   const trpc = useTRPC();
   const { requestId } = version;
-  const { data } = useQuery({ ...trpc.requests.show.queryOptions({ requestId }), retry: false });
+  const { data, error, isPending } = useQuery({ ...trpc.requests.show.queryOptions({ requestId }), retry: false });
   const isKnown = data !== undefined && data.operation !== "unknown";
   const others = (data?.versions ?? []).filter((other) => other.object !== object);
   const facts: Fact[] = [
@@ -74,7 +75,11 @@ function Asked({ object, version }: { object: string; version: StateVersion }) {
     facts.push([
       "Client",
       <span key="none" className="text-ink-faint">
-        no longer in the regulator's logs
+        {isPending
+          ? "loading…"
+          : error && !problemOf(error).isMissing
+            ? "cannot be loaded now"
+            : "no longer in the regulator's logs"}
       </span>,
     ]);
   if (others.length > 0) facts.push(["Also changed", <Others key="others" others={others} slot={version.slot} />]);

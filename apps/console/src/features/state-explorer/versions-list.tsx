@@ -12,13 +12,13 @@ import { SelectField, TextField } from "@/ui/field";
 import { Hash } from "@/ui/hash";
 import { PlainLink } from "@/ui/link";
 import { Empty } from "@/ui/page";
+import { Pages } from "@/ui/pages";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
 import type { ListProps } from "./objects-list";
-import { Pages } from "./pages";
 import { ReadsTable } from "./reads-table";
 import { RequestSummary } from "./request-summary";
 import {

@@ -4,6 +4,7 @@ import {
   type FeedEventKind,
   type FeedEventOf,
   type FeedSeverity,
+  isDrill,
   isServiceFault,
   type QuarantineState,
 } from "@redoubt/shared";
@@ -133,6 +134,7 @@ const serverThread = (server: string): string => `server:${server}`;
 
 /** Names the check instead of quoting what it demands, which would read as good news. */
 export function checkFailure({ reason, check }: Pick<FeedEventOf<"quarantine.added">, "reason" | "check">): string {
+  if (isDrill({ reason, check })) return "is a harmless drill";
   if (reason === "signature") return "matched the signature of an earlier attack";
   return `${reason === "rule" ? "matched the rule" : "failed the check"} "${plain(check, TITLE_MAX)}"`;
 }

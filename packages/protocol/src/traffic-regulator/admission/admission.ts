@@ -2,7 +2,7 @@
  * Screens a client's request, recognises it as a duplicate, or admits it to L3. The request is journalled before it is
  * dispatched.
  */
-import { isEndUser, type RequestId } from "@redoubt/shared";
+import { DRILL_PRINCIPAL, isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
 import {
@@ -13,9 +13,8 @@ import {
   sanctionNotice,
 } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
-import { findAccess } from "../leases/index.ts";
-import { BACKLOG_MS } from "./load-shedding.ts";
 import { isLaneFull, screenLearned } from "../learning/index.ts";
+import { findAccess } from "../leases/index.ts";
 import {
   answerBelowQuorum,
   heldResponse,
@@ -34,9 +33,11 @@ import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold } from "../types.ts";
+import { quarantineDrill } from "./drill.ts";
 import { screenEndUserLoad } from "./end-users.ts";
 import { screenExact } from "./exact-signatures.ts";
 import { refuseForLane, refuseLearned } from "./learned.ts";
+import { BACKLOG_MS } from "./load-shedding.ts";
 import { screenRules } from "./rules/screen-rules.ts";
 import { type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
@@ -50,6 +51,10 @@ export function admit(regulator: AdmissionContext, request: AdmitRequest): void 
   if (!isAdmitting(regulator)) {
     regulator.traffic.count("rejected.not-ready");
     respond(regulator, request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
+    return;
+  }
+  if (request.clientId === DRILL_PRINCIPAL) {
+    quarantineDrill(regulator, request);
     return;
   }
   const screened = screenSender(regulator, request);

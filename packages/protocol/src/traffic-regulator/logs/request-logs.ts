@@ -310,6 +310,10 @@ export class RequestLogs {
     return ofClient(this.#unqualified, clientId).slice(-limit).reverse();
   }
 
+  get clientReplies(): number {
+    return this.#verified.ofClients;
+  }
+
   get counts(): { readonly L1: number; readonly L2: number; readonly L3: number } {
     return {
       L1: this.#malformed.size + this.held.size + this.#unqualifiedCount,

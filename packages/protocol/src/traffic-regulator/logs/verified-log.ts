@@ -2,7 +2,8 @@
  * The in-memory part of L2: the most recent replies, oldest first. Few are ever requested again, but all go into every
  * checkpoint, so each is kept in its checkpoint encoding and decoded on demand.
  */
-import { ByteReader, ByteWriter, numberInDigest, type RequestId } from "@redoubt/shared";
+import { ByteReader, ByteWriter, isSystemPrincipal, numberInDigest, type RequestId } from "@redoubt/shared";
+import { GENESIS_OPERATION } from "../../application-port.ts";
 import type { Hasher } from "../../core.ts";
 import { digestText } from "../../digests.ts";
 import { RecentIndex } from "../../recent-index.ts";
@@ -38,6 +39,9 @@ export const nameOfKey = (clientId: string, key: string): string => `${clientId.
 
 const fingerprintOf = (digest: string): number => numberInDigest(digest, 0, FINGERPRINT_DIGITS);
 
+const isOfClient = ({ operation, clientId }: VerifiedEntry): boolean =>
+  operation !== GENESIS_OPERATION && !isSystemPrincipal(clientId);
+
 function tagOf(clientId: string): number {
   let tag = 0;
   for (let index = 0; index < clientId.length; index++)
@@ -52,6 +56,7 @@ export class VerifiedLog {
   readonly #byKey = new RecentIndex();
   readonly #pages = new Map<number, Page>();
   #bytes = 0;
+  #ofClients = 0;
   #oldest: VerifiedEntry | undefined;
 
   constructor(hasher: Hasher) {
@@ -60,6 +65,11 @@ export class VerifiedLog {
 
   get size(): number {
     return this.#byId.size;
+  }
+
+  /** Entries that are not for the cluster's own requests. */
+  get ofClients(): number {
+    return this.#ofClients;
   }
 
   get bytes(): number {
@@ -122,6 +132,7 @@ export class VerifiedLog {
     const bytes = writer.finish();
     append(this.#pageOf(position), bytes);
     this.#bytes += bytes.length;
+    if (isOfClient(entry)) this.#ofClients++;
     writer.giveBack();
   }
 
@@ -131,6 +142,7 @@ export class VerifiedLog {
     if (!oldest) return undefined;
     const position = this.#byId.first;
     this.#bytes -= this.#bytesOf(position).length;
+    if (isOfClient(oldest)) this.#ofClients--;
     this.#oldest = undefined;
     this.#byId.forgetOldest();
     this.#byKey.forgetOldest();

@@ -21,6 +21,8 @@ export interface TopologyProps {
   nodes: readonly TopologyNode[];
   degrees: Partial<Record<FeedComponent, Degree>>;
   logs: { L1: number; L2: number; L3: number };
+  /** The part of L2 that clients caused; undefined while no regulator reports it. */
+  clientReplies: number | undefined;
   traffic: TrafficCounters | null;
   stale: boolean;
 }
@@ -39,7 +41,7 @@ function serversOf(nodes: readonly TopologyNode[], component: FeedComponent): Fa
   return found.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
 }
 
-export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps) {
+export function Topology({ nodes, degrees, logs, clientReplies, traffic, stale }: TopologyProps) {
   const rate = (from: TrafficEnd, to: TrafficEnd): number | null => {
     if (traffic === null || stale) return null;
     // The regulator lists an edge from its first message on.
@@ -69,7 +71,10 @@ export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps
           <Edge direction="right" what="requests" ratePerSecond={rate("client", "traffic-regulator")} />
           <Edge direction="left" what="replies" ratePerSecond={rate("traffic-regulator", "client")} />
         </div>
-        {farm("traffic-regulator", <Logs logs={logs} oldestMs={stale ? null : traffic?.oldestPendingMs} />)}
+        {farm(
+          "traffic-regulator",
+          <Logs logs={logs} clientReplies={clientReplies} oldestMs={stale ? null : traffic?.oldestPendingMs} />,
+        )}
         <Edge direction="right" what="dispatched" ratePerSecond={rate("traffic-regulator", "execution-server")} />
         {farm("execution-server")}
 
@@ -115,11 +120,13 @@ function ManagerNote({ nodes }: { nodes: number }) {
   );
 }
 
-function Logs({ logs, oldestMs }: { logs: TopologyProps["logs"]; oldestMs: number | null | undefined }) {
+type LogsProps = Pick<TopologyProps, "logs" | "clientReplies"> & { oldestMs: number | null | undefined };
+
+function Logs({ logs, clientReplies, oldestMs }: LogsProps) {
   const rows = [
     { name: "L3", what: oldestMs ? `pending, oldest ${formatDuration(oldestMs)}` : "pending", count: logs.L3 },
-    { name: "L2", what: "verified", count: logs.L2 },
-    { name: "L1", what: "malformed", count: logs.L1 },
+    { name: "L2", what: "replies to clients", count: clientReplies },
+    { name: "L1", what: "quarantined or invalid", count: logs.L1 },
   ];
   return (
     <dl className="mt-2 border-line border-t pt-1.5">
@@ -128,7 +135,7 @@ function Logs({ logs, oldestMs }: { logs: TopologyProps["logs"]; oldestMs: numbe
           <dt className="text-ink-faint">
             <span className="font-medium text-ink">{name}</span> {what}
           </dt>
-          <dd className="ml-auto font-medium">{formatCount(count)}</dd>
+          <dd className="ml-auto font-medium">{count === undefined ? "–" : formatCount(count)}</dd>
         </div>
       ))}
     </dl>

@@ -2,7 +2,14 @@
  * Decides and applies what follows an attack for its sender, whether the regulator detected it or an administrator
  * confirmed it (docs/security/sanctions.md).
  */
-import { anonymousAddressOf, isEndUser, isOutboxOperation, isSystemPrincipal, pausedName } from "@redoubt/shared";
+import {
+  anonymousAddressOf,
+  DRILL_OPERATION,
+  isEndUser,
+  isOutboxOperation,
+  isSystemPrincipal,
+  pausedName,
+} from "@redoubt/shared";
 import { digestText } from "../../../digests.ts";
 import { isExempt } from "../../addresses.ts";
 import { append } from "../../context.ts";
@@ -109,9 +116,9 @@ function blockSender(regulator: AttributionContext, entry: QuarantinedRecord): v
   if (isClientExempt(regulator, principal)) reportEvent(regulator, { ...withheld, principal });
 }
 
-/** Requests from end users or the outbox yield no signature, which would refuse the input for everyone. */
+/** Requests from end users or the outbox yield no signature, which would refuse the input for everyone. Nor does a drill. */
 export const earnsSignature = ({ clientId, operation }: QuarantinedRecord): boolean =>
-  !isEndUser(clientId) && !isOutboxOperation(operation);
+  !isEndUser(clientId) && !isOutboxOperation(operation) && operation !== DRILL_OPERATION;
 
 export function signatureFor(regulator: AttributionContext, entry: QuarantinedRecord): MalformedSignature {
   const { operation, inputDigest, requestId } = entry;

@@ -7,7 +7,10 @@ export const metadata: Metadata = { title: "Node" };
 
 export default async function NodePage({ params }: { params: Promise<{ name: string }> }) {
   const { queryClient, trpc } = await manager();
-  await queryClient.prefetchQuery(trpc.cluster.nodes.queryOptions());
+  await Promise.all([
+    queryClient.prefetchQuery(trpc.cluster.nodes.queryOptions()),
+    queryClient.prefetchQuery(trpc.nodes.list.queryOptions()),
+  ]);
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
       <NodePanel name={(await params).name} />

@@ -8,7 +8,7 @@ import type { ConsoleReach, MailServer, SmsGateway, XmppSender } from "@/live/ty
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
-import { Section } from "@/ui/page";
+import { PageHeader } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Unavailable } from "@/ui/unavailable";
@@ -53,26 +53,30 @@ export function LocalLinks() {
   );
 }
 
-export function SetUp() {
+export function ChannelsPanel() {
   const trpc = useTRPC();
   const reach = useConsoleReach();
   const senders = useQuery({ ...trpc.senders.show.queryOptions(), refetchInterval: beatMs });
   return (
-    <Section id="set-up" title="Settings" aside="apply to all subscriptions">
+    <>
+      <PageHeader
+        title="Alert channels"
+        sentence="E-mail, XMPP and SMS each need an account to send from. Webhooks and chat services need only their address in a subscription."
+      />
       {senders.data === undefined ? (
         <Unavailable error={senders.error} what="the settings" />
       ) : (
         <Table label="Settings" stacks>
           <Head titles={["Setting", "Value", "Status", { unseen: "Action" }]} />
           <tbody>
-            {reach.data !== undefined && <ConsoleRow reach={reach.data} />}
             <MailRow server={senders.data.mail} />
             <XmppRow sender={senders.data.xmpp} />
             <SmsRow gateway={senders.data.sms} />
+            {reach.data !== undefined && <ConsoleRow reach={reach.data} />}
           </tbody>
         </Table>
       )}
-    </Section>
+    </>
   );
 }
 

@@ -5,7 +5,7 @@ import { manager } from "@/server/manager";
 
 export const metadata: Metadata = { title: "Replication degrees" };
 
-export default async function DegreesPage() {
+export default async function ReplicationPage() {
   const { queryClient, trpc } = await manager();
   await Promise.all([
     queryClient.prefetchQuery(trpc.degrees.list.queryOptions()),

@@ -2,7 +2,7 @@
 /** Pagination by links, so that Back works and a URL identifies a position in the list. */
 import { ArrowRight, ChevronsLeft } from "lucide-react";
 import Link from "next/link";
-import { buttonClasses } from "@/ui/button";
+import { buttonClasses } from "./button";
 
 export interface PagesProps {
   shown: string;

@@ -1,0 +1,147 @@
+import { truncateSync } from "node:fs";
+import type { Locator, Page } from "@playwright/test";
+import { closeScratch, openScratch } from "../../../tooling/setup/scratch.mjs";
+import { start, status } from "../../cluster/cluster.mjs";
+import { callUntilAnswered } from "../../cluster/http.mjs";
+import { attack } from "../../support/attack.mjs";
+import { logIn } from "../../support/log-in.mjs";
+import { openMailServer, type StandInMailServer } from "../../support/mail-server.ts";
+import { open } from "../../support/navigation.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
+import { openWebhookReceiver } from "../../support/webhook-receiver.mjs";
+
+const ADDRESS = "ada@example.org";
+const CLICKS_MAX = 2;
+const LIMIT_MS = 600_000;
+const CHANGE_LIMIT_MS = 180_000;
+
+const checklistOf = (page: Page): Locator => page.getByRole("region", { name: "Finish setting up" });
+const button = (within: Page | Locator, name: string): Locator => within.getByRole("button", { name, exact: true });
+
+/** Goes to the Overview, and from there to a task. */
+async function reach(page: Page, ...clicks: Locator[]): Promise<void> {
+  expect(clicks.length).toBeLessThanOrEqual(CLICKS_MAX);
+  await open(page, "Overview");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Overview");
+  for (const target of clicks) await target.click();
+}
+
+const step = (page: Page, name: string): Locator => checklistOf(page).getByRole("link", { name, exact: true });
+const section = (page: Page, name: string): Locator =>
+  page.getByRole("navigation", { name: "Pages", exact: true }).getByRole("link", { name });
+
+async function subscribe(page: Page, server: StandInMailServer): Promise<void> {
+  await reach(page, section(page, "Alerts"), button(page, "Set up the mail server…"));
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Security").selectOption("Opportunistic TLS");
+  await dialog.getByLabel("Server", { exact: true }).fill("127.0.0.1");
+  await dialog.getByLabel("Port").fill(String(server.port));
+  await dialog.getByLabel("From address").fill("redoubt@example.org");
+  await button(dialog, "Save and connect").click();
+  await expect(dialog).toHaveCount(0);
+
+  await reach(page, step(page, "Subscribe"));
+  await page.getByLabel("E-mail address").fill(ADDRESS);
+  await button(page, "Subscribe").click();
+  await expect.poll(() => server.mails.length).toBe(1);
+  await page
+    .getByLabel(`Verification code for ${ADDRESS}`)
+    .fill(/code is (\d{6})/.exec(server.mails[0] ?? "")?.[1] ?? "");
+  await button(page, "Verify").click();
+  await expect(page.getByRole("table", { name: "Subscriptions" })).toContainText("active");
+
+  await reach(page, step(page, "Send a test"), button(page, `Send a test to ${ADDRESS}`));
+  await expect(page.getByText("Test sent")).toBeVisible();
+  expect(server.mails[1]).toContain("This is a test");
+}
+
+async function backUp(page: Page): Promise<void> {
+  await reach(page, step(page, "Back up"), button(page, "Back up now…"));
+  await expectAccessible(page, "the dialog of a backup");
+  await button(page.getByRole("dialog"), "Back up").click();
+  const row = page.getByRole("table", { name: "Recent backups" }).getByRole("row").nth(1);
+  await expect(row).toContainText(/Verified .*inside the data folder/, { timeout: CHANGE_LIMIT_MS });
+  await row.getByRole("button", { name: "Verify" }).click();
+  await expect(row).toContainText("Verified again");
+
+  const file = (await row.getByText(/^\/.*\.backup$/).textContent()) ?? "";
+  truncateSync(file, 1_000);
+  await row.getByRole("button", { name: "Verify" }).click();
+  await expect(row).toContainText("Verification failed");
+  await reach(page, step(page, "Back up"), button(page, "Back up now…"));
+  await button(page.getByRole("dialog"), "Back up").click();
+  await expect(row).toContainText("Verified", { timeout: CHANGE_LIMIT_MS });
+}
+
+async function setUpHeartbeat(page: Page, url: string): Promise<void> {
+  await reach(page, step(page, "Set up heartbeat"), button(page, "Set up heartbeat…"));
+  await page.getByLabel("Heartbeat URL").fill(url);
+  await button(page, "Save and send").click();
+  await expect(page.getByText("Last accepted")).toBeVisible();
+}
+
+async function confirmAttack(page: Page): Promise<void> {
+  const decision = page.getByRole("complementary", { name: "Decision" });
+  await decision.getByLabel("Reason").fill("reviewed on the first day");
+  await button(decision, "Confirm attack").click();
+  await expect(page.getByText(/^Decided by/)).toBeVisible();
+}
+
+async function growReplicas(page: Page): Promise<void> {
+  await reach(page, section(page, "Replication"));
+  const row = page.getByRole("rowgroup", { name: "State replicas" });
+  await row.getByLabel("State replicas: size").selectOption("5");
+  await button(row, "Preview").click();
+  await button(row, "Apply").click();
+  await expect(row.getByRole("cell", { name: "5 of 5", exact: true })).toBeVisible({ timeout: CHANGE_LIMIT_MS });
+}
+
+test("@long a new administrator finishes the checklist, and reaches each main task in two clicks", async ({ page }) => {
+  test.setTimeout(LIMIT_MS);
+  const place = await openScratch("first-run");
+  const [mail, monitor] = await Promise.all([openMailServer(), openWebhookReceiver()]);
+  try {
+    const { started } = await start(place);
+    await page.context().clearCookies();
+    await logIn(page, started.console);
+    await expect(checklistOf(page)).toContainText("6 of 6 steps left");
+    await expect(page.getByRole("region", { name: "Topology" })).toContainText("L2 replies to clients0");
+    await expectAccessible(page, "the Overview of a new cluster");
+
+    await test.step("an e-mail subscription is tested", () => subscribe(page, mail));
+    await test.step("a backup is taken, and found damaged", () => backUp(page));
+    await test.step("the heartbeat is sent", () => setUpHeartbeat(page, monitor.url));
+    await test.step("the drill alerts, and harms nobody even when it is confirmed", async () => {
+      await reach(page, button(page, "Run drill"));
+      await expect(page.getByRole("region", { name: "Verdict" })).toContainText("drill");
+      await expect.poll(() => mail.mails.at(-1)).toMatch(/^Subject: .*drill/im);
+      await confirmAttack(page);
+      await open(page, "Quarantine", "Blocks");
+      await expect(page.getByText("Nobody is blocked")).toBeVisible();
+      await open(page, "Quarantine", "Signatures");
+      await expect(page.getByText("No signatures")).toBeVisible();
+      expect((await callUntilAnswered(started.client, "balance", { customer: 1 })).status).toBe(200);
+      await reach(page);
+      await expect(checklistOf(page)).toHaveCount(0);
+    });
+    await test.step("an attack is reviewed", async () => {
+      await attack(place, started.client.url, { client: "mallory", address: "127.9.0.7" });
+      await page.setViewportSize({ width: 390, height: 844 });
+      await expect(page.getByRole("button", { name: /^Menu.*Quarantine: 1$/ })).toBeVisible();
+      await page.setViewportSize({ width: 1440, height: 900 });
+      await reach(
+        page,
+        section(page, "Quarantine"),
+        page
+          .getByRole("row", { name: /mallory/ })
+          .getByRole("link")
+          .first(),
+      );
+      await confirmAttack(page);
+    });
+    await test.step("the replicas go from 3 to 5", () => growReplicas(page));
+    expect((await status(place)).degrees["state-replica"]).toMatchObject({ wanted: 5, live: 5 });
+  } finally {
+    await Promise.all([mail.close(), monitor.close(), closeScratch(place, { keepFolder: false })]);
+  }
+});
