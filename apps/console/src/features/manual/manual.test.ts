@@ -1,27 +1,27 @@
 import { readdirSync } from "node:fs";
 import { join, posix } from "node:path";
+import { type MarkedToken, walkTokens } from "marked";
 import { expect, test } from "vitest";
 import { readManualFile } from "./files.ts";
-import { type Block, parseBlocks, parseSpans, type Span } from "./markdown.ts";
+import { anchorOf, parseMarkdown } from "./markdown.ts";
 import { MANUAL_INDEX, topicOf } from "./topics.ts";
 
 const root = join(import.meta.dirname, "../../../../..");
 const filesBelow = (folder: string): string[] => readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
-const blocksOf = async (page: string): Promise<Block[]> => parseBlocks((await readManualFile(page, root)) ?? "");
+
+async function tokensOf(page: string): Promise<MarkedToken[]> {
+  const tokens: MarkedToken[] = [];
+  walkTokens(
+    parseMarkdown((await readManualFile(page, root)) ?? ""),
+    (token) => void tokens.push(token as MarkedToken),
+  );
+  return tokens;
+}
 
 async function exists(reference: string): Promise<boolean> {
   const [page = "", anchor] = reference.split("#");
-  const headings = (await blocksOf(page)).filter((block) => block.kind === "heading");
-  return headings.some((heading) => anchor === undefined || heading.anchor === anchor);
-}
-
-const leavesOf = (text: string): Span[] =>
-  parseSpans(text).flatMap((span) => (/text|code/.test(span.kind) ? [span] : [span, ...leavesOf(span.text)]));
-
-function spansOf(block: Block): Span[] {
-  if (block.kind === "list") return block.items.flat().flatMap(spansOf);
-  if (block.kind === "table") return [block.head, ...block.rows].flat().flatMap(leavesOf);
-  return block.kind === "code" ? [] : leavesOf(block.text);
+  const headings = (await tokensOf(page)).filter((token) => token.type === "heading");
+  return headings.some(({ text }) => anchor === undefined || anchorOf(text) === anchor);
 }
 
 test("every page of the console has a topic that exists", async () => {
@@ -39,32 +39,16 @@ test("every page of the manual is shown without leftover Markdown, and its links
   const problems: string[] = [];
   const references = new Set([...pages.map((page) => `docs/${page}`), "bench/README.md"]);
   for (const page of [...references])
-    for (const span of (await blocksOf(page)).flatMap(spansOf)) {
-      if (span.kind === "text" && /`|\*\*|\]\(|^\s*(#+|\|) /m.test(span.text)) problems.push(`${page}: ${span.text}`);
-      if (span.kind !== "link") continue;
-      const { target } = span;
+    for (const token of await tokensOf(page)) {
+      if (token.type === "text" && !token.tokens && /`|\*\*|\]\(/.test(token.text))
+        problems.push(`${page}: ${token.text}`);
+      if (token.type !== "link") continue;
+      const target = token.href;
       const reference = target.startsWith("#") ? page + target : posix.join(posix.dirname(page), target);
       if (/^docs\/[^:]*\.md/.test(reference)) references.add(reference);
     }
   for (const reference of references) if (!(await exists(reference))) problems.push(`${reference} is not shown`);
   expect(problems).toEqual([]);
-});
-
-test("lists nest, and a table's cell can hold a bar", () => {
-  expect(parseBlocks("2. a\n   b\n   - c\n3. d\n\n| x |\n|---|\n| `\\|` |\n")).toEqual([
-    {
-      kind: "list",
-      start: 2,
-      items: [
-        [
-          { kind: "paragraph", text: "a\nb" },
-          { kind: "list", start: null, items: [[{ kind: "paragraph", text: "c" }]] },
-        ],
-        [{ kind: "paragraph", text: "d" }],
-      ],
-    },
-    { kind: "table", head: ["x"], rows: [["`|`"]] },
-  ]);
 });
 
 test.each([

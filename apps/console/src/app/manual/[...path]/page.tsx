@@ -3,7 +3,6 @@ import { notFound } from "next/navigation";
 import type { ReactNode } from "react";
 import { Article } from "@/features/manual/article";
 import { readManualFile } from "@/features/manual/files";
-import { parseBlocks } from "@/features/manual/markdown";
 import { MANUAL_INDEX } from "@/features/manual/topics";
 import { requirePerson } from "@/server/session";
 import { ParentLink } from "@/ui/link";
@@ -23,7 +22,7 @@ export default async function ManualPage({ params }: { params: Promise<{ path: s
         <ParentLink href="/">Console</ParentLink>
         <ParentLink href={manualHref(MANUAL_INDEX)}>Contents</ParentLink>
       </nav>
-      <Article page={page} blocks={parseBlocks(text)} />
+      <Article page={page} text={text} />
     </main>
   );
 }
