@@ -166,9 +166,8 @@ function screenCapacity(
   const isExcess = admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending);
   const isBacklog = leases.servers.hasFailedSince(step.now - BACKLOG_MS);
   if (isExcess && !isBacklog) return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
-  // The requests that waited through a failover are late too, but established users must not pay for the attack.
-  const isExempt =
-    isBacklog && isEndUser(principal) && attribution.standings.of(principal, step.wall) === "established";
+  // The requests that waited through a failover are late too, but callers with a record must not pay for the attack.
+  const isExempt = isBacklog && hasRecord(attribution, principal, step.wall);
   const capacity = isExempt ? Infinity : attribution.lateness.admissionControl.capacity;
   const pendingMax = Math.min(settings.pendingRequestsMax, capacity);
   const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
@@ -182,6 +181,12 @@ function screenCapacity(
     })
   );
 }
+
+const hasRecord = (
+  { standings, inGoodStanding }: AdmissionContext["attribution"],
+  principal: string,
+  wall: number,
+): boolean => (isEndUser(principal) ? standings.of(principal, wall) === "established" : inGoodStanding.has(principal));
 
 /** End users may fill this part of the key index; the rest is kept for clients with a key. */
 const END_USERS_SHARE_OF_KEYS = 0.75;

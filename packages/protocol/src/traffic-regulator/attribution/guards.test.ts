@@ -150,8 +150,9 @@ test("the backlog after a discarded server is not shed, but a later one is", () 
   expect([refusedOfBurst(), refusedOfBurst()]).toEqual([0, 44]);
 });
 
-test("when the backlog of a failover looks like an overload, only established users are still admitted", () => {
+test("when the backlog of a failover looks like an overload, only callers with a record are still admitted", () => {
   const site = guarded();
+  site.call({ as: { client: "alice" }, operation: "get" });
   site.processor = starving;
   const read = (as: string, index: number) => site.send({ as, operation: "get", address: `198.51.100.${index}` });
   fresh(16).forEach(read);
@@ -161,4 +162,6 @@ test("when the backlog of a failover looks like an overload, only established us
   }
   expect(site.factsOf("machineSlow")).toHaveLength(1);
   expect(statusesOf(site, [read("new", 20), read("old", 21)])).toEqual([503, undefined]);
+  const keyed = ["bob", "alice"].map((client) => site.send({ as: { client }, operation: "get" }));
+  expect(statusesOf(site, keyed)).toEqual([503, undefined]);
 });
