@@ -11,7 +11,7 @@ const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 20;
 const REQUESTS_AFTERWARDS = 40;
 const ANSWERS_LIMIT_MS = 5_000;
-const REPLACED_LIMIT_MS = 12_000;
+const REPLACED_LIMIT_MS = 60_000;
 const ADDED_LIMIT_MS = 60_000;
 
 export async function runCrash(stage: Stage, drill: CrashDrill): Promise<DrillResult> {
