@@ -9,7 +9,12 @@ import { ClientListener } from "./client-listener.ts";
 import { deriveUserKeys } from "./end-users/user-keys.ts";
 import { RelayClient, RelayServer } from "./relay.ts";
 
-const CONTRACT = { contract: { operations: {} }, openApi: {}, validateValue: () => [], regulated: { operationOf: () => undefined, version: "1" } };
+const CONTRACT = {
+  contract: { operations: {} },
+  openApi: {},
+  validateValue: () => [],
+  regulated: { operationOf: () => undefined, version: "1" },
+};
 const PRIMARY: KnownRegulator = {
   kind: "regulatorStatus",
   server: "primary",
