@@ -100,7 +100,10 @@ function ownerOf(port: number): string {
 }
 
 function processWithSocket(inode: string): string | undefined {
-  for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
+  // The lowest first: a child that is being started still shares its parent's sockets.
+  for (const pid of readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .sort((one, other) => Number(one) - Number(other))) {
     try {
       for (const descriptor of readdirSync(`/proc/${pid}/fd`)) {
         if (targetOf(`/proc/${pid}/fd/${descriptor}`) === `socket:[${inode}]`) {
