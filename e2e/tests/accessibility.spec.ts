@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import type { Page } from "@playwright/test";
 import { callUntilAnswered } from "../cluster/http.mjs";
-import { projectRoot } from "../cluster/place.mjs";
+import { projectRoot, redoubtJson } from "../cluster/place.mjs";
 import { attack, reworded } from "../support/attack.mjs";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
@@ -30,7 +30,7 @@ const QUICK: Readonly<Record<string, string>> = {
   "/requests": "?log=L3",
   "/state": "?show=versions&server=execution-server-99",
 };
-const auditTimeoutMs = 240_000;
+const auditTimeoutMs = 480_000;
 const desk = { width: 1440, height: 900 };
 const telephone = { width: 390, height: 844 };
 
@@ -61,7 +61,15 @@ test("@long every page passes axe-core in light and dark mode, and fits a phone"
   test.setTimeout(auditTimeoutMs);
   // So that there is something in quarantine, and an incident.
   await attack(run, run.client.url, { client: "axel", address: "127.9.0.41", body: reworded("axel") });
+  const { text } = await attack(run, run.client.url, { client: "alex", address: "127.9.0.42", body: reworded("alex") });
+  // And a decision.
+  const { requestId } = JSON.parse(text);
+  const links = new Set(["/state/account%2F1"]);
+  await expect(async () => {
+    const { value } = await redoubtJson(run, ["quarantine", "confirm", requestId]);
+    links.add(`/quarantine/jobs/${value.jobId}`);
+  }).toPass();
   const deposit = await callUntilAnswered(run.client, "deposit", { customer: 2, account: "checking", amount: 100 });
-  const links = new Set([`/requests/${deposit.headers["redoubt-request-id"]}`, "/state/account%2F1"]);
+  links.add(`/requests/${deposit.headers["redoubt-request-id"]}`);
   for (const route of allRoutes()) await test.step(route.path, () => auditPage(page, route, links));
 });
