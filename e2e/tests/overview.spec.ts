@@ -2,6 +2,7 @@ import { Load } from "../cluster/bank.mjs";
 import { serversOf, status } from "../cluster/cluster.mjs";
 import { openLive, waitUntilLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
+import { ask } from "../torture/administration.mjs";
 
 const groups = {
   "traffic-regulator": "Traffic regulator",
@@ -54,7 +55,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   await expect(page.locator("[data-values]:visible")).toHaveCount(4);
   // Both receive the regulator's counters once a second, but not at the same moment.
   await expect(async () => {
-    const verified = (await status(run)).clientReplies.toLocaleString("en-GB");
+    const verified = (await ask(run, "cluster.status")).clientReplies.toLocaleString("en-GB");
     await expect(topology).toContainText(`L2 replies to clients${verified}`, { timeout: 2_000 });
   }).toPass({ timeout: 60_000 });
 

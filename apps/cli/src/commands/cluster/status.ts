@@ -86,9 +86,11 @@ export function registerStatus(program: Command): void {
   ).action(async (options: CommonOptions & { readonly check: boolean }) => {
     if (currentConnection().url === undefined && isPlainJoinedHost(options.data)) return joinedHostStatus(options);
     if (options.check) return check(options);
-    const { asOf: _asOf, ...status } = await administer(options.data, (administration) =>
-      administration.cluster.status.query(),
-    );
+    const {
+      asOf: _asOf,
+      clientReplies: _clientReplies,
+      ...status
+    } = await administer(options.data, (administration) => administration.cluster.status.query());
     if (options.json) return printJson(status);
     print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}\n`);
     const servers = status.nodes.flatMap((node) => node.servers);
