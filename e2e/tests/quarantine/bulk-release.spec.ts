@@ -45,7 +45,7 @@ test("@long 200 held requests are released in their order, each with its result"
   await page.getByRole("button", { name: "Select all" }).click();
   await page.getByRole("button", { name: "Release…" }).click();
   await expect(dialog).toContainText("The 200 requests run one after another");
-  await expect(dialog.getByRole("listitem")).toHaveCount(4);
+  await expect(dialog.getByRole("listitem")).toHaveCount(5);
   await dialog.getByLabel("Reason").fill("the payroll is honest");
   await dialog.getByRole("button", { name: "Release" }).click();
 
