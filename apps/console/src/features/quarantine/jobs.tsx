@@ -85,7 +85,7 @@ export function JobPanel({ jobId }: { jobId: string }) {
       <PageHeader
         title={titleOf(job)}
         above={back}
-        sentence={`Decided by ${inert(job.by)}. Requests run one after another, in their order of arrival, also if you leave this page.`}
+        sentence={`Decided by ${inert(job.by)}.${next ? " Requests run one after another, in their order of arrival, also if you leave this page." : ""}`}
       />
       <div className="mb-4 flex max-w-xl flex-col gap-2">
         <p role="status" className="flex flex-wrap gap-x-3">

@@ -47,7 +47,7 @@ export function QuarantinePanel() {
           ) : (
             <QuarantineTable key={filters.by} groups={data.groups} />
           )}
-          <p className="mt-2 text-ink-faint text-xs">
+          <p className="mt-2 text-ink-faint text-xs" hidden={data.total === 0}>
             {plural(data.total, "request matches", "requests match")}
             {data.hasMore
               ? `; the newest ${formatCount(data.groups.length)} groups are shown`
