@@ -47,7 +47,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
   const events = page.getByRole("list", { name: "Recent events" });
   await expect(events.getByText(/Quarantined .*mallory from 127\.9\.0\.7/)).toBeVisible();
   await expect(events.getByText(/Blocked 127\.9\.0\.7 and client mallory/)).toBeVisible();
-  await expect(page.getByRole("region", { name: "Topology" })).toContainText(/L1 malformed\s*[1-9]/);
+  await expect(page.getByRole("region", { name: "Topology" })).toContainText(/L1 quarantined or invalid\s*[1-9]/);
 });
 
 /** Markup, a terminal's escape sequence and a right-to-left override. */
