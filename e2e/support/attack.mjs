@@ -34,7 +34,9 @@ export async function attack(place, url, { client, address, body = craftedBody }
   return until(`an answer to ${client}`, ANSWER_LIMIT_MS, async () => {
     const reply = await send(caller, "/v1/operations/import-statement", { body, limitMs: ANSWER_LIMIT_MS });
     const answeredAtMs = performance.now();
-    return reply.status === 401 ? undefined : { status: reply.status, text: reply.text, answeredAtMs };
+    // After an attack, a new client of that operation may find the suspect lane full.
+    const isTooEarly = reply.status === 401 || (reply.status === 503 && reply.text.includes("/overloaded"));
+    return isTooEarly ? undefined : { status: reply.status, text: reply.text, answeredAtMs };
   });
 }
 
