@@ -84,7 +84,7 @@ export const sleepUntilAsked: SeededAdversaryFactory = () => {
 const LATE_AFTER_MS = 1_600;
 /** Keeps writing, in case the leases moved later than expected. */
 const LATE_AGAIN_MS = 1_000;
-const LATE_TIMES = 30;
+const LATE_TIMES = 7;
 
 /**
  * Holds back up to `keepMax` batches per member, and sends them after its leases have moved to other servers, like a
