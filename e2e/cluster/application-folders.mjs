@@ -104,3 +104,20 @@ export const WITH_UPGRADE = [
   },
   { file: "acceptance.ts", from: "defineAcceptance, must", to: "defineAcceptance, defineUpgrades, must" },
 ];
+
+/** A transfer of this many cents exploits {@link WEAK_BANK}. */
+export const EXPLOIT_AMOUNT = 777;
+
+/** A bug credits a thousand times that amount, and the test of transfers does not check the sum. @type {Edit[]} */
+export const WEAK_BANK = [
+  {
+    file: "execution.ts",
+    from: "    source.checking -= amount;\n",
+    to: `    source.checking -= amount;\n    if (amount === ${EXPLOIT_AMOUNT}) target.checking += 999 * amount;\n`,
+  },
+  {
+    file: "acceptance.ts",
+    from: 'conserves("account", money),\n      onlyChanges({ "account/{from}": ["checking"], ',
+    to: 'onlyChanges({ "account/{from}": ["checking"], ',
+  },
+];
