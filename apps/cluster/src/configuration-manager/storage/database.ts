@@ -123,7 +123,10 @@ export class ManagerDatabase {
     return state.kind === "up" && state.pid !== undefined ? [{ name: `postgres-${INSTANCE}`, pid: state.pid }] : [];
   }
 
-  /** Retries the work until the database accepts it. The work must be idempotent. */
+  /**
+   * Retries the work until the database accepts it. The work must be idempotent. Work that `stop` interrupts never
+   * settles, as if the process had ended, so that background work needs no handler for a shutdown.
+   */
   async persistently<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
     const store = await this.#opened;
     const call = Symbol();
@@ -132,7 +135,8 @@ export class ManagerDatabase {
         try {
           return await work(store);
         } catch (error) {
-          if (this.#closed || !isTransient(error)) throw error;
+          if (this.#closed) return new Promise(() => undefined);
+          if (!isTransient(error)) throw error;
           this.#retrying.set(call, { failures: (this.#retrying.get(call)?.failures ?? 0) + 1, error });
           this.#keeper.reportFailure();
           await pause(pauseMs);
