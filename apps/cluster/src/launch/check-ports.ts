@@ -100,21 +100,20 @@ function ownerOf(port: number): string {
 }
 
 function processWithSocket(inode: string): string | undefined {
-  // The lowest first: a child that is being started still shares its parent's sockets.
-  for (const pid of readdirSync("/proc")
-    .filter((name) => /^\d+$/.test(name))
-    .sort((one, other) => Number(one) - Number(other))) {
-    try {
-      for (const descriptor of readdirSync(`/proc/${pid}/fd`)) {
-        if (targetOf(`/proc/${pid}/fd/${descriptor}`) === `socket:[${inode}]`) {
-          return `${readFileSync(`/proc/${pid}/comm`, "utf8").trim()} (pid ${pid})`;
-        }
-      }
-    } catch {
-      // Another user's process, or one that has just exited.
-    }
-  }
-  return undefined;
+  const holders = readdirSync("/proc").filter((name) => /^\d+$/.test(name) && holdsSocket(name, inode));
+  // A child that is being started still shares its parent's sockets.
+  const pid = holders.find((each) => !holders.includes(parentOf(each) ?? each));
+  return pid && `${readFileSync(`/proc/${pid}/comm`, "utf8").trim()} (pid ${pid})`;
+}
+
+/** False for another user's process, and for one that has just exited. */
+function holdsSocket(pid: string, inode: string): boolean {
+  const descriptors = tryOr(() => readdirSync(`/proc/${pid}/fd`), []);
+  return descriptors.some((descriptor) => targetOf(`/proc/${pid}/fd/${descriptor}`) === `socket:[${inode}]`);
+}
+
+function parentOf(pid: string): string | undefined {
+  return /^PPid:\s*(\d+)/m.exec(tryOr(() => readFileSync(`/proc/${pid}/status`, "utf8"), ""))?.[1];
 }
 
 /** Undefined for a descriptor that was closed after it was listed, which is common in a busy process. */
