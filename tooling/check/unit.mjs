@@ -2,7 +2,7 @@
  * Runs vitest and counts its tests. A test may skip itself at run time if a program that it needs is not installed (a
  * lint rule forbids other skips); it counts as neither passed nor failed.
  */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
@@ -62,16 +62,20 @@ export function countVitest(report) {
 export async function runVitest({ args, limitMs, environment, reporter = "default" }) {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-unit-"));
   const reportPath = join(folder, "report.json");
+  const errorsPath = join(folder, "unhandled.txt");
   try {
-    const command = ["node_modules/vitest/vitest.mjs", "run", `--reporter=${reporter}`, "--reporter=json"];
+    const reporters = [reporter, "json", join(projectRoot, "tooling/check/unhandled-errors.mjs")];
+    const command = ["node_modules/vitest/vitest.mjs", "run", ...reporters.map((each) => `--reporter=${each}`)];
     const { code, reason } = await runGroup(
       process.execPath,
       [...command, `--outputFile.json=${reportPath}`, ...args],
-      { limitMs, environment },
+      { limitMs, environment: { ...(environment ?? process.env), REDOUBT_UNHANDLED_ERRORS: errorsPath } },
     );
     const count = readCount(reportPath);
     if (count === undefined) return { passed: 0, failed: 1, reason: reason ?? "vitest wrote no report" };
-    return code !== 0 && count.failed === 0 ? { ...count, failed: 1, reason: reason ?? "vitest failed" } : count;
+    if (code === 0 || count.failed > 0) return count;
+    const unhandled = existsSync(errorsPath) ? readFileSync(errorsPath, "utf8") : undefined;
+    return { ...count, failed: 1, reason: reason ?? unhandled ?? "vitest failed" };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
