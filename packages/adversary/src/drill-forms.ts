@@ -3,7 +3,14 @@
  * has the behaviours that need real time, which the simulator cannot use.
  */
 import { digestText } from "@redoubt/protocol";
-import { type AnyMessage, type Batch, type RequestId, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
+import {
+  type AnyMessage,
+  type Batch,
+  type ChangeMessage,
+  type RequestId,
+  type ServerName,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import type { ExecutionOutcome, SeededAdversaryFactory } from "./adversary.ts";
 import {
   altered,
@@ -86,14 +93,17 @@ const LATE_AFTER_MS = 1_600;
 const LATE_AGAIN_MS = 1_000;
 const LATE_TIMES = 7;
 
+const firstRequestOf = ({ batch }: ChangeMessage): RequestId => batch[0].ticket.body.requestId;
+
 /**
  * Holds back up to `keepMax` batches per member, and sends them after its leases have moved to other servers, like a
- * holder that was paused or refuses to let go.
+ * holder that was paused or refuses to let go. It holds back their retransmissions too: a batch that a member accepted
+ * in time is a harmless duplicate later.
  */
 export const writeLate =
   (id: string, title: string, keepMax: number): SeededAdversaryFactory =>
   (tools) => {
-    const kept: { readonly to: ServerName; readonly message: AnyMessage }[] = [];
+    const kept: { readonly to: ServerName; readonly message: ChangeMessage }[] = [];
     let isSent = false;
     const write = (times: number): void => {
       isSent = true;
@@ -107,7 +117,9 @@ export const writeLate =
       title,
       bendMessage(to, message) {
         if (isSent || !isApplicationChange(message)) return [message];
-        if (kept.filter((each) => each.to === to).length >= keepMax) return [message];
+        const earlier = kept.filter((each) => each.to === to);
+        if (earlier.some((each) => firstRequestOf(each.message) === firstRequestOf(message))) return [];
+        if (earlier.length >= keepMax) return [message];
         if (kept.length === 0) tools.did?.(id);
         kept.push({ to, message });
         return [];
