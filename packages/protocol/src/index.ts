@@ -27,3 +27,4 @@ export * from "./ranges.ts";
 export * from "./state-master/index.ts";
 export * from "./state-replica/index.ts";
 export * from "./traffic-regulator/index.ts";
+export { isIntactBatch } from "./well-formed.ts";

@@ -34,6 +34,7 @@ export * from "./messages/control.ts";
 export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
 export * from "./messages/failover.ts";
+export * from "./messages/history.ts";
 export * from "./messages/learning.ts";
 export * from "./messages/operations-report.ts";
 export * from "./messages/paxos.ts";

@@ -1,9 +1,10 @@
-/** Connects backups, retention, journal reports and the removal of spare data to the rest of the manager. */
+/** Connects backups, retention, history, journal reports and the removal of spare data to the rest of the manager. */
 
 import { existsSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../archive/file-errors.ts";
 import { inStep } from "../runtime/in-step.ts";
+import { HistoryReader } from "./history/reader.ts";
 import type { Manager } from "./manager.ts";
 import { Retention } from "./retention/retention.ts";
 import type { MemoryFile } from "./storage/memory.ts";
@@ -21,6 +22,7 @@ const START_SECONDS = 120;
 export class StoredData {
   readonly backups: Backups;
   readonly retention: Retention;
+  readonly history: HistoryReader;
   readonly relay: BackupRelay;
   readonly #manager: Manager;
   readonly #reports: JournalReports;
@@ -36,7 +38,21 @@ export class StoredData {
     const mayStart = (): boolean =>
       !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
     this.backups = new Backups({ data, cluster, incidents, log, mayStart });
-    this.retention = new Retention(manager);
+    this.history = new HistoryReader({
+      state,
+      hasTraffic: () => manager.traffic.current.requestsPerSecond > 0,
+      onMismatch: (replica, what) =>
+        void incidents.report({
+          key: `false-history:${replica}`,
+          kind: "false-history",
+          title: `${replica} sent history that the masters did not verify`,
+          severity: "critical",
+          subject: replica,
+          text: `${what} does not match its digest, so another replica was asked; its copy is corrupt, or it lies`,
+          evidence: { what },
+        }),
+    });
+    this.retention = new Retention(manager, () => this.history.holds);
     this.relay = {
       agents: manager.agents,
       memoryText: () => JSON.stringify(memory.value),

@@ -104,3 +104,29 @@ async function boundarySlot(
            ORDER BY "at", "slot" LIMIT 1`;
   return found?.slot ?? null;
 }
+
+/** Steps back through an object's slots. An object that changed more often is found sooner by a scan forwards. */
+const WALK_STEPS_MAX = 256;
+
+export async function firstSlotNaming(
+  client: PrismaClient,
+  object: string,
+  from: bigint,
+  newest: bigint,
+): Promise<bigint> {
+  const [walked = { slot: newest, step: 0 }] = await client.$queryRaw<{ slot: bigint; step: number }[]>`
+    WITH RECURSIVE walk AS (
+      SELECT ${newest}::bigint AS "slot", 0 AS step
+      UNION ALL
+      SELECT decided."previousSlots"[array_position(decided."objects", ${object})], walk.step + 1
+        FROM walk JOIN "DecidedSlot" decided ON decided."slot" = walk."slot"
+       WHERE walk."slot" > ${from}::bigint AND walk.step < ${WALK_STEPS_MAX}::int
+    )
+    SELECT "slot", step FROM walk WHERE "slot" >= ${from}::bigint ORDER BY "slot" LIMIT 1`;
+  if (walked.step < WALK_STEPS_MAX) return walked.slot;
+  const [scanned = walked] = await client.$queryRaw<{ slot: bigint }[]>`
+    SELECT "slot" FROM "DecidedSlot"
+     WHERE "slot" >= ${from}::bigint AND "slot" <= ${walked.slot}::bigint AND ${object} = ANY("objects")
+     ORDER BY "slot" LIMIT 1`;
+  return scanned.slot;
+}

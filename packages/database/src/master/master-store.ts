@@ -11,7 +11,7 @@ import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { textArrayLiteral } from "./array-literal.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
-import { searchSlots, timedHeads } from "./explorer.ts";
+import { firstSlotNaming, searchSlots, timedHeads } from "./explorer.ts";
 import { dropSuperseded, rebuildRequestIndex, reclaimSpace, recordHorizon } from "./horizon.ts";
 import { readRetention, reduceOldestBlock, reduceSuperseded } from "./retention.ts";
 import type {
@@ -117,6 +117,22 @@ export class MasterStore {
   async head(object: string): Promise<ObjectHeadRow | null> {
     const row = await this.#client.objectHead.findUnique({ where: { object } });
     return row === null ? null : { ...row, status: row.status as ObjectStatus };
+  }
+
+  async headsOf(objects: readonly string[]): Promise<ObjectHeadRow[]> {
+    const rows = await this.#client.objectHead.findMany({ where: { object: { in: [...objects] } } });
+    return rows.map((row) => ({ ...row, status: row.status as ObjectStatus }));
+  }
+
+  /** The first slot from `from` on that names the object. `newest` is the slot of its head, and not before `from`. */
+  async firstSlotNaming(object: string, from: bigint, newest: bigint): Promise<bigint> {
+    return firstSlotNaming(this.#client, object, from, newest);
+  }
+
+  /** When the first slot from this one on was decided; undefined if there is none. */
+  async timeFrom(slot: bigint): Promise<Date | undefined> {
+    const where = { slot: { gte: slot } };
+    return (await this.#client.decidedSlot.findFirst({ where, orderBy: { slot: "asc" }, select: { at: true } }))?.at;
   }
 
   /** Heads of objects whose name starts with `prefix`, by name, after `afterObject`. */

@@ -166,6 +166,10 @@ class StateMasterCore implements StateMaster {
     return this.#context.applied;
   }
 
+  get stream(): Pick<DecisionStream, "chunk"> {
+    return this.#stream;
+  }
+
   get horizon() {
     return this.#context.state.retention?.horizon;
   }

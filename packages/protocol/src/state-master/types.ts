@@ -27,6 +27,7 @@ import type {
 } from "../core.ts";
 import type { MasterCommand } from "./commands.ts";
 import type { PaxosRecord, PaxosWindow } from "./paxos/paxos-types.ts";
+import type { DecisionStream } from "./decision-stream.ts";
 
 export type StateMasterRecord = PaxosRecord<MasterCommand>;
 
@@ -185,6 +186,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   readonly decidedThrough: Slot;
   /** Rows up to its slot may be deleted. */
   readonly horizon: Horizon | undefined;
+  /** The recent decisions, which the database may not have yet. */
+  readonly stream: Pick<DecisionStream, "chunk">;
   placement(): PlacementEntry[];
   objectHead(object: string): ObjectHead | undefined;
   outcome(requestId: RequestId): RequestOutcome;

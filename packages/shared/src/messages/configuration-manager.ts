@@ -10,6 +10,7 @@ import type { InputPage, RuleCounts } from "./rules.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { RetentionStatusMessage } from "./retention.ts";
 import type { StreamMessage } from "./state-replica.ts";
+import type { HistoryRecords } from "./history.ts";
 
 /** Regulator → manager: numbered events, resent until acknowledged. */
 export type RegulatorFactsMessage = {
@@ -282,6 +283,7 @@ export type ToConfigurationManager =
       readonly kind: "changesDescription";
       readonly query: string;
       readonly changes: readonly ChangeDescription[];
+      readonly history?: HistoryRecords;
     }
   /** Primary master → manager: disk corruption that members found, for the administrator. */
   | {

@@ -4,6 +4,7 @@ import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { PaxosMessage } from "./paxos.ts";
 import type { RetentionMessage, SnapshotTakenMessage } from "./retention.ts";
+import type { HistoryQuestion } from "./history.ts";
 
 /** Member or acceptance test server → masters (docs/internals/protocol.md §3). */
 export type ReportMessage = {
@@ -162,7 +163,8 @@ export type MetadataQueryMessage = {
     | { readonly kind: "versions"; readonly search: VersionSearch }
     /** `from` limits the digest to newer slots, for comparison with a master that pruned older ones (ADR 0022). */
     | { readonly kind: "digest"; readonly from?: Slot }
-    | { readonly kind: "placement" };
+    | { readonly kind: "placement" }
+    | HistoryQuestion;
 };
 
 /** Manager → masters: the desired voters, resent until in effect. They change one at a time (docs/internals/protocol.md §8). */

@@ -2,6 +2,7 @@
 import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts";
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
+import type { HistoryRead } from "./history.ts";
 import type { ReadRound } from "./reads.ts";
 import type {
   FetchSnapshotBytesMessage,
@@ -166,6 +167,8 @@ export type DescribeChangesMessage = {
   readonly reads: boolean;
   /** Requests whose verified changes are also wanted. Their reads and writes are loaded from disk. */
   readonly verified: readonly RequestId[];
+  /** Replaces the query above. It travels here because an older member closes the link on an unknown kind. */
+  readonly history?: HistoryRead;
 };
 
 export type ToStateReplica =

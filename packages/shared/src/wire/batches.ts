@@ -105,8 +105,10 @@ export const isBatch = (records: readonly ChangeRecord[]): records is Batch => r
 /** A batch as members store it and pass it on. */
 export const writeStoredBatch = (writer: ByteWriter, batch: Batch): ByteWriter => writer.bytes(encodeBatch(batch));
 
-export function readStoredBatch(reader: ByteReader): Batch {
-  const bytes = reader.bytes();
+export const readStoredBatch = (reader: ByteReader): Batch => decodeStoredBatch(reader.bytes());
+
+/** The inverse of {@link encodeBatch}. */
+export function decodeStoredBatch(bytes: Uint8Array): Batch {
   if (bytes[0] !== LEGACY_TAG) return decodeBatch(bytes, () => NO_ENTRIES);
   const legacy = new ByteReader(bytes.subarray(1));
   const record = readLegacyRecord(legacy);

@@ -6,6 +6,7 @@
 import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { changeEndCauses } from "../messages/configuration-manager.ts";
+import { HISTORY_ITEMS_MAX } from "../messages/history.ts";
 import { READ_FAILURE_DETAIL_MAX, READ_FAILURE_OBJECTS_MAX, ROUND_READS_MAX } from "../messages/reads.ts";
 import { misbehaviourActs } from "../events/misbehaviour.ts";
 
@@ -127,6 +128,12 @@ const description = object({
   record: optional(integer),
   end: optional(end),
 });
+const soughtVersion: Shape = (value) =>
+  isObject(value) && ("writer" in value ? digest(value.writer) : storedVersion(value.version));
+const historyRecords = object({
+  batches: listOf((value) => value instanceof Uint8Array, HISTORY_ITEMS_MAX),
+  versions: listOf(orNull(soughtVersion), HISTORY_ITEMS_MAX),
+});
 const changeDescription = object({
   digest,
   requestId: digest,
@@ -238,7 +245,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   fetchRecord: object({ digest, versions: optional(references) }),
   // To the configuration manager.
   objectDescription: object({ query: name, object: objectName, versions: listOf(description) }),
-  changesDescription: object({ query: name, changes: listOf(changeDescription) }),
+  changesDescription: object({ query: name, changes: listOf(changeDescription), history: optional(historyRecords) }),
 };
 
 export const hasShape = (kind: string): boolean => Object.hasOwn(SHAPES, kind);

@@ -75,3 +75,13 @@ function presentLegacy({ ticket, replyDigest, writes, serial, links }: LegacySum
   const { requestId, attempt, now: admittedAt } = ticket;
   return { terms: ticket, serial, links, manifest: [{ requestId, attempt, admittedAt, replyDigest, writes }], bytes };
 }
+
+/** The digest of the batch's bytes, and its number of entries. Undefined for a change from before batches. */
+export function contentOf(summary: Uint8Array): { readonly content: Digest; readonly changes: number } | undefined {
+  const reader = new ByteReader(summary);
+  if (reader.u8() !== SUMMARY_TAG) return undefined;
+  readTerms(reader);
+  reader.integer();
+  reader.list(() => readLink(reader), 1);
+  return { content: readDigest(reader), changes: reader.u32() };
+}

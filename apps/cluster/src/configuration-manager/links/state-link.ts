@@ -5,6 +5,8 @@ import type {
   Decision,
   DescribeChangesMessage,
   Digest,
+  HistoryRead,
+  HistoryRecords,
   MetadataQueryMessage,
   RequestId,
   ServerName,
@@ -21,6 +23,7 @@ import { Questions } from "./questions.ts";
 export const METADATA_TIMEOUT_MS = 2_000;
 export const DIGEST_TIMEOUT_MS = 20_000;
 const REPLICA_TIMEOUT_MS = 1_500;
+const HISTORY_TIMEOUT_MS = 5_000;
 
 type ChangesDescription = Extract<ToConfigurationManager, { kind: "changesDescription" }>;
 export type ChangeSearch = Omit<DescribeChangesMessage, "kind" | "query" | "verified">;
@@ -193,14 +196,14 @@ export class StateLink {
     return (await this.ask(master, { kind: "digest", from }, DIGEST_TIMEOUT_MS)) as MasterDigestAnswer | undefined;
   }
 
-  get #replicas(): ServerName[] {
+  get replicas(): ServerName[] {
     return this.#membership.of("state-replica").map(({ server }) => server);
   }
 
   /** Each replica's unverified changes. Omits replicas that time out. */
   async unverified(search: ChangeSearch): Promise<ReportedChanges[]> {
     const answers = await Promise.all(
-      this.#replicas.map(async (server) => {
+      this.replicas.map(async (server) => {
         const answer = await this.#askChanges(server, { ...search, verified: [] });
         return answer === undefined ? [] : [{ server, changes: answer.changes }];
       }),
@@ -211,15 +214,25 @@ export class StateLink {
   /** The reads and writes of these verified requests, from the disk of the first replica that answers. */
   async verifiedChanges(verified: readonly RequestId[]): Promise<readonly ChangeDescription[] | undefined> {
     if (verified.length === 0) return [];
-    for (const server of this.#replicas) {
+    for (const server of this.replicas) {
       const answer = await this.#askChanges(server, { limit: 0, reads: true, verified });
       if (answer !== undefined) return answer.changes;
     }
     return undefined;
   }
 
-  #askChanges(server: ServerName, about: Omit<DescribeChangesMessage, "kind" | "query">) {
-    const { query, answer } = this.#changes.ask(REPLICA_TIMEOUT_MS);
+  /** Undefined if the replica times out, or is of an earlier release. */
+  async readHistory(server: ServerName, history: HistoryRead): Promise<HistoryRecords | undefined> {
+    const about = { limit: 0, reads: false, verified: [], history };
+    return (await this.#askChanges(server, about, HISTORY_TIMEOUT_MS))?.history;
+  }
+
+  #askChanges(
+    server: ServerName,
+    about: Omit<DescribeChangesMessage, "kind" | "query">,
+    timeoutMs = REPLICA_TIMEOUT_MS,
+  ) {
+    const { query, answer } = this.#changes.ask(timeoutMs);
     this.#server.send(server, { kind: "describeChanges", query, ...about });
     return answer;
   }
@@ -231,7 +244,7 @@ export class StateLink {
     bytesOf?: Digest,
   ): Promise<{ server: ServerName; versions: ObjectDescription["versions"] }[]> {
     const answers = await Promise.all(
-      this.#replicas.map(async (server) => {
+      this.replicas.map(async (server) => {
         const { query, answer } = this.#descriptions.ask(REPLICA_TIMEOUT_MS);
         this.#server.send(server, {
           kind: "describeObject",

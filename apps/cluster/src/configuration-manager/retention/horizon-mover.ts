@@ -15,6 +15,8 @@ export interface MoverParts {
   readonly evidence: () => Promise<Evidence | undefined>;
   /** Scheduled operations that were admitted from this time on may still be retried with their keys. */
   readonly keysNeededFrom: () => number | null;
+  /** Running jobs that read the history from a slot on. */
+  readonly jobs: () => readonly { readonly job: string; readonly slot: number }[];
 }
 
 export class HorizonMover {
@@ -80,6 +82,10 @@ export class HorizonMover {
     const from = this.#parts.keysNeededFrom();
     const text = "A scheduled operation may still be retried, and must not run twice.";
     if (from !== null) holds.push({ from, hold: { reason: "scheduled-operation", text, path: "/effects" } });
+    for (const { job, slot } of this.#parts.jobs()) {
+      const mark = this.status?.marks.find((each) => each.slot >= slot);
+      if (mark) holds.push({ from: mark.at, hold: { reason: "job", text: `${job} is reading it.`, path: null } });
+    }
     return holds.sort((one, other) => one.from - other.from);
   }
 }

@@ -44,7 +44,11 @@ describe("the horizon", () => {
   }));
   const incident = (days: number): Evidence => ({ openedAt: now - days * DAY_MS, title: "Attack.", path: "/x" });
 
-  function moverWith(evidence: () => Promise<Evidence | undefined>, keysNeededFrom: number | null = null) {
+  function moverWith(
+    evidence: () => Promise<Evidence | undefined>,
+    keysNeededFrom: number | null = null,
+    jobSlots: number[] = [],
+  ) {
     const sent: RetentionMessage[] = [];
     const mover = new HorizonMover({
       windowMs: DAY_MS,
@@ -52,6 +56,7 @@ describe("the horizon", () => {
       sizes: () => [],
       evidence,
       keysNeededFrom: () => keysNeededFrom,
+      jobs: () => jobSlots.map((slot) => ({ job: "A history check", slot })),
     });
     mover.take({ horizon: null, marks, newestAdmission: now });
     const step = async (policy = () => WEEK): Promise<RetentionMessage | undefined> => {
@@ -77,6 +82,15 @@ describe("the horizon", () => {
     const { mover, step } = moverWith(async () => incident(1), now - 21 * DAY_MS);
     expect(await step()).not.toHaveProperty("horizon");
     expect(mover.hold?.reason).toBe("scheduled-operation");
+  });
+
+  test("stays before the slot from which a job reads", async () => {
+    const stepWith = (slot: number) => moverWith(async () => undefined, null, [slot]).step();
+    expect([await stepWith(100), await stepWith(101), await stepWith(301)].map((sent) => sent?.horizon)).toEqual([
+      undefined,
+      100,
+      200,
+    ]);
   });
 
   test("stays while the incidents cannot be read", async () => {

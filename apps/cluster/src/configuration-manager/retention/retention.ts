@@ -8,6 +8,7 @@ import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-win
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Effects } from "../effects/effects.ts";
 import type { Finding } from "../health/finding.ts";
+import type { HistoryHold } from "../history/reader.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { ServerView } from "../membership/registry.ts";
 import type { Agents } from "../nodes/agents.ts";
@@ -40,7 +41,7 @@ export class Retention {
   #samples: DiskSamples = new Map();
   readonly #serially = serialQueue();
 
-  constructor(parts: RetentionParts) {
+  constructor(parts: RetentionParts, jobs: () => readonly HistoryHold[]) {
     this.#parts = parts;
     this.#windowMs = idempotencyWindowOf(parts.cluster.settings);
     this.mover = new HorizonMover({
@@ -51,6 +52,7 @@ export class Retention {
       sizes: () => this.#sizes(),
       evidence: () => parts.database.answering(oldestEvidence),
       keysNeededFrom: () => parts.effects.keysNeededFrom,
+      jobs,
     });
   }
 
@@ -145,7 +147,7 @@ export class Retention {
         : [];
     });
     const { hold } = this.mover;
-    if (hold === null || hold.reason === "idempotency-window") return failed;
+    if (hold === null || hold.reason === "idempotency-window" || hold.reason === "job") return failed;
     const title = "History is kept beyond its limit";
     return [
       ...failed,

@@ -11,7 +11,7 @@ export interface RetentionPolicy {
 
 /** Why history that exceeds a limit is kept. */
 export interface RetentionHold {
-  reason: "incident" | "scheduled-operation" | "idempotency-window";
+  reason: "incident" | "scheduled-operation" | "job" | "idempotency-window";
   text: string;
   /** The console page about the cause. */
   path: string | null;

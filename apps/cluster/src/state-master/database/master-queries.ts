@@ -2,6 +2,7 @@
 import type { MasterStore } from "@redoubt/database";
 import type { StateMaster } from "@redoubt/protocol";
 import type { MetadataQueryMessage } from "@redoubt/shared";
+import { historyBounds, historyOrder, versionsAt } from "./history-queries.ts";
 import type { MasterMetadata } from "./master-metadata.ts";
 import {
   findVersions,
@@ -34,6 +35,9 @@ async function answer(
 ): Promise<unknown> {
   const store = opened();
   if (about.kind === "placement") return openingTimes.addTo(store, core.placement()).catch(() => core.placement());
+  if (about.kind === "historyBounds") return historyBounds({ core, store }, about.time);
+  if (about.kind === "historyOrder") return historyOrder({ core, store }, about.after);
+  if (about.kind === "versionsAt") return versionsAt({ core, store }, about);
   if (!store) return { error: "this master's database is unavailable" };
   if (about.kind === "objects") return objectHeads(store, about);
   const kept = keptBy(await store.retention());

@@ -114,6 +114,11 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     path: "/incidents",
   },
   "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/state" },
+  "false-history": {
+    did: "The history was read from another replica.",
+    asks: "Isolate the replica with redoubt isolate.",
+    path: "/incidents",
+  },
   "worker-attempt": {
     did: "The sandbox denied the access.",
     asks: "Review it with redoubt attempts.",

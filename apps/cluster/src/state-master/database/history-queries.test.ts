@@ -1,0 +1,64 @@
+import { join } from "node:path";
+import { migrateDeploy, migrationsDirectory, openMasterStore } from "@redoubt/database";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type RunningPostgres, startPostgres } from "../../adapters/postgres/index.ts";
+import { makeFastTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
+import { FIRST_AT, History, MS_PER_SLOT, RARE } from "./decided-history.test-support.ts";
+import { historyBounds, historyOrder, type HistorySources, versionsAt } from "./history-queries.ts";
+import { batchOf } from "./master-rows.ts";
+import { reducePayload } from "./reduced-slots.ts";
+
+const TIMEOUT_MS = 120_000;
+const SLOTS = 2_000;
+const slots = new History().next(SLOTS);
+const objects = ["account/1", "account/4", RARE, "account/none"];
+
+let folder: string;
+let postgres: RunningPostgres;
+let database: ReturnType<typeof openMasterStore>;
+let sources: HistorySources;
+
+beforeAll(async () => {
+  folder = await makeFastTestFolder();
+  postgres = await startPostgres({ dataDirectory: join(folder, "postgres"), port: 0, databases: ["master"] });
+  await migrateDeploy(postgres.url("master"), migrationsDirectory("master"));
+  database = openMasterStore(postgres.url("master"));
+  await database.store.applySlots(batchOf(slots, [], () => 0));
+  const stream = { chunk: (after: number) => (after < SLOTS ? undefined : { through: after, slots: [] }) };
+  sources = { store: database.store, core: { decidedThrough: SLOTS, horizon: undefined, stream } };
+}, TIMEOUT_MS);
+
+afterAll(async () => {
+  await database.close();
+  await postgres.stop();
+  await removeTestFolder(folder);
+}, TIMEOUT_MS);
+
+const numbersAt = async (slot: number, index: number): Promise<Record<string, number>> => {
+  const { versions } = await versionsAt(sources, { kind: "versionsAt", objects, slot, index });
+  return Object.fromEntries(versions?.map(({ object, number }) => [object, number]) ?? []);
+};
+
+test("a master knows the order, the times and the versions of the past", { timeout: TIMEOUT_MS }, async () => {
+  for (const slot of [1, 17, 18, 22, 1_900, SLOTS])
+    for (const index of [0, 1]) {
+      const written = slots.filter((each) => each.slot < slot + index).flatMap(({ rows }) => rows.versions);
+      const expected = objects.map((object) => [object, written.filter((each) => each.object === object).length]);
+      expect(await numbersAt(slot, index)).toEqual(Object.fromEntries(expected));
+    }
+  expect(await numbersAt(SLOTS + 2, 0)).toEqual({});
+
+  while (await database.store.reduceOldest(500n, ({ payload }) => reducePayload(payload)));
+  expect(await numbersAt(22, 0)).toEqual({ [RARE]: 1, "account/none": 0 });
+  const order: number[] = [];
+  for (let after = 0; after < SLOTS; ) {
+    const { batches, through } = await historyOrder(sources, after);
+    order.push(...batches.map(({ slot }) => slot));
+    after = through;
+  }
+  expect(order).toEqual(slots.filter(({ rows }) => rows.versions.length > 0).map(({ slot }) => slot));
+  const slotAt = async (slot: number) => (await historyBounds(sources, FIRST_AT + slot * MS_PER_SLOT)).slotAtTime;
+  expect([await slotAt(-5), await slotAt(23.5), await slotAt(1_003), await slotAt(9_999)]).toEqual([
+    1, 24, 1_003, 2_001,
+  ]);
+});

@@ -1,0 +1,141 @@
+/** A master's part in reading history: the serial order of the verified batches, and which version was newest when. */
+import type { MasterStore } from "@redoubt/database";
+import { absent, type StateMaster } from "@redoubt/protocol";
+import {
+  contentOf,
+  type DecidedBatch,
+  type Digest,
+  HISTORY_ITEMS_MAX,
+  type HistoryBounds,
+  type HistoryOrder,
+  type HistoryQuestion,
+  type RequestId,
+  type Slot,
+  type SlotDecisions,
+  verifiedRequests,
+  type VersionsAt,
+} from "@redoubt/shared";
+import { unpackPayload } from "./reduced-slots.ts";
+import { decisionsAfter } from "./row-fetcher.ts";
+import type { PackedSlot } from "./slot-payload.ts";
+
+export interface HistorySources {
+  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "stream">;
+  readonly store: MasterStore | undefined;
+}
+
+type Found = NonNullable<VersionsAt["versions"]>[number];
+
+const boundsOf = ({ core: { decidedThrough, horizon } }: HistorySources): HistoryBounds => ({
+  decidedThrough,
+  horizon: horizon ? { slot: horizon.slot, at: horizon.at } : null,
+});
+
+function databaseOf({ store }: HistorySources): MasterStore {
+  if (!store) throw new Error("this master's database is unavailable");
+  return store;
+}
+
+export async function historyBounds(sources: HistorySources, time: number | undefined): Promise<HistoryBounds> {
+  const slotAtTime = time === undefined ? undefined : await slotAt(sources, time);
+  return { ...boundsOf(sources), ...(slotAtTime !== undefined && { slotAtTime }) };
+}
+
+/** A binary search, because compacted rows are in no index by time. The newest slots are only in memory. */
+async function slotAt(sources: HistorySources, time: number): Promise<Slot> {
+  const store = databaseOf(sources);
+  const applied = Number(await store.appliedSlot());
+  let [low, high] = [(sources.core.horizon?.slot ?? 0) + 1, applied + 1];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const at = await store.timeFrom(BigInt(middle));
+    if (at === undefined || at.getTime() >= time) high = middle;
+    else low = middle + 1;
+  }
+  if (low <= applied) return low;
+  for (let after = low - 1; ; ) {
+    const { slots, through } = await slotsAfter(sources, after);
+    const first = slots.find(({ at }) => at >= time);
+    if (first || through <= after) return first?.slot ?? after + 1;
+    after = through;
+  }
+}
+
+async function slotsAfter(
+  sources: HistorySources,
+  after: Slot,
+): Promise<{ readonly slots: readonly SlotDecisions[]; readonly through: Slot }> {
+  const recent = sources.core.stream.chunk(after);
+  if (recent) return recent;
+  const stored = await decisionsAfter(databaseOf(sources), after);
+  if (!stored || stored.prunedThrough > after || stored.through <= after)
+    throw new Error(`this master's database lacks the slots after ${after}`);
+  return stored;
+}
+
+export async function historyOrder(sources: HistorySources, after: Slot): Promise<HistoryOrder> {
+  const isDropped = after < (sources.core.horizon?.slot ?? 0);
+  const { slots, through } = isDropped ? { slots: [], through: after } : await slotsAfter(sources, after);
+  return { ...boundsOf(sources), batches: slots.flatMap(batchesOf), through };
+}
+
+function batchesOf({ slot, at, decisions }: SlotDecisions): DecidedBatch[] {
+  return decisions.flatMap((decision) => {
+    if (decision.kind !== "verified" || decision.readOnly) return [];
+    const { change, summary } = decision;
+    return { digest: change.digest, requestId: change.requestId, slot, at, ...(summary && contentOf(summary)) };
+  });
+}
+
+export async function versionsAt(
+  sources: HistorySources,
+  { objects, slot, index }: Extract<HistoryQuestion, { kind: "versionsAt" }>,
+): Promise<VersionsAt> {
+  const store = databaseOf(sources);
+  const applied = Number(await store.appliedSlot());
+  const unwritten = sources.core.stream.chunk(applied);
+  // Slots without decisions leave no row, so the database may never reach them.
+  const completeThrough = unwritten ? (unwritten.slots[0]?.slot ?? unwritten.through + 1) - 1 : applied;
+  if (completeThrough < (index === 0 ? slot - 1 : slot)) return { ...boundsOf(sources), versions: null };
+  const names = objects.slice(0, HISTORY_ITEMS_MAX);
+  const heads = new Map((await store.headsOf(names)).map((head) => [head.object, head]));
+  const versions: Found[] = [];
+  const changed = new Map<bigint, string[]>();
+  for (const object of names) {
+    const head = heads.get(object);
+    if (!head) versions.push({ ...absent(object), slot: 0 });
+    else if (head.slot < slot) {
+      const c1 = Buffer.from(head.c1).toString("hex") as Digest;
+      const writer = Buffer.from(head.requestId).toString("hex") as RequestId;
+      const place = { number: Number(head.number), epoch: Number(head.epoch), slot: Number(head.slot) };
+      versions.push({ object, c1, writer, ...place });
+    } else {
+      const first = await store.firstSlotNaming(object, BigInt(slot), head.slot);
+      changed.set(first, [...(changed.get(first) ?? []), object]);
+    }
+  }
+  const older: Found[] = [];
+  for (const [first, named] of changed) {
+    const [row] = await store.slotsAfter(first - 1n, 1);
+    if (row?.slot !== first) continue;
+    older.push(...versionsBefore(unpackPayload(row.payload), Number(first), Number(first) === slot ? index : 0, named));
+  }
+  const isCompacted = (await store.retention()).reducedThrough >= slot;
+  return { ...boundsOf(sources), versions: isCompacted ? versions : [...versions, ...older] };
+}
+
+/** The versions of objects that the slot wrote, as they were before its change with this index. */
+function versionsBefore({ decisions, rows }: PackedSlot, slot: Slot, index: number, objects: string[]): Found[] {
+  const requests = decisions.flatMap((each) =>
+    each.kind === "verified" && !each.readOnly ? verifiedRequests(each) : [],
+  );
+  const earlier = new Set(requests.slice(0, index).map(({ change }) => change.requestId));
+  return objects.flatMap((object) => {
+    const written = rows.versions.filter((version) => version.object === object);
+    const last = written.findLast(({ requestId }) => earlier.has(requestId));
+    const version = last ?? written[0];
+    if (!version) return [];
+    const { number, epoch, c1 } = last ?? version.parent;
+    return { object, number, epoch, c1, slot, writer: version.requestId };
+  });
+}
