@@ -42,7 +42,7 @@ import { impersonateOthers, malformedFrames } from "./role-adversaries.ts";
 import { SERVICE_ADVERSARIES } from "./service-adversaries.ts";
 import { malformedChanges, undeclaredWrites } from "./shape-adversaries.ts";
 import { frameOneClient, writeOutsideScope } from "./shell-adversaries.ts";
-import { forgedRequestIds } from "./ticket-adversaries.ts";
+import { forgedRepairs, forgedRequestIds } from "./ticket-adversaries.ts";
 import { overwriteOldVersions, wrongVersions } from "./version-adversaries.ts";
 
 const EXECUTION_DRILLS: Readonly<Record<string, SeededAdversaryFactory>> = {
@@ -80,6 +80,7 @@ const EXECUTION_DRILLS: Readonly<Record<string, SeededAdversaryFactory>> = {
   A36: deepResult,
   A37: refuseWithReasons,
   A38: omitFromResult,
+  A39: forgedRepairs,
   ...SERVICE_ADVERSARIES,
 };
 

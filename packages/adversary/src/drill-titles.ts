@@ -46,6 +46,7 @@ const EXECUTION: readonly DrillTitle[] = [
   drill("A36", "a result that would crash the acceptance test"),
   drill("A37", "false refusals of every request"),
   drill("A38", "an object omitted from a multi-object result"),
+  drill("A39", "a repair of history that no administrator authorised"),
 ];
 
 const OTHERS: readonly DrillTitle[] = [

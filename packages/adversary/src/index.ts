@@ -21,3 +21,4 @@ export { aimAt } from "./shell-adversaries.ts";
 export * from "./shifting.ts";
 export * from "./together.ts";
 export { falseSnapshots } from "./snapshot-adversaries.ts";
+export { forgedRepairs } from "./ticket-adversaries.ts";

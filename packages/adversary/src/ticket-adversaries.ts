@@ -1,9 +1,21 @@
 /**
  * Compromised execution servers that use an invalid ticket: forged, old, another server's, or in another client's name
- * (drills A23, A24, A26, A27). They send the honest changes as well as the forged ones.
+ * (drills A23, A24, A26, A27, A39). They send the honest changes as well as the forged ones.
  */
-import { digestText } from "@redoubt/protocol";
-import type { AnyMessage, Batch, ChangeRecord, RequestId, ServerName, Ticket, TicketBody } from "@redoubt/shared";
+import { composeReply, digestInput, digestText } from "@redoubt/protocol";
+import {
+  type AnyMessage,
+  type Batch,
+  type ChangeRecord,
+  canonicalJson,
+  parseStored,
+  REPAIR_OPERATION,
+  REPAIR_PRINCIPAL,
+  type RequestId,
+  type ServerName,
+  type Ticket,
+  type TicketBody,
+} from "@redoubt/shared";
 import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
 import { altered, anyEntry, changeOf, Decisions, isApplicationChange, replacing } from "./batches.ts";
 
@@ -129,5 +141,24 @@ export const forgedRequestIds: SeededAdversaryFactory = adding(
     if (!victim) return undefined;
     const { requestId, principal } = victim.body;
     return withBody(record, chance(tools, 0.5) ? { requestId } : { requestId, principal });
+  },
+);
+
+/** Passes altered writes off as a repair, which no acceptance test of the application would see. */
+export const forgedRepairs: SeededAdversaryFactory = adding(
+  "A39",
+  "a repair that no administrator authorised",
+  0.5,
+  ({ hasher }, record) => {
+    if (record.writes.length === 0) return undefined;
+    const forged = altered(record);
+    const writes = forged.writes.map(({ object, bytes }) => {
+      const { schemaVersion: schema, text } = parseStored(bytes);
+      return { object, before: null, schema, value: JSON.parse(text) as unknown };
+    });
+    const input = canonicalJson({ repair: 1, writes });
+    const reply = composeReply(200, canonicalJson({ written: writes.length }));
+    const body = { operation: REPAIR_OPERATION, principal: REPAIR_PRINCIPAL, inputDigest: digestInput(hasher, input) };
+    return withBody({ ...forged, input, reply }, body);
   },
 );

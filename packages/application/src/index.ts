@@ -51,6 +51,7 @@ export { derivedId } from "./execution/derived-id.ts";
 export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";
 export { type StoredOutput, storedOutput } from "./execution/stored-output.ts";
+export { type RepairInput, type RepairWrite, repairWriteOf } from "./repair/repair-operation.ts";
 export {
   type ContractReaders,
   normalizedInput,

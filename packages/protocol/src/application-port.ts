@@ -53,7 +53,7 @@ export interface ResolvedScope {
 }
 
 /**
- * Queries, references and indexes (ADR 0029). Both methods are pure and total. Their results are complete once `read` has every
+ * Queries, references and indexes (ADR 0029). All methods are pure and total. Their results are complete once `read` has every
  * object that they name; until then the caller loads what it lacks and asks again.
  */
 export interface DataPort {
@@ -76,6 +76,11 @@ export interface DataPort {
   ):
     | DataFailure
     | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly ObjectWrite[] };
+  /** Runs a part of a repair, whose input {@link ApplicationPort.evaluateAccess} has accepted. Index writes are left out. */
+  repair(
+    inputText: string,
+    read: (object: string) => string | null,
+  ): { readonly reply: { readonly status: number; readonly body: string }; readonly writes: readonly ObjectWrite[] };
 }
 
 /**
@@ -188,32 +193,4 @@ export interface AcceptanceTestedInput {
   readonly kind: "tested";
   readonly test: string;
   readonly verdict: Verdict;
-}
-
-/**
- * Verdict on a genesis request, which needs no application code: every object listed is written with its first value
- * if, and only if, it does not exist.
- */
-export function judgeGenesis(
-  application: ApplicationPort | undefined,
-  record: Pick<AcceptanceTestEffect, "input" | "reads" | "writes" | "reply">,
-): Verdict {
-  const wrong = (detail: string): Verdict => ({ kind: "fail", check: "genesis", detail });
-  if (!application)
-    return { kind: "unable", detail: "the application version that lists the genesis objects is not loaded" };
-  const access = application.evaluateAccess(GENESIS_OPERATION, record.input);
-  if (!access.ok) return wrong(access.error);
-  if (record.reply !== GENESIS_REPLY) return wrong("the reply is not the genesis reply");
-  const written = new Map(record.writes.map((write) => [write.object, write]));
-  const read = new Map(record.reads.map((entry) => [entry.object, entry.bytes]));
-  for (const { object } of access.value) {
-    const before = read.get(object);
-    if (before === undefined) return wrong(`${object} was not read`);
-    const write = written.get(object);
-    if ((before === null) !== (write !== undefined))
-      return wrong(`${object} must be written exactly when it is absent`);
-    if (write && write.after !== application.genesisValue(object))
-      return wrong(`${object} has the wrong genesis value`);
-  }
-  return written.size <= access.value.length ? { kind: "pass" } : wrong("it wrote objects that are not listed");
 }

@@ -16,7 +16,7 @@ import {
   objectClusterOf,
   type OrdinaryInputs,
 } from "@redoubt/protocol";
-import { fail, ok } from "@redoubt/shared";
+import { fail, ok, REPAIR_OPERATION } from "@redoubt/shared";
 
 export const ACCOUNTS = 12;
 export const OPENING_BALANCE = 1_000;
@@ -209,7 +209,10 @@ export function bankPort(hasher: Hasher, version: string = FIRST_VERSION): Appli
   const known = firstStamps();
   return {
     version,
+    data: BANK_DATA,
     evaluateAccess(operation, inputText) {
+      if (operation === REPAIR_OPERATION)
+        return ok(repairWrites(inputText).map(({ object }) => ({ object, mode: "write" as const })));
       const input = JSON.parse(inputText) as BankInput & { objects?: readonly string[] };
       if (operation === GENESIS_OPERATION) {
         const objects = input.objects ?? [];
@@ -228,12 +231,22 @@ export function bankPort(hasher: Hasher, version: string = FIRST_VERSION): Appli
   };
 }
 
-/** For derived reads. The bank has no queries and no indexes. */
-export const BANK_DATA: DataPort = {
+const repairWrites = (inputText: string): { object: string; value: string }[] =>
+  (JSON.parse(inputText) as { writes: { object: string; value: unknown }[] }).writes.map(({ object, value }) => ({
+    object,
+    value: canonical(value),
+  }));
+
+/** For derived reads and repairs. The bank has no queries and no indexes. */
+const BANK_DATA: DataPort = {
   resolve({ operation }, inputText, read) {
     const access = accessOf(operation, JSON.parse(inputText) as BankInput);
     for (const { object } of access) read(object);
     return { kind: "resolved", access };
   },
   deriveIndexWrites: () => ({ kind: "derived", reads: [], writes: [] }),
+  repair(inputText) {
+    const writes = repairWrites(inputText);
+    return { reply: { status: 200, body: canonical({ written: writes.length }) }, writes };
+  },
 };

@@ -142,4 +142,5 @@ export const INTERNAL_VARIABLES = {
   REDOUBT_JOIN_TOKEN_FILE: "In Kubernetes: path of the service account token with which the pod joins.",
   REDOUBT_AUTHORITY_PIN: "In Kubernetes: the fingerprint of the certificate authority.",
   REDOUBT_OPTIONS: "In Kubernetes: the options of `redoubt up` for a manager, as JSON.",
+  REDOUBT_UNHANDLED_ERRORS: "In unit tests: the file in which unhandled errors are collected.",
 };

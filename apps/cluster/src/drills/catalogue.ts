@@ -193,6 +193,7 @@ export const DRILLS: readonly Drill[] = [
   byzantine("A36", { acts: ["malformed"], discarded: /\(malformed\)/ }),
   byzantine("A37", TESTED),
   byzantine("A38", TESTED),
+  byzantine("A39", { acts: ["forged-ticket"], discarded: /\(ticket\)/ }),
   replica("B1", { acts: ["false-verdict"] }, { accomplice: "A2", isProvable: true, isOfTester: true }),
   replica("B2", { acts: ["false-verdict"] }, { isProvable: true, isOfTester: true }),
   replica("B3", { acts: ["withheld-verdict"] }),

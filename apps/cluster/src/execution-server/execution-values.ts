@@ -35,7 +35,12 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
     execution: effect.execution,
     operation: effect.operation,
     input: normalizedInput(contract, effect.operation, parseInput(effect.input)),
-    context: { principal: effect.principal, now: effect.now, seed: effect.seed, requestId: effect.requestId },
+    context: {
+      principal: effect.principal,
+      now: effect.now,
+      seed: effect.seed,
+      requestId: effect.originalId ?? effect.requestId,
+    },
     provided,
     deadlineMs: effect.deadlineMs,
     disposable: effect.disposable,

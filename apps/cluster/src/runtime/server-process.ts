@@ -19,6 +19,7 @@ import {
   type LimitWarning,
   type OperationsReport,
   type PeerAddress,
+  PROTOCOL_REVISION,
   type ServerCondition,
   type ServerHealthMessage,
   type ServerName,
@@ -269,7 +270,7 @@ export class ServerProcess {
         pid: process.pid,
         violations: this.takeViolations(),
         ...own,
-        counters: { lagMs, ...Object.fromEntries(received), ...own.counters },
+        counters: { lagMs, protocolRevision: PROTOCOL_REVISION, ...Object.fromEntries(received), ...own.counters },
         ...(this.#condition && { condition: this.#condition }),
       };
       for (const peer of this.#peers) if (peer.component === "configuration-manager") this.send(peer.server, message);

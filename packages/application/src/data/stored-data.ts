@@ -2,10 +2,11 @@
  * Computes scopes and index writes from stored bytes, in the form that the protocol cores need. No application code
  * runs here.
  */
-import { canonicalJson, fail, LIMITS, ok, type Result } from "@redoubt/shared";
+import { canonicalJson, fail, LIMITS, ok, REPAIR_OPERATION, type Result } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { FieldProblem } from "../contract/template.ts";
+import { declareRepair, type RepairInput, type RepairOutput, runRepair } from "../repair/repair-operation.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./indexes/index-writes.ts";
 import { QueryCache } from "./indexes/query-cache.ts";
 import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
@@ -42,6 +43,7 @@ export class StoredData {
 
   /** What input and ticket name, and the prefixes of what stored data may add. The error names the wrong field. */
   declare(name: string, input: unknown, ticket: TicketFacts | undefined): Declaration {
+    if (name === REPAIR_OPERATION) return declareRepair(this.#contract, input);
     const operation = operationOf(this.#contract, name);
     const facts = operation?.scoped && ticket ? factsOfTicket(ticket) : undefined;
     const access = evaluateAccess(this.#contract, name, input, facts);
@@ -89,6 +91,11 @@ export class StoredData {
     if (scope.kind === "failed") return failed(scope);
     const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
     return { kind: "resolved", access, scope };
+  }
+
+  /** The result of a part of a repair whose input {@link declare} has accepted. */
+  repair(inputText: string, read: (object: string) => string | null): RepairOutput {
+    return runRepair(this.#contract, JSON.parse(inputText) as RepairInput, read);
   }
 
   /** The index writes that follow from a handler's writes. They are complete once `read` has all of `reads`. */

@@ -82,6 +82,9 @@ function receive(engine: Engine, step: Step, input: Extract<AcceptanceTestServer
     case "shadowResult":
       engine.shadows.receive(engine, step, from, message);
       break;
+    case "givenState":
+      engine.shadows.given.add(message);
+      break;
     case "stream":
       receiveStream(engine, step, message);
       break;

@@ -1,15 +1,5 @@
-/**
- * Builds the input of a test from a record and the versions that replicas sent. It uses only data that matches its C1
- * checksum.
- */
-import {
-  type ChangeRecord,
-  type LoggedAccess,
-  type StoredVersion,
-  type VersionReference,
-  ZERO_DIGEST,
-} from "@redoubt/shared";
-import type { AcceptanceTestEffect, TestedRead, TestedWrite } from "../application-port.ts";
+/** The versions that replicas sent for a test. Only data that matches its C1 checksum is used. */
+import { type ChangeRecord, type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import type { Hasher } from "../core.ts";
 import { hasRightC1 } from "../well-formed.ts";
 
@@ -46,33 +36,3 @@ export const startingVersions = (record: ChangeRecord): VersionReference[] =>
   [...record.reads, ...record.writes.map(({ object, parent }) => ({ object, ...parent }))].filter(
     (reference) => reference.number > 0,
   );
-
-export function composeTest(
-  test: string,
-  record: ChangeRecord,
-  versions: ProvenVersions,
-  fetched: readonly LoggedAccess[] = [],
-): AcceptanceTestEffect | undefined {
-  const reads: TestedRead[] = [];
-  const writes: TestedWrite[] = [];
-  for (const read of record.reads) {
-    const bytes = versions.bytesOf(read);
-    if (bytes === undefined) return undefined;
-    reads.push({ object: read.object, bytes });
-  }
-  for (const { object, parent, bytes } of record.writes) {
-    const before = versions.bytesOf({ object, ...parent });
-    if (before === undefined) return undefined;
-    writes.push({ object, before, after: bytes });
-  }
-  const { executionServer, requestId, attempt, applicationVersion, operation, principal, now, seed } =
-    record.ticket.body;
-  const { input, reply } = record;
-  const accesses = [
-    ...fetched,
-    ...record.reads.map(({ object }) => ({ object, mode: "read", granted: true }) as const),
-    ...record.writes.map(({ object }) => ({ object, mode: "write", granted: true }) as const),
-  ];
-  const named = { executionServer, requestId, attempt, applicationVersion, operation, input, principal, now, seed };
-  return { kind: "test", test, ...named, reads, writes, accesses, reply };
-}

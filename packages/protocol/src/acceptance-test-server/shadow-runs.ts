@@ -6,6 +6,7 @@ import {
   type ChangeRecord,
   type Digest,
   type DryRunResult,
+  isGivenStateRun,
   type RecordMessage,
   type ServerName,
   type ShadowResultMessage,
@@ -13,12 +14,13 @@ import {
   type Verdict,
   wantsDryRunResult,
 } from "@redoubt/shared";
-import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
+import { judgeBuiltIn } from "../built-in-verdicts.ts";
+import { composeTest, GivenStates, OUTSIDE_GIVEN_STATE, type VersionSource } from "../compose-test.ts";
 import { put, send } from "../core.ts";
 import { digestTicket, summarize } from "../digests.ts";
 import { dryRunResultOf } from "../dry-run-result.ts";
 import { findRecordFlaw, hasRightInput } from "../well-formed.ts";
-import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
+import { ProvenVersions, startingVersions } from "./before.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const RUNS_MAX = 256;
@@ -44,11 +46,15 @@ interface ShadowRun {
 export class ShadowRuns {
   /** By test name. */
   readonly #runs = new Map<string, ShadowRun>();
+  readonly given = new GivenStates();
 
   receive(engine: Engine, step: Step, from: ServerName, { run, record }: ShadowResultMessage): void {
     const { hasher } = engine.dependencies;
     if (run.length > RUN_NAME_MAX || findRecordFlaw(record) || !hasRightInput(hasher, record)) return;
     if (record.ticket.body.executionServer !== from) return;
+    const { requestId } = record.ticket.body;
+    const given = this.given.of(requestId);
+    if (!given && isGivenStateRun(requestId)) return;
     const digest = summarize(hasher, [record]).digest;
     const test = `${PREFIX}${run}:${digest}`;
     const known = this.#runs.get(test);
@@ -72,7 +78,9 @@ export class ShadowRuns {
     };
     this.#runs.set(test, shadow);
     trimOldest(this.#runs, RUNS_MAX);
-    if (!this.#startTest(engine, step, test, shadow)) this.#ask(engine, step, test, shadow);
+    if (this.#startTest(engine, step, test, shadow, given ?? versions)) return;
+    if (given) this.#finish(engine, step, test, shadow, OUTSIDE_GIVEN_STATE);
+    else this.#ask(engine, step, test, shadow);
   }
 
   #ask(engine: Engine, step: Step, test: string, shadow: ShadowRun): void {
@@ -98,18 +106,18 @@ export class ShadowRuns {
       if (shadow.digest !== digest || shadow.stage !== "fetching") continue;
       isShadow = true;
       shadow.versions.add(before, startingVersions(shadow.record));
-      this.#startTest(engine, step, test, shadow);
+      this.#startTest(engine, step, test, shadow, shadow.versions);
     }
     return isShadow;
   }
 
-  #startTest(engine: Engine, step: Step, test: string, shadow: ShadowRun): boolean {
-    const effect = composeTest(test, shadow.record, shadow.versions);
+  #startTest(engine: Engine, step: Step, test: string, shadow: ShadowRun, versions: VersionSource): boolean {
+    const effect = composeTest(test, shadow.record, versions);
     if (!effect) return false;
     shadow.stage = "testing";
     if (wantsDryRunResult(effect.requestId)) shadow.result = dryRunResultOf(effect, shadow.record.reads);
-    if (effect.operation === GENESIS_OPERATION)
-      this.#finish(engine, step, test, shadow, judgeGenesis(engine.applications.of(effect.applicationVersion), effect));
+    const verdict = judgeBuiltIn(engine.applications, effect);
+    if (verdict) this.#finish(engine, step, test, shadow, verdict);
     else put(step, effect);
     return true;
   }

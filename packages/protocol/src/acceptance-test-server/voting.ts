@@ -14,12 +14,13 @@ import {
   unreachable,
   type Verdict,
 } from "@redoubt/shared";
-import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
+import { judgeBuiltIn } from "../built-in-verdicts.ts";
+import { composeTest } from "../compose-test.ts";
 import { put, send } from "../core.ts";
 import { summarize } from "../digests.ts";
 import { weakQuorum } from "../quorum.ts";
 import { findRecordFlaw, hasRightInput, openSummary } from "../well-formed.ts";
-import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
+import { ProvenVersions, startingVersions } from "./before.ts";
 import { type Candidate, entryOf, type Stage, attestedAccesses } from "./candidates.ts";
 import type { Engine, Step } from "./engine.ts";
 
@@ -99,13 +100,8 @@ export function receiveRecord(engine: Engine, step: Step, from: ServerName, mess
   candidate.stage = { kind: "testing", record };
   engine.timed.delete(candidate.digest);
   candidate.tests++;
-  if (test.operation === GENESIS_OPERATION)
-    candidateTested(
-      engine,
-      step,
-      candidate.digest,
-      judgeGenesis(engine.applications.of(test.applicationVersion), test),
-    );
+  const verdict = judgeBuiltIn(engine.applications, test);
+  if (verdict) candidateTested(engine, step, candidate.digest, verdict);
   else put(step, test);
 }
 

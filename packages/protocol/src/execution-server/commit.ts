@@ -7,6 +7,7 @@ import {
   type ChangeRecord,
   epochOf,
   excessOf,
+  isAbsent,
   LIMITS,
   membersOf,
   type StoredVersion,
@@ -43,7 +44,7 @@ export function findFlaw(
     const how = mode === "read" ? "may only read" : "does not declare";
     if (mode === undefined || mode === "read")
       return [`access-template: ${operation} wrote ${object}, which it ${how}`, "thrown"];
-    if (mode === "create" && execution.snapshot.get(object))
+    if (mode === "create" && !isAbsent(execution.snapshot.get(object)?.bytes ?? null))
       return [`access-template: ${object} exists already`, "thrown"];
   }
   if (new Set(writes.map((write) => write.object)).size !== writes.length) return ["an object written twice", "thrown"];

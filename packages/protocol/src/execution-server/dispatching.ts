@@ -11,6 +11,8 @@ import {
   type Result,
   type ServerName,
   type ShadowRunMessage,
+  type StoredVersion,
+  ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { DeclaredAccess } from "../application-port.ts";
 import { put, send } from "../core.ts";
@@ -62,14 +64,14 @@ export function receiveDispatch(engine: Engine, step: Step, from: ServerName, { 
 
 export function receiveShadowRun(engine: Engine, step: Step, from: ServerName, message: ShadowRunMessage): void {
   if (isOfFormer(engine, step, from, message)) return;
-  const { run, ticket, input, reads } = message;
+  const { run, ticket, input, reads, given } = message;
   const at = new Map(reads.filter((read) => read.number > 0).map((read) => [read.object, read]));
-  const shadow = { run, at, absent: reads.filter((read) => read.number === 0).map((read) => read.object) };
+  const shadow = { run, at, given, absent: reads.filter((read) => read.number === 0).map((read) => read.object) };
   const known = engine.handled.get(handledKey({ ticket, shadow }));
   const result = engine.shadowResults.get(run);
   if (result) sendShadowResult(step, run, result);
   else if (known?.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
-  else if (!known) take(engine, step, { ticket, input, disposable: true, shadow });
+  else if (!known) take(engine, step, { ticket, input, disposable: !given?.mayShareWorker, shadow });
 }
 
 type Order = Pick<Execution, "ticket" | "input" | "disposable" | "shadow">;
@@ -95,7 +97,9 @@ function take(engine: Engine, step: Step, order: Order): void {
     isShared: data !== undefined && body.readOnly,
     outcome: undefined,
     running: undefined,
-    snapshot: new Map(data && order.shadow?.absent.map((object) => [object, null])),
+    snapshot: order.shadow?.given
+      ? givenVersions(order.shadow.given)
+      : new Map(data && order.shadow?.absent.map((object) => [object, null])),
     conflicts: 0,
     isLined: false,
     fetch: undefined,
@@ -111,6 +115,20 @@ function take(engine: Engine, step: Step, order: Order): void {
   }
   if (!order.shadow && execution.lineKeys.some((object) => engine.lines.isLined(object))) lineUp(engine, execution);
   proceed(engine, step, execution);
+}
+
+/** The values of a given state were never stored, so their versions are made up. */
+function givenVersions({
+  state,
+  requestId,
+}: NonNullable<ShadowRunMessage["given"]>): Map<string, StoredVersion | null> {
+  const parent = { number: 0, epoch: 0, c1: ZERO_DIGEST };
+  return new Map(
+    state.map(({ object, bytes }) => [
+      object,
+      bytes === null ? null : { ...parent, object, number: 1, parent, requestId, bytes },
+    ]),
+  );
 }
 
 /** Why a dispatch or shadow run cannot be accepted; undefined if it can. Enters the epoch that its ticket names. */

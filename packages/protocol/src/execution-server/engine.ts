@@ -8,6 +8,7 @@ import type {
   ManifestEntry,
   RequestId,
   ServerName,
+  ShadowRunMessage,
   StoredVersion,
   Terms,
   Ticket,
@@ -42,7 +43,12 @@ export interface Execution {
   outcome: Effects | undefined;
   /** Shadow runs only: the run's name and the versions to start from. */
   readonly shadow:
-    | { readonly run: string; readonly at: ReadonlyMap<string, VersionReference>; readonly absent: readonly string[] }
+    | {
+        readonly run: string;
+        readonly at: ReadonlyMap<string, VersionReference>;
+        readonly absent: readonly string[];
+        readonly given: ShadowRunMessage["given"];
+      }
     | undefined;
   /** Name of its current run in a worker; undefined while it waits or fetches. */
   running: string | undefined;

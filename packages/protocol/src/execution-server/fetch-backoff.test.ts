@@ -23,6 +23,7 @@ const indexed: ApplicationPort = {
       const reached = missing < 0 ? path : path.slice(0, missing + 1);
       return { kind: "resolved", access: reached.map((object) => ({ object, mode: "read" })) };
     },
+    repair: () => expect.unreachable(),
     deriveIndexWrites: () => ({ kind: "derived", reads: [], writes: [] }),
   },
 };

@@ -16,6 +16,7 @@ const linked: ApplicationPort = {
       const objects = [`row/${to}`, `seen/${amount}`, `new/${amount}`];
       return { kind: "resolved", access: objects.map((object) => ({ object, mode: "write" })) };
     },
+    repair: () => expect.unreachable(),
     deriveIndexWrites(writes) {
       const object = `count/${writes[0]?.object}`;
       return { kind: "derived", reads: [object], writes: [{ object, value: "1" }] };

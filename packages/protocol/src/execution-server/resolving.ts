@@ -3,7 +3,7 @@
  * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
  * the same index do not conflict.
  */
-import { epochOf, type StoredVersion } from "@redoubt/shared";
+import { epochOf, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
 import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
 import type { Effects, Engine, Execution } from "./engine.ts";
 
@@ -35,6 +35,8 @@ function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution)
 /** Sets the execution's objects to its scope, as far as that is known. */
 export function resolveScope(engine: Engine, execution: Execution, data: DataPort): DataFailure | undefined {
   const { ticket, input } = execution;
+  // The input of a repair names all of its objects.
+  if (ticket.body.operation === REPAIR_OPERATION) return undefined;
   const scope = data.resolve(ticket.body, input, readerOf(engine, execution), readerOfNew(engine, execution));
   if (scope.kind === "failed") return scope;
   execution.declared = scope.access;

@@ -6,7 +6,7 @@
  *     ▲                                               │
  *     └─────────────────── conflict ──────────────────┘
  */
-import { type ExecutionFailedMessage, isReadsOnlyRun, LIMITS, trimOldest } from "@redoubt/shared";
+import { type ExecutionFailedMessage, isReadsOnlyRun, LIMITS, REPAIR_OPERATION, trimOldest } from "@redoubt/shared";
 import { composeReply, GENESIS_OPERATION } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
@@ -48,6 +48,10 @@ export function fetchMissing(engine: Engine, step: Step, execution: Execution, i
     execution.fetch = undefined;
     return false;
   }
+  if (execution.shadow?.given) {
+    failExecution(engine, step, execution, "thrown", "the run was not given every object of its scope");
+    return true;
+  }
   const isNew = (object: string): boolean => !execution.fetch?.asked.has(object);
   const isDue =
     execution.data && execution.fetches < PROMPT_FETCHES_MAX && [...needs.objects, ...needs.at.keys()].some(isNew);
@@ -65,6 +69,13 @@ function run(engine: Engine, step: Step, execution: Execution): void {
     finishGenesis(engine, step, execution);
     return;
   }
+  const bytesOf = (object: string): string | null => execution.snapshot.get(object)?.bytes ?? null;
+  const application = engine.applications.of(body.applicationVersion);
+  if (body.operation === REPAIR_OPERATION && application?.data) {
+    const reads = execution.declared.map(({ object }) => object);
+    finish(engine, step, execution, { ...application.data.repair(execution.input, bytesOf), reads });
+    return;
+  }
   if (execution.shadow && isReadsOnlyRun(body.requestId)) {
     finish(engine, step, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes: [] });
     return;
@@ -79,10 +90,10 @@ function run(engine: Engine, step: Step, execution: Execution): void {
     now: body.now,
     seed: body.seed,
     requestId: body.requestId,
-    provided: execution.objects.map((object) => ({ object, bytes: execution.snapshot.get(object)?.bytes ?? null })),
+    originalId: execution.shadow?.given?.requestId,
+    provided: execution.objects.map((object) => ({ object, bytes: bytesOf(object) })),
     disposable: execution.disposable,
-    deadlineMs:
-      engine.applications.of(body.applicationVersion)?.deadlineMsOf(body.operation) ?? LIMITS.defaultDeadlineMs,
+    deadlineMs: application?.deadlineMsOf(body.operation) ?? LIMITS.defaultDeadlineMs,
   });
 }
 
@@ -128,12 +139,13 @@ export function conclude(engine: Engine, step: Step, execution: Execution, own: 
     failExecution(engine, step, execution, indexed.reason, indexed.detail);
     return;
   }
-  if (indexed?.kind === "incomplete") {
+  // A run on a given state sends its own writes alone. They fail the test, and show its caller which pages to add.
+  if (indexed?.kind === "incomplete" && !execution.shadow?.given) {
     execution.outcome = own;
     fetchMissing(engine, step, execution, isAnswer);
     return;
   }
-  const effects = indexed?.effects ?? own;
+  const effects = indexed?.kind === "complete" ? indexed.effects : own;
   const excess = data && excessWithIndexes(execution, effects);
   if (excess !== undefined) {
     failExecution(engine, step, execution, "oversize", excess);

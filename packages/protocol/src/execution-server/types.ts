@@ -61,6 +61,8 @@ export type ExecutionServerEffect =
       readonly now: number;
       readonly seed: string;
       readonly requestId: RequestId;
+      /** The ID of the past request that a dry run re-executes. */
+      readonly originalId?: RequestId | undefined;
       readonly provided: readonly ProvidedObject[];
       /** In a fresh worker of its own that is thrown away afterwards. */
       readonly disposable: boolean;

@@ -276,6 +276,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
     replica.rivals.signed(replica, step, from);
   },
   shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
+  givenState: (replica, _step, _from, message) => replica.shadows.given.add(message),
   ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message.regulatorEpoch, message.key),
   answerAgain: (replica, step, from, message) => {
     if (message.round) replica.derivedReads.receive(replica, step, from, message.round);

@@ -27,7 +27,16 @@ import {
 import { append, publish, sendTo } from "./context.ts";
 import { considerLearning, withdrawLessons } from "./learning/index.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
-import { dispatchWaiting, endHold, makePending, readmit, startRequest } from "./lifecycle/index.ts";
+import {
+  dispatchWaiting,
+  endHold,
+  makePending,
+  onCancelRequest,
+  pauseStatusOf,
+  pendingRepair,
+  readmit,
+  startRequest,
+} from "./lifecycle/index.ts";
 import { type MalformedEntry, reportEvent } from "./logs/index.ts";
 import { effectsOf, planReview, RERUN_KEY_PREFIX, type ReviewPlan } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
@@ -42,7 +51,9 @@ export function onConfiguration(regulator: RegulatorState, configuration: Regula
   // The manager resends its configuration, so only changes are journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
   applyConfiguration(regulator, configuration);
-  if (isNews) append(regulator, { kind: "configuration", configuration });
+  // A pause must outlast a power failure, as the parts of its repair do.
+  const durability = configuration.pausedFor === undefined ? "written" : "synced";
+  if (isNews) append(regulator, { kind: "configuration", configuration }, durability);
 }
 
 const contentOf = (configuration: RegulatorConfigurationMessage): string =>
@@ -75,6 +86,9 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
     else loseAttempts(regulator, process);
   }
   if (membersBefore !== configuration.members.join()) sendTicketKeys(regulator);
+  const part = configuration.pausedFor === undefined ? pendingRepair(regulator) : undefined;
+  if (part)
+    onCancelRequest(regulator, { kind: "cancelRequest", requestId: part.requestId, by: "the end of its repair" });
   reviewPlacement(regulator);
   dispatchWaiting(regulator);
   startRuns(regulator);
@@ -200,6 +214,7 @@ export function onReadLog(regulator: RegulatorState, manager: ServerName, messag
     entries,
     counts,
     ...previewed,
+    ...(message.withPause && { pause: pauseStatusOf(regulator) }),
     ...screeningOf(regulator, message),
   });
 }

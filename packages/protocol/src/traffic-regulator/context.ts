@@ -48,9 +48,13 @@ export interface BaseContext {
 export const isPrimary = (regulator: Pick<BaseContext, "epoch" | "demoted">): boolean =>
   regulator.epoch > 0 && !regulator.demoted;
 
-export function append(regulator: Pick<BaseContext, "step" | "records">, record: RegulatorRecord): void {
+export function append(
+  regulator: Pick<BaseContext, "step" | "records">,
+  record: RegulatorRecord,
+  durability: "written" | "synced" = "written",
+): void {
   regulator.records += 1;
-  put(regulator.step, { kind: "append", record, durability: "written" });
+  put(regulator.step, { kind: "append", record, durability });
 }
 
 export function sendTo<Receiver extends keyof MessagesTo>(

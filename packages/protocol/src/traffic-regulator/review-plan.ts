@@ -12,6 +12,7 @@ import {
   anonymousPrincipal,
   isDrill,
   isSystemPrincipal,
+  REPAIR_OPERATION,
   type RequestId,
   type ReviewDecision,
   type ReviewEffects,
@@ -139,6 +140,8 @@ function planRerun({ dependencies, logs, application }: RegulatorState, plan: Re
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
   if (logs.held.get(requestId) || isDrill(entry)) return;
+  // A reviewer cannot authorise a repair.
+  if (operation === REPAIR_OPERATION) return;
   const runsAs = computeRequestId(dependencies.hasher, clientId, RERUN_KEY_PREFIX + requestId, operation, inputDigest);
   if (logs.which(runsAs) !== undefined || "problem" in findAccess(application, operation, inputText, clientId)) return;
   plan.runs.push({ entry, runsAs });

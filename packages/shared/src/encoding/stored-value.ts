@@ -23,5 +23,8 @@ export function parseStored(bytes: string): StoredValue {
   return { schemaVersion: Number(found[1]), text: bytes.slice(found[0].length) };
 }
 
+/** True for an object that never existed, and for a deleted one, whose newest version is `null`. */
+export const isAbsent = (bytes: string | null): boolean => bytes === null || parseStored(bytes).text === "null";
+
 /** The value of a credential object is never shown to administrators, whatever their role. */
 export const hasSecretValue = (object: string): boolean => object.startsWith("$credential/");

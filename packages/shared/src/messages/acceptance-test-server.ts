@@ -1,6 +1,7 @@
 /** What an acceptance test server of the basic configuration receives. */
 import type { ChangeRecord, LoggedAccess, StoredVersion } from "../change.ts";
 import type { Digest } from "../ids.ts";
+import type { GivenStateMessage } from "./dry-run.ts";
 import type { ShadowResultMessage, StreamMessage } from "./state-replica.ts";
 
 /** Member → acceptance test server (basic): the C1 vote. */
@@ -21,4 +22,9 @@ export type RecordMessage = {
   /** The versions read and the parents of the writes, as stored here. */
   readonly before: readonly StoredVersion[];
 };
-export type ToAcceptanceTestServer = MemberAnswerMessage | RecordMessage | ShadowResultMessage | StreamMessage;
+export type ToAcceptanceTestServer =
+  | MemberAnswerMessage
+  | RecordMessage
+  | ShadowResultMessage
+  | GivenStateMessage
+  | StreamMessage;

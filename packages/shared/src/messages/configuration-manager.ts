@@ -214,6 +214,13 @@ export interface ChangeDescription {
   readonly reads: readonly VersionReference[];
 }
 
+export type PauseStatus = {
+  /** The repair for which requests are paused. */
+  readonly repair: number | null;
+  /** Once no other request can still write: the slot up to which the masters have verified all writes. */
+  readonly drainedAt: number | null;
+};
+
 export type ToConfigurationManager =
   | RegulatorFactsMessage
   | SignatureAnswerMessage
@@ -224,6 +231,7 @@ export type ToConfigurationManager =
       readonly effects?: ReviewEffects;
       readonly ruleCounts?: readonly RuleCounts[];
       readonly inputs?: InputPage;
+      readonly pause?: PauseStatus;
       readonly entries: readonly Readonly<Record<string, unknown>>[];
       readonly counts: {
         readonly L1: number;

@@ -10,6 +10,7 @@ const MARK = "d1".repeat(15);
 const MARK_AT = 32;
 const WITH_RESULT = "01";
 const READS_ONLY = "03";
+const ON_GIVEN_STATE = "05";
 
 /** `nonce`: at least 32 random hexadecimal digits. `withResult`: testers add a {@link DryRunResult} to their verdicts. */
 export const dryRunId = (nonce: string, withResult: boolean): RequestId =>
@@ -21,11 +22,28 @@ export const readsOnlyRunId = (nonce: string): RequestId =>
 
 export const isReadsOnlyRun = (requestId: string): boolean => isDryRunId(requestId) && requestId.endsWith(READS_ONLY);
 
+/** A dry run that reads a {@link GivenState} instead of stored versions. It has a result. */
+export const givenStateRunId = (nonce: string): RequestId =>
+  `${nonce.slice(0, MARK_AT)}${MARK}${ON_GIVEN_STATE}` as RequestId;
+
+export const isGivenStateRun = (requestId: string): boolean =>
+  isDryRunId(requestId) && requestId.endsWith(ON_GIVEN_STATE);
+
+/** Every object that a dry run may read, with its stored bytes; null: it does not exist. */
+export type GivenState = readonly { readonly object: string; readonly bytes: string | null }[];
+
+/** Regulator → testers, ahead of the run. */
+export type GivenStateMessage = {
+  readonly kind: "givenState";
+  readonly requestId: RequestId;
+  readonly state: GivenState;
+};
+
 /** Also accepts the name of a shadow run, which begins with the ID. */
 export const isDryRunId = (requestId: string): boolean => requestId.startsWith(MARK, MARK_AT);
 
 export const wantsDryRunResult = (requestId: string): boolean =>
-  isDryRunId(requestId) && (requestId.endsWith(WITH_RESULT) || requestId.endsWith(READS_ONLY));
+  isDryRunId(requestId) && [WITH_RESULT, READS_ONLY, ON_GIVEN_STATE].some((ending) => requestId.endsWith(ending));
 
 /** Characters of object values that a replay compares; further objects are only counted. @limit Quarantine */
 export const DRY_RUN_VALUES_MAX = 600_000;

@@ -1,6 +1,7 @@
 /** What an execution server receives. */
 import type { StoredVersion, Ticket, VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId } from "../ids.ts";
+import type { GivenState } from "./dry-run.ts";
 
 /** One attempt of one request. */
 export type DispatchOrder = {
@@ -27,6 +28,8 @@ export type ShadowRunMessage = {
   readonly ticket: Ticket;
   readonly input: string;
   readonly reads: readonly VersionReference[];
+  /** A past request is re-executed on this state, and nothing is fetched. Its handler sees the original `requestId`. */
+  readonly given?: { readonly state: GivenState; readonly requestId: RequestId; readonly mayShareWorker: boolean };
 };
 
 /** Member → execution server. */

@@ -3,6 +3,7 @@ import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { HistoryRead } from "./history.ts";
+import type { GivenStateMessage } from "./dry-run.ts";
 import type { ReadRound } from "./reads.ts";
 import type {
   FetchSnapshotBytesMessage,
@@ -176,6 +177,7 @@ export type ToStateReplica =
   | ChangeMessage
   | EvidenceMessage
   | ShadowResultMessage
+  | GivenStateMessage
   | TicketKeyMessage
   | AnswerAgainMessage
   | RedesignateMessage

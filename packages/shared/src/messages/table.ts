@@ -25,7 +25,7 @@ const ROWS = {
   },
   "state-replica": {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
-    "traffic-regulator": ["ticketKey", "answerAgain", "redesignate"],
+    "traffic-regulator": ["ticketKey", "answerAgain", "redesignate", "givenState"],
     "state-master": ["stream", "promise", "fence", "reported", "checksumsDiffer", "damageNoted", "takeSnapshot"],
     "state-replica": ["fetchChanges", "changes", "fetchSnapshotBytes", "snapshotBytes"],
     "acceptance-test-server": ["fetchRecord"],
@@ -58,6 +58,7 @@ const ROWS = {
   "acceptance-test-server": {
     "state-replica": ["memberAnswer", "record"],
     "execution-server": ["shadowResult"],
+    "traffic-regulator": ["givenState"],
     "state-master": ["stream"],
   },
   "state-master": {

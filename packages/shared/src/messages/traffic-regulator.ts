@@ -3,6 +3,7 @@ import type { NotPassed, Profile, Verdict, VersionReference } from "../change.ts
 import type { RequestOutcome } from "../decisions.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
+import type { GivenState } from "./dry-run.ts";
 import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
@@ -192,6 +193,8 @@ export type RegulatorConfigurationMessage = {
   readonly strictPaper: boolean;
   /** Derived reads go to execution servers, so that a drill can attack them there. */
   readonly executesReads?: boolean;
+  /** The ID of the repair that is being applied. Only its own requests are dispatched meanwhile. */
+  readonly pausedFor?: number;
   /** Addresses that are never blocked. */
   readonly exemptAddresses: readonly string[];
   /** The allow list: client IDs, addresses and networks that blocks do not apply to. */
@@ -276,8 +279,10 @@ export type ReadLogMessage = {
   readonly withRuleCounts?: boolean;
   /** Also return a page of this log's inputs, after this cursor; empty for the first page. */
   readonly inputsAfter?: string;
+  /** Also report the pause for a repair. */
+  readonly withPause?: boolean;
 };
-/** Manager → regulator: replay a quarantined request as a dry run; answered with `replayResult`. */
+/** Manager → regulator: replay a quarantined or past request as a dry run; answered with `replayResult`. */
 export type ReplayRequestMessage = {
   readonly kind: "replayRequest";
   readonly query: string;
@@ -287,6 +292,16 @@ export type ReplayRequestMessage = {
   readonly inputText: string;
   readonly principal: string;
   readonly applicationVersion: string;
+  /** For a repair: re-execute it with its original time and seed on this state. */
+  readonly past?: {
+    readonly now: number;
+    readonly seed: Digest;
+    readonly state: GivenState;
+    /** Execution servers to leave out, as long as there are others. */
+    readonly avoid: readonly ServerName[];
+    /** It has failed before, so it needs a fresh worker. */
+    readonly isRetry: boolean;
+  };
 };
 export type FactsAcknowledgedMessage = {
   readonly kind: "factsAcknowledged";

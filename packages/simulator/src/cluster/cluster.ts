@@ -29,16 +29,7 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import {
-  ACCOUNTS,
-  accountName,
-  BANK_DATA,
-  bankPort,
-  isHeld,
-  ordinaryPayments,
-  paymentProblems,
-  SECOND_VERSION,
-} from "../bank.ts";
+import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import type { ManagerPlan } from "./manager.ts";
@@ -133,13 +124,10 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
     : { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
 }
 
-const bankOf = ({ derivesReads }: ClusterShape, hasher: Hasher, version?: string): ApplicationPort =>
-  derivesReads ? { ...bankPort(hasher, version), data: BANK_DATA } : bankPort(hasher, version);
-
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
-  application: shape.application === "board" ? boardPort(hasher) : bankOf(shape, hasher),
-  otherVersions: shape.changesVersions ? [bankOf(shape, hasher, SECOND_VERSION)] : [],
+  application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
+  otherVersions: shape.changesVersions ? [bankPort(hasher, SECOND_VERSION)] : [],
 });
 
 /** As the regulator sees it. */

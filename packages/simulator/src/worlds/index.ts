@@ -20,7 +20,7 @@ import { doubled } from "./attacks/double-effects.ts";
 import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
 import { elections } from "./outages/elections.ts";
 import { FAILURE_WORLDS } from "./attacks/failures.ts";
-import { forged } from "./attacks/forgers.ts";
+import { forged, withForgedRepairs } from "./attacks/forgers.ts";
 import { held } from "./attacks/held.ts";
 import { overtaken } from "./outages/overtaking.ts";
 import { plotted } from "./attacks/plot.ts";
@@ -61,6 +61,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "every-tenth-batch": everyTenthBatch,
   "failing-entries": failingEntries,
   ...FAILURE_WORLDS,
+  "forged-repairs": withForgedRepairs,
   forgers: forged,
   held,
   "joined-survivors": joinedSurvivors,

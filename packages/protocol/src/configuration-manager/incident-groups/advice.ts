@@ -142,6 +142,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the destination, then retry the failed deliveries.",
     path: "/effects",
   },
+  repair: {
+    isPerSubject: true,
+    did: "",
+    asks: "Run redoubt repair list to see its state and what to do.",
+    path: "/history",
+  },
   "backup-failed": {
     did: "The backup is retried within five minutes. No older backup was deleted.",
     asks: "Fix the cause; redoubt backup status shows it.",

@@ -11,10 +11,12 @@ import {
   type Epoch,
   epochOf,
   type MisbehaviourAct,
+  REPAIR_OPERATION,
+  REPAIR_PRINCIPAL,
   type ServerName,
   type Ticket,
 } from "@redoubt/shared";
-import type { ApplicationPort } from "../../application-port.ts";
+import { type ApplicationPort, GENESIS_OPERATION } from "../../application-port.ts";
 import type { Applications } from "../../applications.ts";
 import type { Hasher } from "../../core.ts";
 import { DeclaredScope } from "../../declared-scope.ts";
@@ -140,7 +142,8 @@ const writtenOutside = (detail: string): Refusal => refuse("scope", detail, "wri
 
 /**
  * What the record touches outside its operation's access templates, or undefined. The regulator issues a ticket only if
- * all objects of those templates are in the domain of its epoch.
+ * all objects of those templates are in the domain of its epoch. Only testers see whether an object that a handler creates was
+ * absent, because a deleted one has versions too.
  */
 function findOutsideScope(
   application: ApplicationPort,
@@ -148,6 +151,8 @@ function findOutsideScope(
   record: ChangeRecord,
 ): Refusal | undefined {
   const { body } = record.ticket;
+  if (body.operation === REPAIR_OPERATION && body.principal !== REPAIR_PRINCIPAL)
+    return writtenOutside("no administrator has authorised this repair");
   const access = application.evaluateAccess(body.operation, record.input, body);
   if (!access.ok) return refuse("scope", access.error, "malformed");
   const scope = new DeclaredScope(access.value);
@@ -158,7 +163,8 @@ function findOutsideScope(
   for (const { object, epoch, parent } of record.writes) {
     const mode = scope.modeOf(object);
     if (mode === undefined || mode === "read") return writtenOutside(`write of ${object}`);
-    if (mode === "create" && parent.number !== 0) return writtenOutside(`${object} may be created, not replaced`);
+    if (body.operation === GENESIS_OPERATION && parent.number !== 0)
+      return writtenOutside(`${object} may be created, not replaced`);
     if (applications.clusterOf(object) === undefined) return writtenOutside(`${object} is in no object cluster`);
     if (epoch !== epochOf(body)) return writtenOutside(`${object} is written in an epoch other than the ticket's`);
   }

@@ -3,13 +3,8 @@
  * store. Only the new values come from the execution server, and C1 covers them.
  */
 import { type ChangeRecord, membersOf, type Verdict } from "@redoubt/shared";
-import {
-  type AcceptanceTestEffect,
-  GENESIS_OPERATION,
-  judgeGenesis,
-  type TestedRead,
-  type TestedWrite,
-} from "../../application-port.ts";
+import type { AcceptanceTestEffect, TestedRead, TestedWrite } from "../../application-port.ts";
+import { judgeBuiltIn } from "../../built-in-verdicts.ts";
 import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
@@ -90,9 +85,9 @@ export function runTest(
     (later, needs) => {
       const effect = composeTest(replica, test, record, needs);
       if (needs.size > 0) return;
+      const verdict = effect && judgeBuiltIn(replica.applications, effect);
       if (!effect) unable(later, "a version that the change names is not stored here");
-      else if (effect.operation === GENESIS_OPERATION)
-        judged(later, judgeGenesis(replica.applications.of(effect.applicationVersion), effect));
+      else if (verdict) judged(later, verdict);
       else put(later, effect);
     },
     { failed: (later) => unable(later, "a version that the change names cannot be read here") },

@@ -5,6 +5,7 @@
 import {
   type Digest,
   type DryRunResult,
+  isGivenStateRun,
   type ServerName,
   type ShadowResultMessage,
   trimOldest,
@@ -12,6 +13,7 @@ import {
   wantsDryRunResult,
   ZERO_DIGEST,
 } from "@redoubt/shared";
+import { composeTest as composeGivenTest, GivenStates, OUTSIDE_GIVEN_STATE } from "../../compose-test.ts";
 import { put, send } from "../../core.ts";
 import { dryRunResultOf } from "../../dry-run-result.ts";
 import { shadowRunName } from "../../shadow-run-name.ts";
@@ -38,6 +40,7 @@ interface ShadowTest {
 export class ShadowTests {
   /** By run and result; a run repeated with another result is tested too. */
   readonly #tests = new Map<string, ShadowTest>();
+  readonly given = new GivenStates();
 
   receive(replica: Replica, step: Step, from: ServerName, { run, record }: ShadowResultMessage): void {
     if (!replica.configuration.hostsAcceptanceTests || run.length > RUN_NAME_MAX) return;
@@ -54,7 +57,9 @@ export class ShadowTests {
       return;
     }
     const examined = examineBatch(replica.examiner, from, [record]);
-    // The regulator resends the run, and a missing key or application version will have arrived by then.
+    const given = this.given.of(body.requestId);
+    // The regulator resends the run, and a missing key, application version or state will have arrived by then.
+    if (!given && isGivenStateRun(body.requestId)) return;
     if (examined.kind === "keyMissing" || examined.kind === "versionMissing") return;
     if (examined.kind === "refuse") {
       const verdict = { kind: "fail", check: examined.reason, detail: examined.detail } as const;
@@ -72,6 +77,13 @@ export class ShadowTests {
     const shadow: ShadowTest = { run, from, ticketDigest, resultDigest: examined.summary.digest, verdict: undefined };
     this.#tests.set(test, shadow);
     trimOldest(this.#tests, RUNS_MAX);
+    if (given) {
+      const effect = composeGivenTest(test, record, given);
+      shadow.result = effect && dryRunResultOf(effect, record.reads);
+      if (effect) put(step, effect);
+      else this.tested(replica, step, test, OUTSIDE_GIVEN_STATE);
+      return;
+    }
     if (wantsDryRunResult(body.requestId))
       withRecords(replica, step, (_later, needs) => {
         const effect = composeTest(replica, test, record, needs);

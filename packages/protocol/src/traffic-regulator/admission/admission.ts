@@ -2,7 +2,7 @@
  * Screens a client's request, recognises it as a duplicate, or admits it to L3. The request is journalled before it is
  * dispatched.
  */
-import { DRILL_PRINCIPAL, isEndUser, type RequestId } from "@redoubt/shared";
+import { DRILL_PRINCIPAL, isEndUser, REPAIR_OPERATION, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
 import {
@@ -22,6 +22,7 @@ import {
   isAdmitting,
   isPastWindow,
   makePending,
+  pendingRepair,
   quarantineAtAdmission,
   quarantineResponse,
   refuseBelowQuorum,
@@ -137,7 +138,10 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     return;
   }
   const refusal =
-    screenCapacity(regulator, client.id, address) ?? (use === "unused" ? screenNewKey(regulator, record) : undefined);
+    operation === REPAIR_OPERATION
+      ? screenRepair(regulator)
+      : (screenCapacity(regulator, client.id, address) ??
+        (use === "unused" ? screenNewKey(regulator, record) : undefined));
   const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
   const access =
     refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
@@ -156,6 +160,12 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   attach(regulator, pending, exchange, false);
   startRequest(regulator, pending);
 }
+
+/** The parts of a repair run in order, during its pause, and however many requests are waiting for that to end. */
+const screenRepair = (regulator: AdmissionContext): Refusal | undefined =>
+  regulator.wanted?.pausedFor === undefined || pendingRepair(regulator)
+    ? { problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 }
+    : undefined;
 
 function screenCapacity(
   { logs, settings, attribution, admission, leases, traffic, step }: AdmissionContext,

@@ -9,6 +9,7 @@ import {
   isOutboxOperation,
   isSystemPrincipal,
   LIMITS,
+  REPAIR_OPERATION,
   type RequestId,
   SESSION_OPERATION,
 } from "@redoubt/shared";
@@ -118,7 +119,8 @@ export function screenText(application: RegulatedApplication, request: AdmitRequ
     return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
   }
   if (inputText.length > LIMITS.inputBytesMax) return { problem: "too-large", counted: "input" };
-  if (request.validatedBy === application.version) return undefined;
+  // The input of a repair is validated with its access list.
+  if (request.validatedBy === application.version || request.operation === REPAIR_OPERATION) return undefined;
   const errors = application.validate(request.operation, inputText);
   if (errors.length === 0) return undefined;
   return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };

@@ -20,6 +20,7 @@ import {
   verdictsNeeded,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
+import { isPaused } from "./pause.ts";
 import { tryDerivedRead } from "./reads/queue.ts";
 import type { LifecycleContext } from "./state.ts";
 import { FIRST_RETRY_MS, retryAdaptively, schedule } from "./timeouts/timers.ts";
@@ -48,7 +49,7 @@ export function enterWaiting(regulator: LifecycleContext, request: PendingReques
 
 /** True when it left the queue. */
 export function tryDispatch(regulator: LifecycleContext, request: PendingRequest): boolean {
-  if (isBehindEarlierRelease(regulator, request)) return false;
+  if (isPaused(regulator, request) || isBehindEarlierRelease(regulator, request)) return false;
   const domain = domainOf(regulator, request);
   if (!domain) {
     joinDomains(regulator, request);

@@ -27,6 +27,7 @@ export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
 export { sendOutcomeQuestions } from "./master-queries.ts";
 export { onOutcomes, shed } from "./outcomes.ts";
+export { pauseStatusOf, pendingRepair } from "./pause.ts";
 export { onLeaseConfirmed, onReadAnswer } from "./reads/answers.ts";
 export { advanceDerivedReads } from "./reads/rounds.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";

@@ -2,7 +2,7 @@
  * Every execution server forges tickets and request IDs in most of its incarnations, and one replica leaks all genuine
  * ones to them.
  */
-import { COLLUDING_REPLICAS, forgingAdversaries, type SeededAdversaryFactory } from "@redoubt/adversary";
+import { COLLUDING_REPLICAS, forgedRepairs, forgingAdversaries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { seededRandom } from "../../random.ts";
 import { namedClients, type WorldPlan } from "../../world-plan.ts";
 
@@ -28,3 +28,12 @@ export function forged(plan: WorldPlan): WorldPlan {
     faultyReplicas: new Set([ACCOMPLICE]),
   };
 }
+
+/** Every execution server forges repairs in most of its incarnations. */
+export const withForgedRepairs = (plan: WorldPlan): WorldPlan => ({
+  ...forged(plan),
+  behavioursOf: (server, life) =>
+    server.startsWith("execution-server") && life % LIVES_HONEST !== 0 ? [forgedRepairs] : [],
+  accomplices: new Set(),
+  faultyReplicas: new Set(),
+});

@@ -46,8 +46,10 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
   };
   const ticket = issueTicket(hasher, body, (member) => keys.of(member));
   const reads = attempt === 1 || order.keepsReads ? (order.reads ?? []) : [];
+  const mayShareWorker = order.mayShareWorker === true && !isHolder(regulator, process);
+  const given = order.given && { given: { ...order.given, mayShareWorker } };
   run.attempt = {
-    message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads },
+    message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads, ...given },
     ticketDigest: digestTicket(hasher, body),
     server: process.server,
     incarnation: process.incarnation,
@@ -58,8 +60,18 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
   regulator.attribution.dryRuns.queue.delete(run);
   regulator.attribution.dryRuns.active.set(run.attempt.message.run, run);
   regulator.traffic.count("dryRuns");
-  sendTo(regulator, "execution-server", process.server, run.attempt.message);
+  sendRun(regulator, run.attempt);
   return true;
+}
+
+/** Testers get a given state from here, because they cannot take it from the execution server. */
+function sendRun(regulator: AttributionContext, { server, message }: DryRunAttempt): void {
+  const { requestId, profile, testers } = message.ticket.body;
+  const component = profile === "basic" ? "acceptance-test-server" : "state-replica";
+  const state = message.given?.state;
+  if (state)
+    for (const tester of testers) sendTo(regulator, component, tester, { kind: "givenState", requestId, state });
+  sendTo(regulator, "execution-server", server, message);
 }
 
 /** The order, the result or a verdict may have been lost, and a replica that restarted has no ticket key. */
@@ -67,22 +79,28 @@ export function resendDryRun(regulator: AttributionContext, { access }: DryRun, 
   if (regulator.step.now < attempt.resendAt) return;
   attempt.resendAt = regulator.step.now + RESEND_MS;
   for (const member of regulator.leases.placement.domainOf(access.home).members) sendTicketKey(regulator, member);
-  sendTo(regulator, "execution-server", attempt.server, attempt.message);
+  sendRun(regulator, attempt);
 }
+
+const isHolder = ({ leases }: AttributionContext, { server }: ExecutionServer): boolean =>
+  leases.placement.domains.some(({ holder }) => holder === server);
 
 /** A lease holder is the last resort: an input that crashes servers must not crash the one that serves everyone. */
 function chooseServer(regulator: AttributionContext, { order, orderedAt }: DryRun): ExecutionServer | undefined {
-  const { servers, placement } = regulator.leases;
+  const { servers } = regulator.leases;
   const { dryRuns, shadows } = regulator.attribution;
   const { now } = regulator.step;
-  const isHolder = ({ server }: ExecutionServer): boolean => placement.domains.some(({ holder }) => holder === server);
-  dryRuns.onlyHoldersSince = servers.live.every(isHolder) ? (dryRuns.onlyHoldersSince ?? now) : undefined;
+  dryRuns.onlyHoldersSince = servers.live.every((process) => isHolder(regulator, process))
+    ? (dryRuns.onlyHoldersSince ?? now)
+    : undefined;
   const allowed = servers.live.filter(
     ({ server }) => (order.server ?? server) === server && !order.avoid?.includes(server),
   );
-  const others = allowed.filter((process) => !isHolder(process));
+  const others = allowed.filter((process) => !isHolder(regulator, process));
   const waitedMs = now - Math.min(orderedAt, dryRuns.onlyHoldersSince ?? now);
-  const mayUseHolder = others.length === 0 && (order.server !== undefined || waitedMs >= HOLDER_WAIT_MS);
+  // A past request has run on a lease holder before.
+  const mayUseHolder =
+    others.length === 0 && (order.server !== undefined || order.given !== undefined || waitedMs >= HOLDER_WAIT_MS);
   const { processesAlone } = shadows;
   const free = (mayUseHolder ? allowed : others).filter(
     ({ server }) => !processesAlone.includes(server) && (order.isUrgent || dryRuns.at(server).length === 0),

@@ -8,8 +8,10 @@ import {
   type DryRunOutcome,
   type DryRunVerdict,
   dryRunId,
+  givenStateRunId,
   isNestedWithin,
   LIMITS,
+  type RequestId,
   readsOnlyRunId,
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../../application-port.ts";
@@ -50,10 +52,9 @@ export function startDryRun(
     return;
   }
   const timeoutMs = order.timeoutMs ?? 1.5 * checked.application.deadlineMsOf(order.operation) + ALLOWANCE_MS;
-  const nonce = dependencies.makeKey();
   dryRuns.queue.add({
     ...checked,
-    requestId: order.isReadsOnly ? readsOnlyRunId(nonce) : dryRunId(nonce, order.withResult === true),
+    requestId: idOf(order, dependencies.makeKey()),
     order,
     now: Math.trunc(order.now ?? step.wall),
     seed: order.seed ?? (dependencies.makeKey() as Digest),
@@ -63,6 +64,11 @@ export function startDryRun(
     attempts: 0,
     attempt: undefined,
   });
+}
+
+function idOf({ given, isReadsOnly, withResult }: DryRunOrder, nonce: string): RequestId {
+  if (given) return givenStateRunId(nonce);
+  return isReadsOnly ? readsOnlyRunId(nonce) : dryRunId(nonce, withResult === true);
 }
 
 /** Forgets the runs of a group without calling back. Their workers stop at the operation's deadline at the latest. */

@@ -3,6 +3,7 @@ import type {
   Digest,
   DryRunOutcome,
   DryRunVerdict,
+  GivenState,
   RequestId,
   ServerName,
   ShadowRunMessage,
@@ -27,6 +28,10 @@ export interface DryRunOrder {
   readonly reads?: readonly VersionReference[];
   /** A retry reads those versions too. */
   readonly keepsReads?: boolean;
+  /** Read this state instead of stored versions, as the past request with this ID. Implies `withResult`. */
+  readonly given?: { readonly state: GivenState; readonly requestId: RequestId };
+  /** With `given`: it need not wait for a fresh worker, unless its server holds a lease. */
+  readonly mayShareWorker?: boolean;
   /** Skip the handler, and only return the versions that it may read. */
   readonly isReadsOnly?: boolean;
   /** Such runs go one at a time, and wait a little while the cluster is busy. */
