@@ -8,8 +8,8 @@ const fixtures = fileURLToPath(new URL("fixtures", import.meta.url));
 /** For each failing fixture, part of the one message that it must produce. */
 const expectedMessages: Record<string, Record<string, string>> = {
   boundaries: {
-    "acceptance-imports-execution": "acceptance.ts may import only ./contract.ts",
-    "acceptance-imports-library": "acceptance.ts may import only ./contract.ts",
+    "acceptance-imports-execution": "acceptance.ts may import only local files",
+    "acceptance-imports-library": "acceptance.ts may import only local files",
     "adversary-imports-database": "packages/adversary/ may not import @redoubt/database",
     "adversary-imports-node": "packages/adversary/ may not import node:crypto",
     "application-imports-protocol": "packages/application/ may not import @redoubt/protocol",

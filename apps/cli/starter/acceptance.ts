@@ -1,6 +1,6 @@
 /**
  * Acceptance tests: they decide whether a change and its reply are correct, without trusting execution.ts. They run on
- * servers that the request never reached, and may import only ./contract.ts, @redoubt/application and zod.
+ * servers that the request never reached, and may import only @redoubt/application, zod and its own helper files.
  */
 import type { AcceptanceView, ValueOf } from "@redoubt/application";
 import { all, conserves, defineAcceptance, must, onlyChanges, unchanged } from "@redoubt/application";

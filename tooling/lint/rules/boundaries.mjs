@@ -162,7 +162,7 @@ function judge(project, file, imported) {
 }
 
 /** The acceptance tests of an application may not be reached by a poisoned dependency of its execution part. */
-const acceptanceMayImport = ["./contract.ts", "@redoubt/application", "zod"];
+const acceptanceMayImport = /^(\.\/(?!execution\.ts$).*|@redoubt\/application|zod)$/;
 
 /** @type {import("../project.mjs").Rule} */
 export const rule = {
@@ -172,8 +172,8 @@ export const rule = {
       file.imports.flatMap((imported) => {
         const isAcceptance = /^(examples\/[^/]+|apps\/cli\/starter)\/acceptance\.ts$/.test(file.path);
         const message =
-          isAcceptance && !acceptanceMayImport.includes(imported.from)
-            ? `acceptance.ts may import only ${acceptanceMayImport.join(", ")}`
+          isAcceptance && !acceptanceMayImport.test(imported.from)
+            ? "acceptance.ts may import only local files other than execution.ts, @redoubt/application and zod"
             : judge(project, file, imported);
         return message === undefined ? [] : [{ file: file.path, line: imported.line, message }];
       }),

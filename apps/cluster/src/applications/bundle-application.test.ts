@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createHasher } from "../runtime/hasher.ts";
@@ -41,12 +41,21 @@ import { conserves } from "@redoubt/application";
 export default { count: { accept: conserves("counter", ({ value }) => value, ({ input }) => input.by) } };`;
 
 let applications = 0;
-function application(files: { contract?: string; execution?: string; acceptance?: string }): string {
+function application(files: {
+  contract?: string;
+  execution?: string;
+  acceptance?: string;
+  helpers?: Record<string, string>;
+}): string {
   const folder = join(scratch, `application-${++applications}`);
   mkdirSync(folder);
   writeFileSync(join(folder, "contract.ts"), files.contract ?? CONTRACT);
   writeFileSync(join(folder, "execution.ts"), files.execution ?? EXECUTION);
   writeFileSync(join(folder, "acceptance.ts"), files.acceptance ?? ACCEPTANCE);
+  for (const [name, text] of Object.entries(files.helpers ?? {})) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  }
   return folder;
 }
 
@@ -125,6 +134,60 @@ test("an application and its acceptance test may import our packages by their in
   expect(bundled.ok ? bundled.value.contract.name : bundled.error).toBe("counters");
 });
 
+describe("a helper file of trusted code", () => {
+  const acceptance = `import { step } from "./lib/rules.ts";${ACCEPTANCE.replace("input.by", "step(input.by)")}`;
+  const rules = (text: string) => ({ "lib/rules.ts": `${text} export const step = (by) => by * FACTOR;` });
+
+  test("is part of the digests of the contract and the acceptance tests, and so of the version's hash", async () => {
+    const bundled = async (factor: number) => {
+      const contract = `import { FACTOR } from "./factor.ts";${CONTRACT.replace("by: z.int()", "by: z.int().max(FACTOR)")}`;
+      const helpers = {
+        ...rules('import { FACTOR } from "../factor.ts";'),
+        "factor.ts": `export const FACTOR = ${factor};`,
+      };
+      const outcome = await bundleApplication(application({ contract, acceptance, helpers }), out);
+      if (!outcome.ok) throw new Error(JSON.stringify(outcome.error));
+      return JSON.parse(readFileSync(join(outcome.value.directory, "manifest.json"), "utf8"));
+    };
+    const [first, second] = [await bundled(1), await bundled(2)];
+    expect(BUNDLE_FILES.filter((name) => first.files[name] !== second.files[name]).sort()).toEqual([
+      "acceptance.mjs",
+      "contract.json",
+    ]);
+    expect(first.hash).not.toBe(second.hash);
+  }, 30_000);
+
+  test.each([
+    ["../execution.ts", "cannot import the handlers"],
+    ["../execution.js", "cannot import the handlers"],
+    ["../../outside.ts", "may import only"],
+    ["../node_modules/pad/index.js", "may import only"],
+    ["node:fs", "may import only"],
+    ["pad", "may import only"],
+  ])("cannot import %s", async (path, rule) => {
+    const helpers = { ...rules(`import "${path}";`), "../outside.ts": "", "node_modules/pad/index.js": "" };
+    expect(await problemsOf({ acceptance, helpers })).toContain(
+      `lib/rules.ts|import|imports "${path}"; acceptance.ts imports this file, and trusted code ${rule}`,
+    );
+  });
+
+  test("cannot import files by a computed name", async () => {
+    const helpers = rules('globalThis.load = (name) => import("../" + name + ".ts");');
+    expect(await problemsOf({ acceptance, helpers })).toContain("lib/rules.ts|import|");
+  });
+
+  test.each(["../outside.ts", "execution.ts"])("cannot be a link to %s", async (target) => {
+    const folder = application({ acceptance: `import "./link.ts";${ACCEPTANCE}`, helpers: { "../outside.ts": "" } });
+    symlinkSync(target, join(folder, "link.ts"));
+    expect(await bundleApplication(folder, out)).toMatchObject({ error: [{ where: "acceptance.ts", field: "import" }] });
+  });
+
+  test("cannot bring the handlers into the contract", async () => {
+    const files = { contract: `import "./names.ts";${CONTRACT}`, helpers: { "names.ts": 'import "./execution.ts";' } };
+    expect(await problemsOf(files)).toContain('names.ts|import|imports "./execution.ts"; contract.ts imports this file');
+  });
+});
+
 describe("an application is refused", () => {
   test("without one of its files", async () => {
     const folder = application({});
@@ -189,7 +252,7 @@ describe("an application is refused", () => {
     async (path) => {
       const acceptance = `import * as other from "${path}"; console.log(other);${ACCEPTANCE}`;
       expect(await problemsOf({ acceptance })).toContain(
-        `acceptance.ts|import|imports "${path}"; only ./contract.ts, redoubt/application and zod may be imported`,
+        `acceptance.ts|import|imports "${path}"; trusted code may import only redoubt/application, zod and files`,
       );
     },
   );

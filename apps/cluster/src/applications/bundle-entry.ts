@@ -7,8 +7,9 @@ import type { ContractProblem } from "@redoubt/application";
 import { platformPackages } from "@redoubt/application/platform-packages";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
-import type { BuildFailure, BuildResult, Metafile, Plugin } from "esbuild";
+import type { BuildFailure, BuildResult, Plugin } from "esbuild";
 import { build, stop } from "esbuild";
+import { ALLOWED_PACKAGES, acceptanceImportProblems, type ImportGraph } from "./trusted-imports.ts";
 import { mentionsLocales, englishZod } from "./zod-locales.ts";
 
 export interface BundleEntry {
@@ -17,10 +18,7 @@ export interface BundleEntry {
   readonly entry: string;
   /** The entry's source text, if it is not a file. */
   readonly contents?: string;
-  /**
-   * `acceptance`: acceptance.ts may import ./contract, @redoubt/application and zod only; contract.ts those two and files of
-   * its own folder; nothing of Node. `any`: no limits.
-   */
+  /** `acceptance`: only the application's own files, @redoubt/application and zod may be imported. `any`: no limits. */
   readonly rules: "any" | "acceptance";
   /** `cjs` for code that Node must preload; default: an ES module. */
   readonly format?: "esm" | "cjs";
@@ -28,16 +26,24 @@ export interface BundleEntry {
   readonly isMapped?: boolean;
 }
 
-const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
+type Problems = readonly ContractProblem[];
 
 /** The bundle's code, or the problems that prevent bundling, each naming its file. */
-export async function bundleEntry(entry: BundleEntry): Promise<Result<string, readonly ContractProblem[]>> {
+export async function bundleEntry(entry: BundleEntry): Promise<Result<string, Problems>> {
+  const bundled = await bundleWithGraph(entry);
+  return bundled.ok ? ok(bundled.value.code) : bundled;
+}
+
+export async function bundleWithGraph(
+  entry: BundleEntry,
+): Promise<Result<{ readonly code: string; readonly graph: ImportGraph }, Problems>> {
   building++;
   try {
     const small = await buildWith(entry, [englishZod]);
     const result = (await mentionsLocales(entry.folder, small.metafile.inputs)) ? await buildWith(entry, []) : small;
-    const problems = entry.rules === "acceptance" ? importProblems(result.metafile.inputs, entry) : [];
-    return problems.length > 0 ? fail(problems) : ok(result.outputFiles[0]?.text ?? "");
+    const graph = result.metafile.inputs;
+    const problems = entry.rules === "acceptance" ? acceptanceImportProblems(graph, entry.entry) : [];
+    return problems.length > 0 ? fail(problems) : ok({ code: result.outputFiles[0]?.text ?? "", graph });
   } catch (error) {
     return fail(buildProblems(error, entry.entry));
   } finally {
@@ -99,30 +105,6 @@ const foreignImports = (folder: string): Plugin => ({
     });
   },
 });
-
-/** Imports of acceptance.ts and of what it imports in the application's folder that the rules do not allow. */
-function importProblems(inputs: Metafile["inputs"], entry: BundleEntry): ContractProblem[] {
-  const problems: ContractProblem[] = [];
-  const visit = (file: string, seen: Set<string>): void => {
-    if (seen.has(file)) return;
-    seen.add(file);
-    for (const imported of inputs[file]?.imports ?? []) {
-      const specifier = imported.original ?? imported.path;
-      if (ALLOWED_PACKAGES.test(specifier)) continue;
-      const inFolder = specifier.startsWith(".") && !/(^|\/)(\.\.|node_modules)\//.test(imported.path);
-      const isContract = imported.path === "contract.ts";
-      if (file === entry.entry ? isContract : inFolder) visit(imported.path, seen);
-      else problems.push({ where: file, field: "import", message: importMessage(specifier, file === entry.entry) });
-    }
-  };
-  visit(entry.entry, new Set());
-  return problems;
-}
-
-const importMessage = (specifier: string, isAcceptance: boolean): string =>
-  isAcceptance
-    ? `imports "${specifier}"; only ./contract.ts, redoubt/application and zod may be imported by an acceptance test`
-    : `imports "${specifier}"; only files of the application, redoubt/application and zod may be imported by the contract`;
 
 function buildProblems(error: unknown, file: string): ContractProblem[] {
   const errors = (error as Partial<BuildFailure>).errors;

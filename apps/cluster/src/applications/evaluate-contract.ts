@@ -13,7 +13,8 @@ import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
-import { bundleEntry } from "./bundle-entry.ts";
+import { bundleWithGraph } from "./bundle-entry.ts";
+import { handlerImportProblems, helperFilesOf } from "./trusted-imports.ts";
 
 const run = promisify(execFile);
 /** Evaluation needs half a second of CPU time, but a busy machine can take much longer. */
@@ -48,17 +49,22 @@ export async function evaluateContract(
   folder: string,
   work: string,
 ): Promise<Result<ContractJson, readonly ContractProblem[]>> {
-  const code = await bundleEntry({ folder, entry: "evaluate-contract.ts", contents: EVALUATE_CONTRACT, rules: "any" });
-  if (!code.ok) return code;
-  await writeFile(join(work, "evaluate-contract.mjs"), code.value);
-  await writeFile(join(work, SOURCES), await sourceTextOf(folder));
+  const entry = "evaluate-contract.ts";
+  const bundled = await bundleWithGraph({ folder, entry, contents: EVALUATE_CONTRACT, rules: "any" });
+  if (!bundled.ok) return bundled;
+  const { code, graph } = bundled.value;
+  const imports = handlerImportProblems(graph, "contract.ts");
+  if (imports.length > 0) return fail(imports);
+  await writeFile(join(work, "evaluate-contract.mjs"), code);
+  await writeFile(join(work, SOURCES), await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")));
   const output = await evaluate(work, "evaluate-contract.mjs", "contract.ts");
   await rm(join(work, SOURCES));
   return output.ok ? (JSON.parse(output.value) as Result<ContractJson, readonly ContractProblem[]>) : output;
 }
 
-async function sourceTextOf(folder: string): Promise<string> {
-  const names = (await readdir(folder)).filter((name) => /(?<!\.test)\.ts$/.test(name)).sort();
+async function sourceTextOf(folder: string, helpers: readonly string[]): Promise<string> {
+  const topLevel = (await readdir(folder)).filter((name) => /(?<!\.test)\.ts$/.test(name));
+  const names = [...new Set([...topLevel, ...helpers])].sort();
   // A file that cannot be read is none that was bundled.
   const texts = await Promise.all(names.map((name) => readFile(join(folder, name), "utf8").catch(() => "")));
   return texts.join("\n");
