@@ -52,6 +52,7 @@ export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";
 export { type StoredOutput, storedOutput } from "./execution/stored-output.ts";
 export { type RepairInput, type RepairWrite, repairWriteOf } from "./repair/repair-operation.ts";
+export { ObjectExists } from "./execution/transaction-buffer.ts";
 export {
   type ContractReaders,
   normalizedInput,

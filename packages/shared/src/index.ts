@@ -1,6 +1,7 @@
 export * from "./change.ts";
 export * from "./components.ts";
 export * from "./decisions.ts";
+export * from "./duplicates.ts";
 export * from "./encoding/base64.ts";
 export * from "./encoding/bytes.ts";
 export * from "./encoding/canonical-json.ts";
@@ -53,6 +54,7 @@ export * from "./result.ts";
 export * from "./separation.ts";
 export * from "./text/bytes.ts";
 export * from "./text/check-titles.ts";
+export * from "./text/csv-cells.ts";
 export * from "./text/duration.ts";
 export * from "./text/inert.ts";
 export * from "./text/iso-time.ts";

@@ -47,6 +47,8 @@ export const REQUEST_HEADERS = {
 
 /** @type {Record<string, string>} */
 export const RESPONSE_HEADERS = {
+  "Redoubt-Next":
+    "With a [CSV reply](../develop/routes.md#csv) that has more rows: the next page's cursor, percent-encoded.",
   "Redoubt-Reference": "With a 403 to a sanctioned caller: the ID of the request that caused the sanction.",
   "Redoubt-Request-Id":
     "The request's ID, for `GET /v1/requests/{id}`, `redoubt request show` and the console's search. Absent if the request was refused before admission.",
@@ -124,7 +126,7 @@ export const PROBLEMS = {
     "Use a new key for a new request. A retry must have the same input.",
   ],
   "limit-exceeded": [
-    "Running the request would exceed a limit, such as the size of an object or of the reply. Nothing was changed; `detail` names the limit.",
+    "Running the request would exceed a limit, such as the size of an object or of the reply, or store a key or unique value twice. Nothing was changed; `detail` names the limit.",
     "Do not retry unchanged. Ask for less, for example a smaller page.",
   ],
   "quota-used-up": ["Rate limit: the caller has used up its quota of requests for the idempotency window.", RETRY],

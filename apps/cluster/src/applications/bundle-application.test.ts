@@ -179,12 +179,16 @@ describe("a helper file of trusted code", () => {
   test.each(["../outside.ts", "execution.ts"])("cannot be a link to %s", async (target) => {
     const folder = application({ acceptance: `import "./link.ts";${ACCEPTANCE}`, helpers: { "../outside.ts": "" } });
     symlinkSync(target, join(folder, "link.ts"));
-    expect(await bundleApplication(folder, out)).toMatchObject({ error: [{ where: "acceptance.ts", field: "import" }] });
+    expect(await bundleApplication(folder, out)).toMatchObject({
+      error: [{ where: "acceptance.ts", field: "import" }],
+    });
   });
 
   test("cannot bring the handlers into the contract", async () => {
     const files = { contract: `import "./names.ts";${CONTRACT}`, helpers: { "names.ts": 'import "./execution.ts";' } };
-    expect(await problemsOf(files)).toContain('names.ts|import|imports "./execution.ts"; contract.ts imports this file');
+    expect(await problemsOf(files)).toContain(
+      'names.ts|import|imports "./execution.ts"; contract.ts imports this file',
+    );
   });
 });
 

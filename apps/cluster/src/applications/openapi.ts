@@ -1,6 +1,6 @@
 /** The client API of an application as OpenAPI 3.1, from the contract's own JSON Schemas (`GET /v1/openapi.json`). */
 import type { ContractJson, JsonSchema, OperationContract, OperationRoute } from "@redoubt/application";
-import { refusalType } from "@redoubt/application";
+import { csvColumnsOf, refusalType } from "@redoubt/application";
 import {
   anyOf,
   clientInput,
@@ -175,6 +175,10 @@ function failureResponse(failures: readonly Failure[]): Json {
 
 /** Without `route`: the responses of `POST /v1/operations/{name}`. */
 function responsesOf(contract: ContractJson, operation: OperationContract, output: Json, route?: OperationRoute): Json {
+  const columns = route && csvColumnsOf(operation);
+  const content = columns
+    ? { "text/csv": { schema: { type: "string", description: `Columns: ${columns.join(", ")}` } } }
+    : { "application/json": { schema: output } };
   const responses: Record<string, Json> = {
     [route?.status ?? 200]: {
       description: "Done",
@@ -184,8 +188,11 @@ function responsesOf(contract: ContractJson, operation: OperationContract, outpu
           schema: { type: "string", const: "true" },
           description: "The reply of an earlier request",
         },
+        ...(route?.csv?.next !== undefined && {
+          "Redoubt-Next": { schema: { type: "string" }, description: "The next page's cursor, percent-encoded" },
+        }),
       },
-      ...(route?.status !== 204 && { content: { "application/json": { schema: output } } }),
+      ...(route?.status !== 204 && { content }),
     },
   };
   if (operation.onQuarantine === "hold")

@@ -15,7 +15,8 @@ import { readFileSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import { pathToFileURL } from "node:url";
 import type { ContractJson } from "@redoubt/application";
-import { derivedId, runOperation, valueNow } from "@redoubt/application";
+import { derivedId, ObjectExists, runOperation, valueNow } from "@redoubt/application";
+import { duplicateReport } from "@redoubt/shared";
 import { captureConsole } from "./console-output.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
 import { SourcePlaces } from "./source-places.ts";
@@ -136,9 +137,15 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
     finish(execution, JSON.stringify(result));
   } catch (error) {
     watch.run(execution, () => watch.noteDenial(error));
-    const detail = error instanceof Error ? describe(error) : "the handler threw a value that is not an Error";
-    finish(execution, JSON.stringify({ kind: "failed", execution, reason: "thrown", detail } satisfies WorkerFrame));
+    finish(execution, JSON.stringify({ kind: "failed", execution, ...failureOf(error) } satisfies WorkerFrame));
   }
+}
+
+function failureOf(error: unknown): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
+  if (error instanceof ObjectExists)
+    return { reason: "oversize", detail: duplicateReport(error.message + places.framesOf(error)) };
+  const detail = error instanceof Error ? describe(error) : "the handler threw a value that is not an Error";
+  return { reason: "thrown", detail };
 }
 
 const describe = (error: Error): string => `${error.name}: ${error.message}${places.framesOf(error)}`;

@@ -3,6 +3,7 @@ import type { ContractJson, JsonSchema, OperationContract } from "./contract-jso
 import type { ContractDefinition } from "./define-contract.ts";
 import {
   type CorsContract,
+  csvFields,
   type ErrorContract,
   type ErrorsContract,
   fieldSchemas,
@@ -12,7 +13,9 @@ import {
   type OperationRoute,
   parameterOf,
   pathShape,
+  type RouteCsv,
   routeFields,
+  typesOf,
 } from "./http-contract.ts";
 import { mapSchemas } from "./schema/schema-walk.ts";
 
@@ -69,8 +72,28 @@ function checkRoute(operation: OperationContract, route: OperationRoute, report:
   if (OWN_PATHS.test(path)) report(`${path} is reserved; choose another path`);
   if (status === 202 && operation.onQuarantine === "hold")
     report('status 202 is reserved for held requests when onQuarantine is "hold"; choose another status');
+  if (route.csv) checkCsv(operation, route.csv, (message) => report(`csv: ${message}`));
   // An input that did not compile has been reported already.
   if (operation.input.type === "object") checkFields(operation.input, route, report);
+}
+
+function checkCsv(operation: OperationContract, csv: RouteCsv, report: (message: string) => void): void {
+  const { rows, columns, next, filename } = csv;
+  if (!operation.readOnly || operation.account) report("the operation must be read-only, and not a login");
+  if (operation.route?.status === 204) report("status 204 has no body");
+  const fields = csvFields(csv, operation.output);
+  if (fields.length === 0)
+    report(
+      rows === undefined
+        ? 'the output must be an array of objects, or "rows" must name the field that is one'
+        : `rows: "${rows}" must be a field of the output that is an array of objects`,
+    );
+  else for (const name of columns ?? []) if (!fields.includes(name)) report(`columns: a row has no field "${name}"`);
+  if (columns?.length === 0) report("columns must name at least one field");
+  if (next !== undefined && !typesOf(fieldSchemas(operation.output).get(next) ?? {}).has("string"))
+    report(`next: "${next}" must be a field of the output that is a string or null`);
+  if (filename !== undefined && !/^\w[\w .-]{0,99}$/.test(filename))
+    report("filename must be 1 to 100 letters, digits, spaces and . _ -");
 }
 
 function checkFields(input: JsonSchema, route: OperationRoute, report: (message: string) => void): void {

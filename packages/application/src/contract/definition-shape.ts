@@ -100,6 +100,10 @@ export const SHAPES = {
         status: z.literal([200, 201, 202, 204]).optional(),
         query: z.array(text).optional(),
         body: text.optional(),
+        csv: z
+          .strictObject({ rows: text, columns: z.array(text), next: text, filename: text, bom: z.boolean() })
+          .partial()
+          .optional(),
       })
       .optional(),
     effects: z.record(text, z.strictObject({ max: unchecked })).optional(),

@@ -1,7 +1,14 @@
 /** Checks that a new version's HTTP changes do not break clients that use the active version's routes. */
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { ContractJson, OperationContract } from "./contract-json.ts";
-import { type OperationRoute, parameterOf, pathShape, publicUrlFields, routeFields } from "./http-contract.ts";
+import {
+  csvColumnsOf,
+  type OperationRoute,
+  parameterOf,
+  pathShape,
+  publicUrlFields,
+  routeFields,
+} from "./http-contract.ts";
 
 type Report = (where: string, field: string, message: string) => void;
 
@@ -24,6 +31,7 @@ export function compareRoutes(
   const status = route.status ?? 200;
   if (status !== (after.route.status ?? 200)) problem(where, "route", `status must stay ${status}: clients check it`);
   if (route.body !== after.route.body) problem(where, "route", "the body would be read into other fields");
+  compareCsv(before, after, (message) => problem(where, "route", message));
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);
   for (const field of old.query)
@@ -35,6 +43,15 @@ export function compareRoutes(
     if (other && (other.status !== refusal.status || !jsonEqual(other.body ?? null, refusal.body ?? null)))
       note(where, "refusals", `"${name}" has another status or body`);
   }
+}
+
+function compareCsv(before: OperationContract, after: OperationContract, problem: (message: string) => void): void {
+  const [old, next] = [csvColumnsOf(before), csvColumnsOf(after)];
+  if (!old !== !next) problem(`the reply must stay ${old ? "CSV" : "JSON"}`);
+  else if (old?.some((name, at) => name !== next?.[at]))
+    problem(`the CSV columns must begin with ${old.join(", ")}: clients may read them by position`);
+  else if (before.route?.csv?.next !== undefined && after.route?.csv?.next === undefined)
+    problem("the next page's cursor is no longer sent");
 }
 
 export function compareHttp(

@@ -19,6 +19,21 @@ export interface OperationRoute {
   readonly query?: readonly string[];
   /** The input field that receives the whole body, for bodies that are not objects. */
   readonly body?: string;
+  /** Sends a success as CSV instead of JSON. Only for read-only operations. */
+  readonly csv?: RouteCsv;
+}
+
+export interface RouteCsv {
+  /** The field of the reply that is the array of rows. Default: the reply itself. */
+  readonly rows?: string;
+  /** Default: all fields of a row, in the order of its schema. */
+  readonly columns?: readonly string[];
+  /** The field of the reply that holds the next page's cursor, which is sent in the header `Redoubt-Next`. */
+  readonly next?: string;
+  /** Makes browsers save the file under this name. */
+  readonly filename?: string;
+  /** Starts with a byte-order mark, without which Excel misreads UTF-8. */
+  readonly bom?: boolean;
 }
 
 export interface CorsContract {
@@ -112,6 +127,21 @@ export const isScalarSchema = (schema: JsonSchema): boolean => [...typesOf(schem
 /** The schema of the items, if the schema or a member of its union is an array. */
 export const itemsOf = (schema: JsonSchema): JsonSchema | undefined =>
   alternativesOf(schema).find(({ type }) => type === "array")?.items as JsonSchema | undefined;
+
+/** The names of the fields that an object of this schema, or of any member of its union, may have. */
+export const fieldNamesOf = (schema: JsonSchema): string[] => [
+  ...new Set(alternativesOf(schema).flatMap((each) => [...fieldSchemas(each).keys()])),
+];
+
+/** The fields of the rows that a route sends as CSV; empty if `rows` names no array of objects. */
+export function csvFields({ rows }: RouteCsv, output: JsonSchema): string[] {
+  const array = rows === undefined ? output : fieldSchemas(output).get(rows);
+  return fieldNamesOf((array && itemsOf(array)) ?? {});
+}
+
+/** Undefined unless its route answers with CSV. */
+export const csvColumnsOf = ({ route, output }: OperationContract): readonly string[] | undefined =>
+  route?.csv && (route.csv.columns ?? csvFields(route.csv, output));
 
 /** Scalars and arrays of scalars can be written in a query string. */
 export const isQuerySchema = (schema: JsonSchema): boolean =>

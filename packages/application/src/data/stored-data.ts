@@ -2,7 +2,7 @@
  * Computes scopes and index writes from stored bytes, in the form that the protocol cores need. No application code
  * runs here.
  */
-import { canonicalJson, fail, LIMITS, ok, REPAIR_OPERATION, type Result } from "@redoubt/shared";
+import { canonicalJson, duplicateReport, fail, LIMITS, ok, REPAIR_OPERATION, type Result } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { FieldProblem } from "../contract/template.ts";
@@ -144,7 +144,7 @@ export class StoredData {
 
 const problemOf = ({ field, expected }: FieldProblem): Declaration => fail(`${field}: ${expected} expected`);
 
-const failed = ({ check, detail }: DataFailure): Failed =>
-  check === "limit"
-    ? { kind: "failed", reason: "oversize", detail }
-    : { kind: "failed", reason: "thrown", detail: `${check}: ${detail}` };
+function failed({ check, detail }: DataFailure): Failed {
+  if (check === "index") return { kind: "failed", reason: "thrown", detail: `${check}: ${detail}` };
+  return { kind: "failed", reason: "oversize", detail: check === "unique" ? duplicateReport(detail) : detail };
+}

@@ -4,6 +4,9 @@ import type { Emit } from "../effects/emitted.ts";
 import type { Transaction } from "./define-execution.ts";
 import { plainJson } from "./plain-json.ts";
 
+/** Unless the handler catches it, the request is refused as a duplicate. */
+export class ObjectExists extends Error {}
+
 export class TransactionBuffer {
   readonly #read: (object: string) => unknown;
   readonly #seen = new Map<string, Promise<unknown>>();
@@ -42,7 +45,7 @@ export class TransactionBuffer {
   }
 
   async #create(object: string, value: unknown): Promise<void> {
-    if ((await this.#get(object)) !== null) throw new Error(`${object} already exists`);
+    if ((await this.#get(object)) !== null) throw new ObjectExists(`${object} already exists`);
     this.#set(object, value);
   }
 

@@ -34,7 +34,7 @@ const titles: Readonly<Record<string, string>> = {
   "equal-changes": "all replicas got the same change",
   "incomplete-change": "every replica got the change",
   deadline: "the request meets its deadline",
-  oversize: "the request stays within the limits",
+  oversize: "the request stays within the limits and stores no duplicate",
   thrown: "the handler does not throw",
   "process-gone": "the process does not crash",
   "attempt-limit": "the request completes within the limit on attempts",

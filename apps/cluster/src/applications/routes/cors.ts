@@ -4,7 +4,7 @@ import { type Answer, httpProblemResponse } from "../../adapters/http/http-probl
 import type { RequestFields } from "../../adapters/http/request-fields.ts";
 
 const EXPOSED =
-  "access-control-expose-headers: Redoubt-Request-Id, Redoubt-Reference, Idempotent-Replayed, Retry-After, Location, Allow, WWW-Authenticate\r\n";
+  "access-control-expose-headers: Redoubt-Request-Id, Redoubt-Reference, Redoubt-Next, Idempotent-Replayed, Retry-After, Location, Allow, WWW-Authenticate\r\n";
 const VARY = "vary: Origin\r\n";
 /** The longest time that Chromium honours. */
 const PREFLIGHT_SECONDS = 7_200;

@@ -1,6 +1,7 @@
 /** The routes of one version of a contract, prepared once, and which of them a request matches. Pure. */
 import {
   type ContractJson,
+  csvColumnsOf,
   type ErrorsContract,
   fieldSchemas,
   type OperationContract,
@@ -8,6 +9,7 @@ import {
   parameterOf,
   publicUrlFields,
   ROUTE_METHODS,
+  type RouteCsv,
   refusalType,
   routeFields,
 } from "@redoubt/application";
@@ -28,6 +30,7 @@ export interface OwnRoute {
   readonly readsBody: boolean;
   readonly bodyField: string | undefined;
   readonly status: number;
+  readonly csv: (RouteCsv & { readonly columns: readonly string[] }) | undefined;
   /** Keyed by the `type` of the problem document that they replace. */
   readonly refusalBodies: ReadonlyMap<string, string>;
   readonly errors: ErrorsContract | undefined;
@@ -135,6 +138,7 @@ function ownRoute(contract: HttpContract, operation: OperationContract, route: O
     readsBody,
     bodyField: route.body,
     status: route.status ?? 200,
+    csv: route.csv && { ...route.csv, columns: csvColumnsOf(operation) ?? [] },
     refusalBodies: new Map(refusals.map(([name, { body }]) => [refusalType(contract, name), JSON.stringify(body)])),
     errors: contract.errors,
     scheme: contract.users?.scheme ?? "Bearer",

@@ -46,7 +46,7 @@ export function faultOf(sources: FaultSources): RequestFault | null {
 }
 
 const BLAMELESS: ReadonlyMap<string, string> = new Map([
-  ["oversize", "The request exceeded a limit. Nobody is blamed or blocked."],
+  ["oversize", "The request exceeded a limit or would have stored a duplicate. Nobody is blamed or blocked."],
   ["request-cancelled", "An administrator cancelled the request. It had no effect, and nobody is blamed."],
   ["attempt-limit", "Too many of its attempts were interrupted. It had no effect, and nobody is blamed."],
   ["thrown", "The application's handler threw an error. The client is blocked only if it keeps causing errors."],

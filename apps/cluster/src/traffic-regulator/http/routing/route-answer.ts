@@ -6,6 +6,7 @@ import { type ErrorsContract, errorShape } from "@redoubt/application";
 import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
 import type { Answer } from "../../../adapters/http/http-problems.ts";
 import type { OwnRoute } from "../../../applications/routes/route-table.ts";
+import { csvAnswer } from "./csv-answer.ts";
 
 interface Problem {
   readonly type: string;
@@ -13,7 +14,8 @@ interface Problem {
   readonly detail?: string;
 }
 
-export function routeAnswer(route: OwnRoute, answer: Answer): Answer {
+export function routeAnswer(route: OwnRoute, given: Answer): Answer {
+  const answer = route.csv && given.status === 200 ? csvAnswer(route.csv, given) : given;
   if (answer.status === 200) return success(route.status, answer);
   const problem = problemOf(answer);
   if (!problem) return answer;

@@ -1,0 +1,5 @@
+/**
+ * A request that would create an object that exists, or store a unique value twice. Execution servers report it like an
+ * exceeded limit: it is confirmed on other processes, and nobody is blamed.
+ */
+export const duplicateReport = (detail: string): string => `duplicate: ${detail}`;
