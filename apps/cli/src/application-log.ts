@@ -1,9 +1,9 @@
-/** Picks the application's own output, its errors and limit warnings out of the logs of the execution servers. */
+/** Picks the application's own output, its errors and limit warnings out of the logs. Its mails with codes are in the manager's. */
 import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { trimOldest } from "@redoubt/shared";
 
-const SERVER_LOG = /^execution-server-\d+\.log$/;
+const SERVER_LOG = /^(execution-server|configuration-manager)-\d+\.log$/;
 const READ_BYTES_MAX = 1024 * 1024;
 const REMEMBERED_MAX = 10_000;
 

@@ -67,6 +67,8 @@ export {
 export type { ReadValue, ValueReader } from "./rules/open-rules.ts";
 export type { ValueRules } from "./rules/value-rules.ts";
 export * from "./users/account-part.ts";
+export * from "./users/code-text.ts";
+export type { LogoutInput } from "./users/logouts.ts";
 export * from "./users/sealing.ts";
 export { secret } from "./users/secret.ts";
 export type { AccountContract, UsersContract, UsersDefinition } from "./users/types.ts";

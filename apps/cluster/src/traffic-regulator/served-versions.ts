@@ -1,5 +1,5 @@
 /** The loaded application versions, each with its contract, routes and validators. */
-import type { ContractJson } from "@redoubt/application";
+import { type ContractJson, sendsCode } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { type ServedContract, serveContract } from "../applications/served-contract.ts";
 import type { ComponentBasis } from "../server-base/component.ts";
@@ -28,8 +28,10 @@ export class ServedVersions {
   }
 
   #noteEffects({ operations }: ContractJson): void {
-    for (const { name, effects } of Object.values(operations))
-      if (effects) this.#effects.set(name, [...new Set([...this.effectsOf(name), ...Object.keys(effects)])]);
+    for (const { name, effects = {}, account } of Object.values(operations)) {
+      const emitted = sendsCode(account) ? [account.effect] : Object.keys(effects);
+      if (emitted.length > 0) this.#effects.set(name, [...new Set([...this.effectsOf(name), ...emitted])]);
+    }
   }
 
   /** Names of the effects that an operation may emit in any version. */

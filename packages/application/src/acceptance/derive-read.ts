@@ -10,7 +10,7 @@ import type { Scope } from "../data/scope.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
-import { withAccount } from "../users/credentials.ts";
+import { accountRequestOf, withAccount } from "../users/credentials.ts";
 import { viewOf } from "./acceptance-view.ts";
 import { inCurrentSchemas } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
@@ -87,6 +87,5 @@ function replyOf(
   const reply = { status: 200, body: reader?.alters ? parsed.value : given };
   const failure = routine?.accept?.({ ...view, reply: { status: 200, body: inCanonicalOrder(reply.body) } });
   if (failure || !hasAccount(operation)) return failure ?? reply;
-  const before = new Map(record.reads.map(({ object, value }) => [object, value]));
-  return withAccount(operation, input, before, { reply, reads: [], writes: [] }).reply;
+  return withAccount(operation, accountRequestOf(record, results), { reply, reads: [], writes: [] }).reply;
 }

@@ -9,6 +9,7 @@ import type { ContractJson } from "../contract/contract-json.ts";
 import { upgradeProblems } from "../contract/upgrades.ts";
 import { builtInRoutine } from "../data/built-ins.ts";
 import { readersOf } from "../rules/contract-readers.ts";
+import { INVALID_CODE, takesCode } from "../users/code-text.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
 
 /** A contract ready to test changes with. */
@@ -48,6 +49,7 @@ export function prepareAcceptance(
     if (!operation.derived && typeof routine.reply === "function")
       problems.push({ where, field: "reply", message: "a reply function needs derived: true in the contract" });
     for (const refusal of Object.keys(operation.refusals)) {
+      if (refusal === INVALID_CODE && takesCode(operation.account)) continue;
       const predicates = routine.refusals;
       if (!isRecord(predicates) || !Object.hasOwn(predicates, refusal) || typeof predicates[refusal] !== "function")
         problems.push({ where, field: "refusals", message: `refusal "${refusal}" has no predicate that proves it` });

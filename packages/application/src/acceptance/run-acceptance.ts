@@ -16,7 +16,9 @@ import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
-import { checkAccount } from "../users/credentials.ts";
+import { takesCode } from "../users/code-text.ts";
+import { codeRefusal } from "../users/codes.ts";
+import { accountRequestOf, checkAccount } from "../users/credentials.ts";
 import { MissingEvidence, viewOf } from "./acceptance-view.ts";
 import type { FindConfidential } from "./confidentiality.ts";
 import { checkConfidentiality } from "./confidentiality.ts";
@@ -116,6 +118,10 @@ function dueRefusal({ routines }: AcceptanceApplication, { operation, record, re
   return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
 }
 
+/** The refusal that an invalid code requires. It goes before those of the application. */
+const dueCodeRefusal = ({ operation, record, results }: Change): string | undefined =>
+  takesCode(operation.account) ? codeRefusal(operation, accountRequestOf(record, results)) : undefined;
+
 /** The record with every value converted to this version's contract. */
 function normalizedRecord(application: AcceptanceApplication, given: AcceptanceRecord): AcceptanceRecord {
   const record = inCurrentSchemas(application, given);
@@ -156,7 +162,10 @@ function checkAccess(
 
 function checkSuccess(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
   const { operation, access, results } = change;
-  const record = hasAccount(operation) ? checkAccount(operation, change.record) : change.record;
+  if (dueCodeRefusal(change)) return { check: "credential", detail: `${operation.name} accepted an invalid code` };
+  const record = hasAccount(operation)
+    ? checkAccount(operation, change.record, accountRequestOf(change.record, results))
+    : change.record;
   if ("check" in record) return record;
   const { contract } = application;
   const readers = readersOf(contract);
@@ -201,6 +210,7 @@ function checkRefusal(application: AcceptanceApplication, change: Change): Check
   }
   if (record.writes.length > 0)
     return { check: "refusal-with-writes", detail: `refused as ${refusal} but wrote ${record.writes[0]?.object}` };
+  if (dueCodeRefusal(change) === refusal) return undefined;
   const predicate = application.routines.get(operation.name)?.refusals?.[refusal];
   if (operation.derived ? dueRefusal(application, change) === refusal : predicate?.(viewOf(record, results)) === true)
     return undefined;

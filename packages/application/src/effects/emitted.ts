@@ -29,7 +29,12 @@ type Write = { readonly object: string; readonly value: unknown };
 /** The label of the key of a request's effect at this position; in braces it is part of an access template. */
 export const effectLabel = (position: number): string => `$effect${position}`;
 
-function objectsOf({ name, payload, at }: Effect, position: number, emittedBy: string, facts: Facts): Write[] {
+export function objectsOfEffect(
+  { name, payload, at }: Effect,
+  position: number,
+  emittedBy: string,
+  facts: Facts,
+): Write[] {
   const id = facts.id(effectLabel(position));
   const progress = { state: "pending", due: at, attempts: 0, error: null, closedKeys: 0 } as const;
   const entry: OutboxEntry = { id, name, emittedBy, emittedAt: facts.now, ...progress };
@@ -73,7 +78,7 @@ export function emitterOf(request: Emitting, facts: Facts): Emit {
     const effect = { name, payload, at };
     const problem = problemOf(request, effect, emitted);
     if (problem !== undefined) throw new TypeError(problem);
-    return objectsOf(effect, emitted.push(effect) - 1, request.operation.name, facts);
+    return objectsOfEffect(effect, emitted.push(effect) - 1, request.operation.name, facts);
   };
 }
 
@@ -106,7 +111,7 @@ export function checkEffects({ contract, operation, record, view }: JudgedChange
     if (problem !== undefined) return { check, detail: problem };
     if (jsonBytes({ payload: effect.payload }) > LIMITS.effectBytesMax)
       return { check, detail: `the payload of "${effect.name}" is too large` };
-    for (const { object, value } of objectsOf(effect, position, operation.name, view))
+    for (const { object, value } of objectsOfEffect(effect, position, operation.name, view))
       if (!jsonEqual(written.get(object), value))
         return { check, detail: `${object} does not have the state of a new effect` };
   }

@@ -19,6 +19,7 @@ import { resolveScope, type Scope } from "../data/scope.ts";
 import { emitterOf } from "../effects/emitted.ts";
 import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
+import { codeRefusal } from "../users/codes.ts";
 import { withAccount } from "../users/credentials.ts";
 import type { ExecutionContext, Transaction } from "./define-execution.ts";
 import { plainJson } from "./plain-json.ts";
@@ -68,8 +69,19 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   const reads = (): string[] => (loaded ? [...new Set([...loaded.scope.reads, ...buffer.reads()])] : buffer.reads());
   const derived = operation.derived ? loaded : undefined;
   const routine = derived && routineOf(run.routines, operation.name);
+  const account = hasAccount(operation)
+    ? {
+        input: run.input,
+        now: run.now,
+        id: run.deriveId,
+        before: loaded?.before ?? new Map(),
+        results: loaded?.scope.results,
+      }
+    : undefined;
   try {
-    const refusal = derived && derivedRefusal(operation, routine, viewOfRun(run, derived, []));
+    const refusal =
+      (account && codeRefusal(operation, account)) ??
+      (derived && derivedRefusal(operation, routine, viewOfRun(run, derived, [])));
     if (refusal !== undefined) throw new Refusal(refusal);
     const given = await handler?.(
       buffer.transaction,
@@ -82,7 +94,7 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
       ? derivedReply(run.contract, routine, viewOfRun(run, derived, writes))
       : plainJson(given, "the reply");
     const result = { reply: { status: 200, body }, reads: reads(), writes };
-    return hasAccount(operation) ? withAccount(operation, run.input, loaded?.before ?? new Map(), result) : result;
+    return account ? withAccount(operation, account, result) : result;
   } catch (thrown) {
     const reply = refusalReply(run.contract, operation, thrown);
     if (!reply) throw thrown;

@@ -16,7 +16,7 @@ import { factsOfTicket } from "../data/request-facts.ts";
 import { type Effect, effectsIn } from "../effects/emitted.ts";
 import { derivedId } from "../execution/derived-id.ts";
 import { runOperation } from "../execution/run-operation.ts";
-import { type ClientReply, clientReplyOf, sealForTrial } from "./accounts.ts";
+import { type ClientReply, claimOf, clientReplyOf, sealForTrial, withTestCode } from "./accounts.ts";
 import { admissionProblem, type NotAdmitted } from "./admission.ts";
 import { useClusterTimeZoneAndLocale } from "./env.ts";
 import { outboxOf, runScheduled } from "./outbox.ts";
@@ -112,13 +112,13 @@ export class TestKit {
     const record = await this.execute(operation, input, request);
     const outcome = this.#excess(record) ?? this.judge(record);
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
-    const effects = effectsIn(record.writes, factsOfTicket(record).id);
+    const effects = effectsIn(record.writes, factsOfTicket(record).id).map((each) => withTestCode(this.contract, each));
     return { record, ...clientReplyOf(this.contract, record, input), outcome, effects };
   }
 
   /** The effects in the outbox, earliest first. */
   effects(): Effect[] {
-    return outboxOf(this).map(({ name, payload, due }) => ({ name, payload, at: due }));
+    return outboxOf(this).map(({ name, payload, due }) => withTestCode(this.contract, { name, payload, at: due }));
   }
 
   /** Runs the scheduled operations that are due at this time, each once, and removes those that were accepted from the outbox. */
@@ -129,8 +129,9 @@ export class TestKit {
   /** Runs an operation without judging or applying it. */
   async execute(operation: string, sent: unknown, request: TrialRequest = {}): Promise<AcceptanceRecord> {
     const { contract } = this;
-    const input = sealForTrial(contract, operation, sent);
-    const facts = factsOf(operation, input, request);
+    const input = sealForTrial(contract, operation, sent, request.now);
+    const claim = claimOf(contract, operation, sent, request.now ?? 0);
+    const facts = factsOf(operation, input, claim ? { ...request, user: claim.user } : request);
     const requestId = sha256(`request ${++this.#requests}`);
     const result = await runOperation({
       contract,

@@ -1,5 +1,5 @@
 /** The part of a reply that is meant for the regulator: testers derive it, and no client gets it. */
-import { isUserId, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
+import { isAccountOperation, isUserId } from "@redoubt/shared";
 import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
 
 /** Its name in the body of the reply. */
@@ -10,6 +10,8 @@ export interface AccountPart {
   readonly user: string | null;
   /** Null when the user has no password. */
   readonly verifier: string | null;
+  /** The ids of the user's tokens that were logged out. */
+  readonly revoked?: readonly string[];
 }
 
 export interface SplitBody {
@@ -22,13 +24,13 @@ export function splitAccountPart(body: unknown): SplitBody {
   if (typeof body !== "object" || body === null || !Object.hasOwn(body, ACCOUNT_PART))
     return { body, account: undefined };
   const { [ACCOUNT_PART]: part, ...rest } = body as Readonly<Record<string, unknown>>;
-  const { user, verifier } = Object(part) as Readonly<Record<string, unknown>>;
+  const { user, verifier, revoked } = Object(part) as Readonly<Record<string, unknown>>;
   const isValid = (user === null || isUserId(user)) && (verifier === null || typeof verifier === "string");
-  return { body: rest, account: isValid ? { user, verifier } : undefined };
+  return { body: rest, account: isValid ? { user, verifier, ...(Array.isArray(revoked) && { revoked }) } : undefined };
 }
 
 export const hasAccount = ({ name, account }: OperationContract): boolean =>
-  account !== undefined || name === SESSION_OPERATION || name === REHASH_OPERATION;
+  account !== undefined || isAccountOperation(name);
 
 /** Applies `change` to the application's own part of a reply. */
 export function keepingAccountPart(

@@ -2,6 +2,7 @@
 import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { schemaAt } from "../contract/schema/schema-path.ts";
+import { checkCodes } from "./compile-codes.ts";
 import { findSecrets, hasSecrets } from "./secret.ts";
 import type { AccountContract } from "./types.ts";
 
@@ -16,7 +17,15 @@ const MEMBERS: Readonly<Record<AccountContract["action"], { required: string[]; 
   update: { required: ["password"], optional: ["token"] },
   session: { required: ["token"], optional: [] },
   delete: { required: [], optional: [] },
+  logout: { required: [], optional: [] },
+  "logout-everywhere": { required: [], optional: [] },
+  "send-reset": { required: ["user", "to", "effect", "subject", "text"], optional: [] },
+  reset: { required: ["code", "to", "password"], optional: ["token"] },
+  "send-verification": { required: ["to", "effect", "subject", "text"], optional: [] },
+  verify: { required: ["code", "to"], optional: [] },
 };
+const ANONYMOUS_ACTIONS: readonly string[] = ["register", "login", "send-reset", "reset", "verify"];
+const READ_ONLY_ACTIONS: readonly string[] = ["login", "session", "logout", "logout-everywhere"];
 
 /** The contract with its users, accounts and secrets. A contract that has none of them is returned as it is. */
 export function compileUsers(
@@ -30,7 +39,10 @@ export function compileUsers(
     const operation = withSecrets(plain, report);
     const account = definition.operations[name]?.account;
     if (account && !definition.users) report("account", "needs `users: {}` in the contract");
-    if (account && operation.rules) checkAccount(operation, account, report);
+    if (account && operation.rules && hasMembers(account, report)) {
+      checkAccount(operation, account, report);
+      checkCodes(contract, definition, operation, account, report);
+    }
     operations[name] = account ? { ...operation, account } : operation;
   }
   for (const [name, effect] of Object.entries(definition.effects ?? {})) {
@@ -56,7 +68,7 @@ function withSecrets(operation: OperationContract, report: Report): OperationCon
   return { ...operation, rules: { ...rules, input: sealed }, secrets: { fields, rules: rules.input } };
 }
 
-function checkAccount(operation: OperationContract, account: AccountContract, report: Report): void {
+function hasMembers(account: AccountContract, report: Report): boolean {
   const { action } = account;
   const { required, optional } = MEMBERS[action];
   const missing = required.filter((member) => Reflect.get(account, member) === undefined);
@@ -64,34 +76,44 @@ function checkAccount(operation: OperationContract, account: AccountContract, re
   for (const member of Object.keys(account))
     if (!["action", ...required, ...optional].includes(member))
       report("account", `${member} has no meaning for action "${action}"`);
-  if (missing.length > 0) return;
+  return missing.length === 0;
+}
 
-  const role = action === "register" || action === "login" ? "anonymous" : "user";
+function checkAccount(operation: OperationContract, account: AccountContract, report: Report): void {
+  const { action } = account;
+  const role = ANONYMOUS_ACTIONS.includes(action) ? "anonymous" : "user";
   if (operation.allow.join() !== role) report("allow", `must be ["${role}"] for account action "${action}"`);
   if (action === "login" && !operation.readOnly)
     report("readOnly", "must be true for a login: the password is checked after the operation has run");
-  if (action !== "login" && action !== "session" && operation.readOnly)
+  if (!READ_ONLY_ACTIONS.includes(action) && operation.readOnly)
     report("readOnly", `must be false for account action "${action}", which changes a credential`);
   if (action === "login" && !Object.hasOwn(operation.refusals, account.refusal))
     report("account", `refusal "${account.refusal}" is not one of the operation's refusals`);
-  if (action === "login" && account.user.includes("[]")) report("account", `user "${account.user}" must name one user`);
-  if ("password" in account) checkPassword(operation, account.password, action !== "update", report);
+  if ("user" in account && account.user.includes("[]")) report("account", `user "${account.user}" must name one user`);
+  if ("password" in account) checkSecret(operation, "password", account.password, action !== "update", report);
+  if ("code" in account) checkSecret(operation, "code", account.code, true, report);
   if (account.token !== undefined) checkToken(operation.output, account.token, report);
   if (operation.output.type !== "object") report("output", "must be an object in an operation with `account`");
 }
 
 const stepsOf = (names: readonly string[]) => names.map((name) => ({ name, each: false }));
 
-function checkPassword(operation: OperationContract, path: string, isRequired: boolean, report: Report): void {
+function checkSecret(
+  operation: OperationContract,
+  member: string,
+  path: string,
+  isRequired: boolean,
+  report: Report,
+): void {
   if (!PATH.test(path) || !operation.secrets?.fields.includes(path)) {
-    report("account", `password "${path}" must be the path of a secret() field of the input, outside arrays`);
+    report("account", `${member} "${path}" must be the path of a secret() field of the input, outside arrays`);
     return;
   }
   if (JSON.stringify(operation.access.map(({ when: _, unless: __, ...entry }) => entry)).includes(`{${path}}`))
-    report("access", `{${path}} is a password and cannot name an object`);
+    report("access", `{${path}} is a ${member} and cannot name an object`);
   const found = schemaAt(operation.input, stepsOf(path.split(".")));
   if (isRequired && (!found.ok || found.value.type !== "string"))
-    report("account", `password "${path}" must not be optional or nullable`);
+    report("account", `${member} "${path}" must not be optional or nullable`);
 }
 
 function checkToken(output: JsonSchema, path: string, report: Report): void {

@@ -1,129 +1,109 @@
 /**
- * Credentials are the objects `$credential/<user>`. What a request does to one follows from its ticket, its sealed input and
- * the stored version. The execution server's worker adds that to its result, and every tester derives it again.
+ * What a request does to a user's credential, revoked tokens and codes follows from its ticket, its sealed input and the
+ * stored versions. The execution server's worker adds that to its result, and every tester derives it again.
  */
-import { isUserId, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
-import { z } from "zod";
+import { isUserId, LOGOUT_OPERATION, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { AcceptanceRecord } from "../acceptance/record.ts";
 import type { OperationContract } from "../contract/contract-json.ts";
-import type { AccessDefinition, ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import type { BuiltIn } from "../data/built-ins.ts";
+import { typeOfObject } from "../data/names.ts";
+import { factsOfTicket } from "../data/request-facts.ts";
+import { isOutboxType } from "../effects/outbox.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
+import { withAccountDefinitions } from "./account-definitions.ts";
 import { ACCOUNT_PART, type AccountPart, splitAccountPart } from "./account-part.ts";
+import { type AccountRequest, credentialOf, deletionOf, isAccountObject, type Write } from "./account-state.ts";
+import { sendsCode } from "./code-text.ts";
+import { codesOf, sendingWrites, usingWrites } from "./codes.ts";
+import { logoutWrites, revokedOf } from "./logouts.ts";
 import { passwordPathOf, valueAtPath } from "./sealing.ts";
-import type { AccountContract } from "./types.ts";
 
-const CREDENTIAL = "$credential";
-const PREFIX = `${CREDENTIAL}/`;
-const OWN_CREDENTIAL = `${PREFIX}{$user}`;
+const forEachOperation = <Value>(value: Value): Record<string, Value> =>
+  Object.fromEntries([SESSION_OPERATION, REHASH_OPERATION, LOGOUT_OPERATION].map((name) => [name, value]));
 
-export const isCredential = (object: string): boolean => object.startsWith(PREFIX);
+export const CREDENTIALS: BuiltIn = {
+  extend: withAccountDefinitions,
+  handlers: forEachOperation(() => ({})),
+  // checkAccount judges their whole results.
+  routines: forEachOperation({ accept: () => undefined }),
+};
 
-/** The definition has not been checked yet. What is wrong with an account is reported when it is compiled. */
-function accessOf(account: AccountContract | undefined): AccessDefinition[] {
+function partOf({ name, account }: OperationContract, request: AccountRequest): AccountPart | undefined {
+  const credential = credentialOf(request);
+  const user = credential && isUserId(credential.user) ? credential.user : null;
+  if (account?.action === "register") return { user, verifier: valueAtPath(request.input, account.password) as string };
+  if (account?.action !== "login" && name !== SESSION_OPERATION) return undefined;
+  const revoked = revokedOf(request)?.value?.tokens.map(({ id }) => id);
+  return { user, verifier: credential?.value?.verifier ?? null, ...(revoked && { revoked }) };
+}
+
+function writesOf(operation: OperationContract, request: AccountRequest): Write[] {
+  const { name, account } = operation;
+  if (name === LOGOUT_OPERATION) return logoutWrites(request);
+  if (sendsCode(account)) return sendingWrites(operation, account, request);
+  if (account?.action === "verify") return usingWrites("verification", request);
+  const credential = credentialOf(request);
+  if (!credential) return [];
+  const { object, value: stored } = credential;
+  if (name === REHASH_OPERATION) {
+    const { previous, verifier } = request.input as { readonly previous: string; readonly verifier: string };
+    // The password may have been changed or deleted since the login.
+    return stored?.verifier === previous ? [{ object, value: { verifier } }] : [];
+  }
+  const password = { object, value: { verifier: valueAtPath(request.input, passwordPathOf(operation) ?? "") } };
   switch (account?.action) {
     case "register":
-      return [{ object: `${PREFIX}{$new}`, mode: "create" }];
-    case "login":
-      return typeof account.user === "string" ? [{ object: PREFIX + account.user, mode: "read" }] : [];
+      return [password];
     case "update":
-      return typeof account.password === "string"
-        ? [{ object: OWN_CREDENTIAL, mode: "write", when: `{${account.password}}` }]
-        : [];
+      // An update must not bring a deleted account back.
+      return stored ? [password] : [];
+    case "reset":
+      return [password, ...usingWrites("reset", request)];
     case "delete":
-      return [{ object: OWN_CREDENTIAL, mode: "delete" }];
+      return [credential, revokedOf(request), codesOf(request)].flatMap(deletionOf);
     default:
       return [];
   }
 }
 
-function withCredentials(definition: ContractDefinition): ContractDefinition {
-  if (!definition.users) return definition;
-  const operations: Record<string, OperationDefinition> = { ...definition.operations };
-  for (const [name, operation] of Object.entries(operations))
-    if (Array.isArray(operation?.access))
-      operations[name] = { ...operation, access: [...operation.access, ...accessOf(operation.account)] };
-  operations[SESSION_OPERATION] = {
-    title: "Check a token",
-    input: z.strictObject({}),
-    output: z.strictObject({}),
-    access: [{ object: OWN_CREDENTIAL, mode: "read" }],
-    readOnly: true,
-    allow: ["user"],
-  };
-  operations[REHASH_OPERATION] = {
-    title: "Strengthen the hash of a password",
-    input: z.strictObject({ previous: z.string(), verifier: z.string() }),
-    output: z.strictObject({}),
-    access: [{ object: OWN_CREDENTIAL, mode: "write" }],
-    allow: ["user"],
-  };
-  const schema = z.strictObject({ verifier: z.string() });
-  const credential = { title: "Credential", key: "{user}", schema, deletable: true };
-  return { ...definition, operations, objects: { ...definition.objects, [CREDENTIAL]: credential } };
-}
-
-export const CREDENTIALS: BuiltIn = {
-  extend: withCredentials,
-  handlers: { [SESSION_OPERATION]: () => ({}), [REHASH_OPERATION]: () => ({}) },
-  // checkAccount judges their whole results.
-  routines: { [SESSION_OPERATION]: { accept: () => undefined }, [REHASH_OPERATION]: { accept: () => undefined } },
-};
-
-interface Derived {
-  readonly writes: OperationResult["writes"];
-  readonly part?: AccountPart;
-}
-
-/** @param scope the objects in the request's scope with their values before it; at most one is a credential */
-function derive(operation: OperationContract, input: unknown, scope: ReadonlyMap<string, unknown>): Derived {
-  const object = [...scope.keys()].find(isCredential);
-  const id = object?.slice(PREFIX.length);
-  const user = isUserId(id) ? id : null;
-  const stored = (object === undefined ? null : (scope.get(object) ?? null)) as { readonly verifier: string } | null;
-  const action = operation.account?.action;
-  if (action === "login" || operation.name === SESSION_OPERATION)
-    return { writes: [], part: { user, verifier: stored?.verifier ?? null } };
-  if (object === undefined) return { writes: [] };
-  if (operation.name === REHASH_OPERATION) {
-    const { previous, verifier } = input as { readonly previous: string; readonly verifier: string };
-    // The password may have been changed or deleted since the login.
-    return { writes: stored?.verifier === previous ? [{ object, value: { verifier } }] : [] };
-  }
-  const verifier = valueAtPath(input, passwordPathOf(operation) ?? "") as string;
-  if (action === "register") return { writes: [{ object, value: { verifier } }], part: { user, verifier } };
-  // An update must not bring a deleted account back.
-  return { writes: stored === null ? [] : [{ object, value: action === "delete" ? null : { verifier } }] };
-}
-
-/** A successful result with the credential's write and the account part of the reply. */
+/** A successful result with the derived writes and the account part of the reply. */
 export function withAccount(
   operation: OperationContract,
-  input: unknown,
-  scope: ReadonlyMap<string, unknown>,
+  request: AccountRequest,
   result: OperationResult,
 ): OperationResult {
-  const { writes, part } = derive(operation, input, scope);
+  const part = partOf(operation, request);
   const body = part ? { ...(result.reply.body as object), [ACCOUNT_PART]: part } : result.reply.body;
-  return { ...result, reply: { ...result.reply, body }, writes: [...result.writes, ...writes] };
+  return { ...result, reply: { ...result.reply, body }, writes: [...result.writes, ...writesOf(operation, request)] };
 }
 
-/**
- * Requires the derived write and account part, and returns the record without that part. The scope check has passed, so a
- * credential in the record is the one that the request names.
- */
-export function checkAccount(operation: OperationContract, record: AcceptanceRecord): AcceptanceRecord | CheckFailure {
-  const scope = new Map(record.reads.map(({ object, value }) => [object, value]));
-  for (const { object, before } of record.writes) scope.set(object, before);
-  const { writes, part } = derive(operation, record.input, scope);
-  const written = record.writes.flatMap(({ object, after: value }) =>
-    isCredential(object) ? [{ object, value }] : [],
+/** The scope check has passed, so the objects in the record are the ones that the request names. */
+export function accountRequestOf(record: AcceptanceRecord, results: AccountRequest["results"]): AccountRequest {
+  const before = new Map(record.reads.map(({ object, value }) => [object, value]));
+  for (const write of record.writes) before.set(write.object, write.before);
+  return { input: record.input, now: record.now, id: factsOfTicket(record).id, before, results };
+}
+
+/** Requires the derived writes and account part, and returns the record without that part. */
+export function checkAccount(
+  operation: OperationContract,
+  record: AcceptanceRecord,
+  request: AccountRequest,
+): AcceptanceRecord | CheckFailure {
+  const hasMail = sendsCode(operation.account);
+  const written = record.writes.filter(
+    ({ object }) => isAccountObject(object) || (hasMail && isOutboxType(typeOfObject(object))),
   );
-  if (!jsonEqual(written, writes))
-    return { check: "credential", detail: `${operation.name} did not store the password as the regulator sealed it` };
-  if (!jsonEqual(valueAtPath(record.reply.body, ACCOUNT_PART) ?? null, part ?? null))
+  const derived = writesOf(operation, request);
+  const isWritten = ({ object, value }: Write): boolean =>
+    written.some((write) => write.object === object && jsonEqual(write.after, value));
+  if (written.length !== derived.length || !derived.every(isWritten)) {
+    const what = hasMail ? "mail the code as the contract specifies" : "store the account as the regulator sealed it";
+    return { check: "credential", detail: `${operation.name} did not ${what}` };
+  }
+  if (!jsonEqual(valueAtPath(record.reply.body, ACCOUNT_PART) ?? null, partOf(operation, request) ?? null))
     return { check: "credential", detail: `the reply of ${operation.name} names another user or credential` };
   return { ...record, reply: { ...record.reply, body: splitAccountPart(record.reply.body).body } };
 }

@@ -2,6 +2,8 @@
 import { z } from "zod";
 
 const YEAR_SECONDS = 366 * 24 * 3600;
+/** Characters in the text of a mail with a code. @limit Contracts and queries */
+const CODE_MAIL_LENGTH_MAX = 8_000;
 
 export const USERS_SHAPE = z.strictObject({
   scheme: z
@@ -12,9 +14,26 @@ export const USERS_SHAPE = z.strictObject({
 });
 
 export const ACCOUNT_SHAPE = z.strictObject({
-  action: z.enum(["register", "login", "update", "session", "delete"]),
+  action: z.enum([
+    "register",
+    "login",
+    "update",
+    "session",
+    "delete",
+    "logout",
+    "logout-everywhere",
+    "send-reset",
+    "reset",
+    "send-verification",
+    "verify",
+  ]),
   user: z.string().optional(),
   password: z.string().optional(),
   token: z.string().optional(),
   refusal: z.string().optional(),
+  code: z.string().optional(),
+  to: z.string().optional(),
+  effect: z.string().optional(),
+  subject: z.string().min(1, "at least 1 character").max(255, "at most 255 characters").optional(),
+  text: z.string().max(CODE_MAIL_LENGTH_MAX, `at most ${CODE_MAIL_LENGTH_MAX} characters`).optional(),
 });

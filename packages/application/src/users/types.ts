@@ -30,7 +30,35 @@ export type AccountContract =
   /** Adds the caller's token to the reply. */
   | { readonly action: "session"; readonly token: string }
   /** Deletes the caller's credential. */
-  | { readonly action: "delete"; readonly token?: undefined };
+  | { readonly action: "delete"; readonly token?: undefined }
+  /** Revokes the caller's token, or all of the caller's tokens. */
+  | { readonly action: "logout" | "logout-everywhere"; readonly token?: undefined }
+  /** Mails a reset code to the user whose id the template `user` names, if there is one. */
+  | (CodeMailContract & { readonly action: "send-reset"; readonly user: string })
+  /** Mails a verification code to the caller. */
+  | (CodeMailContract & { readonly action: "send-verification" })
+  /** Runs as the user of a reset code, uses the code up and sets the password. */
+  | (CodeUseContract & { readonly action: "reset"; readonly password: string; readonly token?: string })
+  /** Runs as the user of a verification code, and uses the code up. */
+  | (CodeUseContract & { readonly action: "verify"; readonly token?: undefined });
+
+export interface CodeMailContract {
+  /** The stored address: a field of an access entry's result, such as `{found.email}`. */
+  readonly to: string;
+  /** The name of a mail effect, whose destination applies. */
+  readonly effect: string;
+  readonly subject: string;
+  /** The mailer replaces `{code}`. */
+  readonly text: string;
+  readonly token?: undefined;
+}
+
+export interface CodeUseContract {
+  /** The path of a `secret()` field of the input. */
+  readonly code: string;
+  /** The stored address. A code that was mailed to another one is refused. */
+  readonly to: string;
+}
 
 export interface SecretsContract {
   /** Paths of the secret fields: `user.password`, `cards[].number`. */

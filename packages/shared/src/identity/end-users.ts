@@ -9,6 +9,13 @@ export const SESSION_OPERATION = "$session";
 /** The built-in operation by which the regulator replaces a verifier with a stronger one of the same password. */
 export const REHASH_OPERATION = "$rehash";
 
+/** The built-in operation by which the regulator revokes one token of a user, or all. */
+export const LOGOUT_OPERATION = "$logout";
+
+/** Only the regulator may call these. */
+export const isAccountOperation = (operation: string): boolean =>
+  operation === SESSION_OPERATION || operation === REHASH_OPERATION || operation === LOGOUT_OPERATION;
+
 export const isUserId = (id: unknown): id is string => typeof id === "string" && USER_ID.test(id);
 
 export const userPrincipal = (id: string): string => USER + id;

@@ -1,9 +1,10 @@
 /** One attempt to deliver one effect: a mail, a webhook signed as the Standard Webhooks specification says, or an operation. */
 import { createHmac } from "node:crypto";
-import type { EffectContract, MailPayload, OutboxEffect } from "@redoubt/application";
+import { type EffectContract, isCodeMail, type MailPayload, type OutboxEffect } from "@redoubt/application";
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { asciiDomainOf, type MailMessage, type MailOutcome } from "../../adapters/mail/index.ts";
 import { sendJson } from "../../adapters/webhook/index.ts";
+import type { CodeMails } from "./code-mails.ts";
 import type { Destinations, MailDestination, WebhookDestination } from "./destinations.ts";
 import { describeReply, type SystemRequests } from "./system-requests.ts";
 
@@ -19,6 +20,7 @@ export interface DeliveryParts {
   /** @param from replaces the mail server's sender */
   readonly sendMail: (message: MailMessage, from: string | undefined) => Promise<MailOutcome>;
   readonly request: SystemRequests["request"];
+  readonly codeMails: CodeMails;
 }
 
 /** Some relays read `eve%other.example@example.org` and its like as an address in the other domain. */
@@ -34,6 +36,8 @@ export async function deliver(
 ): Promise<DeliveryOutcome> {
   if (contract.operation !== undefined) return runScheduled(parts, contract.operation, effect);
   const destination = parts.destinations.of(effect.name);
+  if (!destination && contract.kind === "mail" && isCodeMail(effect.payload) && parts.codeMails.print(effect.payload))
+    return { kind: "sent" };
   if (destination?.kind !== contract.kind)
     return { kind: "failed", reply: `No ${contract.kind} destination is configured for ${effect.name}.` };
   return destination.kind === "mail" ? deliverMail(parts, destination, effect) : postSigned(destination, effect);
@@ -44,7 +48,7 @@ export const recipientOf = ({ kind }: EffectContract, { payload }: OutboxEffect)
   kind === "mail" ? (payload as MailPayload).to.toLowerCase() : undefined;
 
 async function deliverMail(
-  { sendMail }: DeliveryParts,
+  { sendMail, codeMails }: DeliveryParts,
   { from, domains }: MailDestination,
   { id, name, payload }: OutboxEffect,
 ): Promise<DeliveryOutcome> {
@@ -57,7 +61,8 @@ async function deliverMail(
       kind: "failed",
       reply: `A relay could forward mail for ${to} to a domain that is not allowed for ${name}.`,
     };
-  return sendMail({ id, to, subject, text }, from ?? undefined);
+  const send = (mail: MailPayload) => sendMail({ id, ...mail }, from ?? undefined);
+  return isCodeMail(payload) ? codeMails.send(payload, send) : send({ to, subject, text });
 }
 
 function postSigned(destination: WebhookDestination, effect: OutboxEffect): Promise<DeliveryOutcome> {

@@ -11,6 +11,7 @@ import { z } from "zod";
 import type { MailMessage, MailOutcome } from "../../adapters/mail/index.ts";
 import { type HttpRequest, openHttpReceiver } from "../../adapters/testing/http-receiver.ts";
 import { deferred } from "../../adapters/testing/wait.ts";
+import { deriveUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { Effects } from "./effects.ts";
 import type { SystemReply } from "./system-requests.ts";
 
@@ -70,6 +71,7 @@ class Cluster {
       close: async (key) => void this.incidents.delete(key),
     },
     sendMail: this.sendMail,
+    codeMails: { readKeys: () => deriveUserKeys("the key of this test") },
     send: (request) => {
       this.#queue = this.#queue.then(() => this.#answer(request));
     },

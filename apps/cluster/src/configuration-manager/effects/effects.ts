@@ -1,11 +1,13 @@
 /** The application's effects in the manager: a dispatcher for each name, and what operators see and do. */
 import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
-import type { ControlMessage, ServerHealthMessage, SystemRequestMessage } from "@redoubt/shared";
+import { type ControlMessage, inert, type ServerHealthMessage, type SystemRequestMessage } from "@redoubt/shared";
+import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { MailServer } from "../senders/mail-server.ts";
+import { type CodeMailParts, CodeMails } from "./code-mails.ts";
 import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
 import { Destinations } from "./destinations.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -20,6 +22,7 @@ export interface EffectsParts {
   readonly secretsFolder: string;
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly sendMail: DeliveryParts["sendMail"];
+  readonly codeMails: CodeMailParts;
   /** To the primary regulator. */
   readonly send: (message: SystemRequestMessage) => void;
   /** Content addresses of all versions that were deployed, the current one last. */
@@ -38,17 +41,27 @@ interface Selection {
   readonly id?: string | undefined;
 }
 
-interface ManagerParts extends BaseParts<"server" | "regulator"> {
+interface ManagerParts extends BaseParts<"server" | "cluster" | "regulator"> {
   readonly incidents: Incidents;
   readonly alerts: { readonly senders: { readonly mail: MailServer } };
   readonly applications: ApplicationVersions;
 }
 
-export const effectsOf = ({ server, incidents, alerts, regulator, applications }: ManagerParts): Effects =>
+export const effectsOf = ({ server, cluster, incidents, alerts, regulator, applications }: ManagerParts): Effects =>
   new Effects({
     secretsFolder: server.layout.secrets,
     incidents,
     sendMail: (message, from) => alerts.senders.mail.send(message, from),
+    codeMails: {
+      readKeys: () => readUserKeys(server.layout.userKey),
+      print: cluster.development
+        ? ({ to, subject, text }) =>
+            server.log.info(
+              { operation: "mail", text: inert(`To: ${to}\nSubject: ${subject}\n${text}`) },
+              "application output",
+            )
+        : undefined,
+    },
     send: (message) => server.send(regulator.name, message),
     versions: () => applications.deployed,
     contractOf: (version) => applications.contractOf(version),
@@ -57,6 +70,7 @@ export const effectsOf = ({ server, incidents, alerts, regulator, applications }
 export class Effects {
   readonly #parts: EffectsParts;
   readonly #destinations: Destinations;
+  readonly #codeMails: CodeMails;
   readonly requests: SystemRequests;
   readonly #known = new Map<string, Known>();
   #declared: ReadonlySet<string> = new Set();
@@ -68,6 +82,7 @@ export class Effects {
   constructor(parts: EffectsParts) {
     this.#parts = parts;
     this.#destinations = new Destinations(parts.secretsFolder);
+    this.#codeMails = new CodeMails(parts.codeMails);
     this.requests = new SystemRequests(parts.send);
   }
 
@@ -254,7 +269,12 @@ export class Effects {
   #dispatcherFor(name: string): Dispatcher {
     const incidents = new EffectIncidents(name, this.#parts.incidents);
     const { outbox, request } = this.requests;
-    const parts = { destinations: this.#destinations, sendMail: this.#parts.sendMail, request };
+    const parts = {
+      destinations: this.#destinations,
+      sendMail: this.#parts.sendMail,
+      request,
+      codeMails: this.#codeMails,
+    };
     return new Dispatcher({
       name,
       outbox,

@@ -1,26 +1,33 @@
-/** Seals the secrets of a request, submits it, and completes registrations, logins and password changes. */
+/** Seals the secrets of a request, submits it, and completes the account action of its operation. */
 import { randomBytes } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
 import {
   type AccountContract,
+  type CodeClaim,
   type ContractJson,
+  INVALID_CODE,
+  type LogoutInput,
   OMITTED_PASSWORD,
   type OperationContract,
   operationOf,
   passwordPathOf,
+  purposeOf,
+  readCode,
   readSentInput,
   replaceSecrets,
+  takesCode,
   valueAtPath,
 } from "@redoubt/application";
 import { type AdmitRequest, describeProblems, normaliseAddress, problemResponse } from "@redoubt/protocol";
-import { canonicalJson, LIMITS, REHASH_OPERATION } from "@redoubt/shared";
+import { canonicalJson, LIMITS, LOGOUT_OPERATION, REHASH_OPERATION } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";
 import { answerWithToken, refusalAnswer, type SplitAnswer } from "./answers.ts";
-import { HashQueue, LoginThrottle } from "./password-limits.ts";
+import { CodeThrottle, HashQueue, LoginThrottle } from "./password-limits.ts";
 import { checkPassword, fingerprintOf, makeVerifier, SALT_BYTES, strongerVerifier } from "./passwords.ts";
 import { Rejection } from "./rejection.ts";
 import type { Sessions } from "./sessions.ts";
 import type { Identity, Tokens } from "./tokens.ts";
-import { keyedDigest, type UserKeys } from "./user-keys.ts";
+import { codeSigner, keyedDigest, type UserKeys } from "./user-keys.ts";
 
 export interface AccountParts {
   readonly keys: () => UserKeys;
@@ -40,30 +47,71 @@ export interface Call {
   readonly signedIn: { readonly identity: Identity; readonly token: string } | undefined;
 }
 
+type Secrets = NonNullable<OperationContract["secrets"]>;
 type Login = Extract<AccountContract, { action: "login" }>;
 
 const LOCAL_PASSWORDS_ONLY = "The password of this user is managed by the identity provider.";
+const LOCAL_TOKENS_ONLY = "The tokens of this user are managed by the identity provider.";
 const ANONYMOUS_KEY_LENGTH_MIN = 16;
+/** A request for a reset code is answered after a multiple of this time, which hides whether it stored a mail. */
+const RESET_REPLY_STEP_MS = 500;
 
 export class Accounts {
   readonly #parts: AccountParts;
   readonly #queue = new HashQueue();
   readonly #throttle = new LoginThrottle();
+  readonly #codes = new CodeThrottle();
 
   constructor(parts: AccountParts) {
     this.#parts = parts;
   }
 
   async run(call: Call): Promise<Answer> {
+    const { operation, signedIn } = call;
+    const action = operation.account?.action;
+    if (action === "send-reset") return this.#sendReset(call);
+    if (signedIn && (action === "logout" || action === "logout-everywhere"))
+      return this.#logOut(call, signedIn.identity, action === "logout-everywhere");
     const answer = await this.#run(call);
-    if (call.operation.account?.action === "delete" && call.signedIn)
-      this.#parts.sessions.forget(call.signedIn.identity.user);
+    if (action === "delete" && signedIn) this.#parts.sessions.forget(signedIn.identity.user);
     return answer;
   }
 
+  async #sendReset(call: Call): Promise<Answer> {
+    const startedAt = performance.now();
+    const answer = await this.#run(call);
+    await pause(RESET_REPLY_STEP_MS - ((performance.now() - startedAt) % RESET_REPLY_STEP_MS));
+    return answer.status === 200 ? { ...answer, bodyText: "{}" } : answer;
+  }
+
+  /** The client gets the operation's reply only once the revocation is stored. */
+  async #logOut(call: Call, { user, tokenId, expiresAt }: Identity, isEverywhere: boolean): Promise<Answer> {
+    if (tokenId === undefined) return problemResponse("forbidden", { detail: LOCAL_TOKENS_ONLY });
+    const answer = await this.#run(call);
+    if (answer.status !== 200) return answer;
+    const fingerprint = randomBytes(12).toString("base64url");
+    const input: LogoutInput = isEverywhere ? { fingerprint } : { fingerprint, token: { id: tokenId, expiresAt } };
+    const revoked = await this.#submitBuiltIn(call, user, LOGOUT_OPERATION, input);
+    this.#parts.sessions.forget(user);
+    return revoked.answer.status === 200 ? answer : revoked.answer;
+  }
+
+  /** Undefined if the operation takes no code. Throws for one that is forged or expired; the replicas know whether it is used. */
+  #claimOf({ request, contract, operation }: Call, input: unknown): CodeClaim | undefined {
+    const { account } = operation;
+    const purpose = purposeOf(account);
+    if (!purpose || !takesCode(account)) return undefined;
+    const [address, now] = [normaliseAddress(request.address), this.#parts.now()];
+    this.#codes.check(address, now);
+    const claim = readCode(valueAtPath(input, account.code), purpose, now, codeSigner(this.#parts.keys()));
+    if (claim) return claim;
+    this.#codes.failed(address, now);
+    throw new Rejection(refusalAnswer(contract, operation, INVALID_CODE));
+  }
+
   async #run(call: Call): Promise<Answer> {
-    const { request, operation, signedIn } = call;
-    const { account, secrets } = operation;
+    const { request, operation } = call;
+    const { secrets } = operation;
     if (request.inputProblem) return this.#submit(call, "").then(({ answer }) => answer);
     if (!secrets) return withOwnToken(call, (await this.#submit(call, request.inputText)).answer);
     const read = readSentInput(secrets, JSON.parse(request.inputText));
@@ -71,21 +119,30 @@ export class Accounts {
       const inputProblem = { status: 400, detail: describeProblems(read.problems), errors: read.problems } as const;
       return this.#run({ ...call, request: { ...request, inputProblem } });
     }
+    const claim = this.#claimOf(call, read.value);
+    const known = claim ? { ...call, request: { ...request, endUser: { id: claim.user } } } : call;
+    return this.#runSealed(known, secrets, read.value, claim);
+  }
+
+  async #runSealed(call: Call, secrets: Secrets, input: unknown, claim: CodeClaim | undefined): Promise<Answer> {
+    const { operation, signedIn } = call;
+    const { account } = operation;
     const passwordPath = passwordPathOf(operation);
     const { digests } = this.#parts.keys();
     const sealWith = (verifier: string): unknown =>
-      replaceSecrets(secrets, read.value, (text, field) =>
-        field === passwordPath ? verifier : keyedDigest(digests, text).toString("hex"),
-      );
+      replaceSecrets(secrets, input, (text, field) => {
+        if (claim && takesCode(account) && field === account.code) return claim.nonce;
+        return field === passwordPath ? verifier : keyedDigest(digests, text).toString("hex");
+      });
     const withoutPassword = sealWith(OMITTED_PASSWORD);
-    const password = passwordPath === undefined ? undefined : valueAtPath(read.value, passwordPath);
+    const password = passwordPath === undefined ? undefined : valueAtPath(input, passwordPath);
     // The core refuses an update without a user, so it needs no hash.
     if (!account || typeof password !== "string" || (account.action === "update" && !signedIn))
       return withOwnToken(call, (await this.#submit(call, canonicalJson(withoutPassword))).answer);
     if (account.action === "login") return this.#logIn(call, account, withoutPassword, password);
     const verifier = await this.#makeVerifier(call, withoutPassword, password);
     const { answer, account: part } = await this.#submit(call, canonicalJson(sealWith(verifier)));
-    const user = signedIn?.identity.user ?? part?.user;
+    const user = signedIn?.identity.user ?? claim?.user ?? part?.user;
     // Also after a timeout: the change may have been made.
     if (user) this.#parts.sessions.forget(user);
     if (answer.status !== 200) return answer;
@@ -136,17 +193,19 @@ export class Accounts {
   }
 
   /** Replaces a weak verifier. The login does not wait for the write; if that fails, the next login tries again. */
-  async #rehash({ request, contract }: Call, id: string, previous: string, password: string): Promise<void> {
-    const { keys, passwordCost, submit } = this.#parts;
+  async #rehash(call: Call, id: string, previous: string, password: string): Promise<void> {
+    const { keys, passwordCost } = this.#parts;
     // Bundles of earlier releases lack the operation.
-    if (!operationOf(contract, REHASH_OPERATION)) return;
+    if (!operationOf(call.contract, REHASH_OPERATION)) return;
     const verifier = await strongerVerifier(keys(), password, previous, passwordCost);
     if (verifier === undefined) return;
+    this.#submitBuiltIn(call, id, REHASH_OPERATION, { previous, verifier }).catch(() => undefined);
+  }
+
+  #submitBuiltIn({ request }: Call, id: string, operation: string, input: unknown): Promise<SplitAnswer> {
     const { address, sealedFor = "" } = request;
-    const inputText = canonicalJson({ previous, verifier });
-    submit({ exchange: "", address, sealedFor, endUser: { id }, operation: REHASH_OPERATION, inputText }).catch(
-      () => undefined,
-    );
+    const inputText = canonicalJson(input);
+    return this.#parts.submit({ exchange: "", address, sealedFor, endUser: { id }, operation, inputText });
   }
 
   async #withNewToken({ contract, operation }: Call, answer: Answer, user: string, verifier: string): Promise<Answer> {

@@ -42,10 +42,10 @@ export function refusalAnswer(
   contract: ContractJson,
   operation: OperationContract,
   name: string,
-  like: Answer,
+  like?: Answer,
 ): Answer {
   const problem = refusalProblem(contract, operation, name);
   if (!problem) throw new Error(`operation ${operation.name} has no refusal ${name}`);
-  const headers = { ...like.headers, "content-type": "application/problem+json" };
+  const headers = { ...like?.headers, "content-type": "application/problem+json" };
   return { status: problem.status, headers, bodyText: canonicalJson(problem) };
 }

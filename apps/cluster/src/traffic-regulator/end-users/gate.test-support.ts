@@ -1,20 +1,22 @@
 /** A gate in front of a scripted core that keeps accounts the way testers derive them, and records all that reaches it. */
-import { compileContract, refusalProblem, secret, valueAtPath } from "@redoubt/application";
+import { compileContract, type LogoutInput, refusalProblem, secret, valueAtPath } from "@redoubt/application";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
-import { canonicalJson, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
+import { canonicalJson, LOGOUT_OPERATION, REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
 import { z } from "zod";
 import type { Answer } from "../http/index.ts";
 import { EndUserGate, type GateParts } from "./gate.ts";
 import { deriveUserKeys } from "./user-keys.ts";
 
 const password = secret(z.string().min(8));
+const me = { object: "user/{$user}", mode: "read", as: "me" } as const;
 const common = { title: "Call", access: [], output: z.object({ name: z.string() }) };
 const compiled = compileContract({
   name: "site",
   title: "Site",
   version: 1,
   users: { scheme: "Token", tokenLifetimeSeconds: 3600 },
-  objects: {},
+  objects: { user: { key: "{id}", schema: z.object({ email: z.string() }) } },
+  effects: { mail: { kind: "mail" } },
   operations: {
     register: {
       ...common,
@@ -37,6 +39,30 @@ const compiled = compileContract({
       account: { action: "update", password: "password", token: "token" },
     },
     me: { ...common, allow: ["user"], input: z.object({}), account: { action: "session", token: "token" } },
+    logout: { ...common, allow: ["user"], input: z.object({}), account: { action: "logout" } },
+    "logout-everywhere": { ...common, allow: ["user"], input: z.object({}), account: { action: "logout-everywhere" } },
+    forgot: {
+      ...common,
+      allow: ["anonymous"],
+      input: z.object({ name: z.string() }),
+      output: z.object({}),
+      access: [{ ...me, object: "user/{name}" }],
+      account: {
+        action: "send-reset",
+        user: "{name}",
+        to: "{me.email}",
+        effect: "mail",
+        subject: "Reset",
+        text: "{code}",
+      },
+    },
+    reset: {
+      ...common,
+      allow: ["anonymous"],
+      input: z.object({ code: secret(z.string()), password }),
+      access: [me],
+      account: { action: "reset", code: "code", to: "{me.email}", password: "password", token: "token" },
+    },
     pay: {
       ...common,
       allow: ["anonymous"],
@@ -62,6 +88,7 @@ export class Site {
   readonly admitted: AdmitRequest[] = [];
   readonly errors: string[] = [];
   readonly verifiers = new Map<string, unknown>();
+  readonly revoked: string[] = [];
   readonly #replies = new Map<string, (answer: Answer) => void>();
   readonly #gate: EndUserGate;
 
@@ -119,7 +146,14 @@ export class Site {
     if (operation !== "login" && sealed !== undefined) this.verifiers.set(name, sealed);
     if (operation === REHASH_OPERATION && this.verifiers.get(name) === valueAtPath(input, "previous"))
       this.verifiers.set(name, valueAtPath(input, "verifier"));
+    if (operation === LOGOUT_OPERATION) this.#logOut(name, input as LogoutInput);
     const hasPart = ["register", "login", SESSION_OPERATION].includes(operation);
-    return json({ name, ...(hasPart && { $account: { user: name, verifier: this.verifiers.get(name) ?? null } }) });
+    const $account = { user: name, verifier: this.verifiers.get(name) ?? null, revoked: this.revoked };
+    return json({ name, ...(hasPart && { $account }) });
+  }
+
+  #logOut(user: string, { token, fingerprint }: LogoutInput): void {
+    if (token) this.revoked.push(token.id);
+    else this.verifiers.set(user, `${this.verifiers.get(user)}$${fingerprint}`);
   }
 }

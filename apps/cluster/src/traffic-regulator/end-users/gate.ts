@@ -4,7 +4,7 @@
  */
 import { type ContractJson, operationOf } from "@redoubt/application";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
-import { REHASH_OPERATION, SESSION_OPERATION } from "@redoubt/shared";
+import { isAccountOperation, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
 import type { LookUpRequest } from "../http/client-api.ts";
 import type { Answer } from "../http/index.ts";
@@ -13,7 +13,7 @@ import { Accounts, type Call } from "./accounts.ts";
 import { type SplitAnswer, splitAnswer, withoutPartInBody } from "./answers.ts";
 import { fingerprintOf, PASSWORD_COST } from "./passwords.ts";
 import { invalidToken, Rejection, rateLimited, unavailable } from "./rejection.ts";
-import { Sessions } from "./sessions.ts";
+import { Sessions, type ValidTokens } from "./sessions.ts";
 import { Tokens } from "./tokens.ts";
 import type { UserKeys } from "./user-keys.ts";
 
@@ -85,7 +85,7 @@ export class EndUserGate {
   admit({ authorization, ...request }: AdmitRequest): void {
     const { contract, version } = this.#parts.current();
     const operation = operationOf(contract, request.operation);
-    if (request.operation === SESSION_OPERATION || request.operation === REHASH_OPERATION) {
+    if (isAccountOperation(request.operation)) {
       this.#parts.respond(request.exchange, problemResponse("unknown-operation"));
       return;
     }
@@ -94,10 +94,9 @@ export class EndUserGate {
       return;
     }
     void this.#handle(request, async () => {
-      const action = operation?.account?.action;
-      // An expired token must not prevent a login, and a login's reply must have no owner who could look it up.
-      const { signedIn, ...who } =
-        action === "register" || action === "login" ? ANONYMOUS : await this.#identify(request, authorization);
+      // An expired token must not prevent a login or reset, and a login's reply must have no owner who could look it up.
+      const isAnonymous = operation?.account && operation.allow.includes("anonymous");
+      const { signedIn, ...who } = isAnonymous ? ANONYMOUS : await this.#identify(request, authorization);
       const known: AdmitRequest = { ...request, ...who, sealedFor: version };
       if (operation) return this.#accounts.run({ request: known, contract, operation, signedIn });
       return (await this.#submit(known)).answer;
@@ -159,17 +158,18 @@ export class EndUserGate {
     // Client keys have no dots.
     if (credentialDigest !== undefined && !token.includes(".")) return CLIENT;
     const identity = await this.#tokens.verify(token);
-    const { user, fingerprint } = identity;
+    const { user, fingerprint, tokenId = "" } = identity;
     if (fingerprint !== undefined) {
-      const current = await this.#sessions.fingerprintOf(user, this.#now(), () => this.#readFingerprint(user, address));
-      if (current !== fingerprint) throw invalidToken("The token has been revoked. Log in again.");
+      const valid = await this.#sessions.of(user, this.#now(), () => this.#readValidTokens(user, address));
+      if (valid.fingerprint !== fingerprint || valid.revoked?.includes(tokenId))
+        throw invalidToken("The token has been revoked. Log in again.");
     }
     return { signedIn: { identity, token }, endUser: { id: user } };
   }
 
-  async #readFingerprint(id: string, address: string): Promise<string | null> {
+  async #readValidTokens(id: string, address: string): Promise<ValidTokens> {
     const { contract, version: sealedFor } = this.#parts.current();
-    if (!operationOf(contract, SESSION_OPERATION)) return null;
+    if (!operationOf(contract, SESSION_OPERATION)) return { fingerprint: null };
     const request = {
       exchange: "",
       address,
@@ -181,7 +181,8 @@ export class EndUserGate {
     const { answer, account } = await this.#submit(request);
     if (answer.status === 429) throw new Rejection(answer);
     if (account?.user !== id) throw unavailable("The token cannot be checked at the moment.");
-    return account.verifier === null ? null : fingerprintOf(this.#keys(), account.verifier);
+    const { verifier, revoked } = account;
+    return { fingerprint: verifier === null ? null : fingerprintOf(this.#keys(), verifier), revoked };
   }
 
   async #submit(request: AdmitRequest): Promise<SplitAnswer> {

@@ -1,4 +1,4 @@
-/** Limits on password work: how much hashing an address gets, and how many guesses an account gets. */
+/** Limits on password work: how much hashing an address gets, and how many guesses at passwords and codes. */
 import { trimOldest } from "@redoubt/shared";
 import { rateLimited, unavailable } from "./rejection.ts";
 
@@ -58,6 +58,24 @@ export class LoginThrottle {
 
   succeeded(account: string, address: string): void {
     for (const buckets of [this.#byAddress, this.#recentFailures]) buckets.reset(`${address} ${account}`);
+  }
+}
+
+/** Wrong codes that an address may send at once. After them it gets one try in six seconds. @limit Rate limits */
+const WRONG_CODES_MAX = 20;
+
+/** Wrong codes count against the sender's address and never against an account, which a guesser could otherwise lock. */
+export class CodeThrottle {
+  readonly #byAddress = new Buckets(WRONG_CODES_MAX, 6_000);
+
+  /** Throws when this attempt must wait. */
+  check(address: string, now: number): void {
+    const waitMs = this.#byAddress.waitMs(address, now);
+    if (waitMs > 0) throw rateLimited("This address has sent too many wrong codes.", waitMs);
+  }
+
+  failed(address: string, now: number): void {
+    this.#byAddress.take(address, now);
   }
 }
 

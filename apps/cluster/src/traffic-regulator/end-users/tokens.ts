@@ -1,5 +1,5 @@
 /** Issues the cluster's own tokens, and verifies them and those of the configured OpenID Connect issuers. */
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { isUserId, trimOldest } from "@redoubt/shared";
 import { decodeJwt, errors, type JWTVerifyResult, jwtVerify, SignJWT } from "jose";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
@@ -31,6 +31,8 @@ export interface Identity {
   readonly user: string;
   /** Identifies the credential for which the token was issued; absent in tokens of other issuers. */
   readonly fingerprint?: string;
+  /** Identifies one of the cluster's own tokens, for a logout. */
+  readonly tokenId?: string;
   /** Milliseconds since 1970. */
   readonly expiresAt: number;
 }
@@ -63,6 +65,7 @@ export class Tokens {
       iss: OWN_ISSUER,
       sub: user,
       cred: fingerprint,
+      jti: randomBytes(9).toString("base64url"),
       iat: issuedAt,
       exp: issuedAt + lifetimeSeconds,
     })
@@ -91,7 +94,9 @@ export class Tokens {
     if (issuer === OWN_ISSUER) {
       const { payload } = await jwtVerify(token, this.#parts.keys().tokens, { ...common, algorithms: ["HS256"] });
       if (!isUserId(payload.sub) || typeof payload.cred !== "string") throw invalidToken(NOT_VALID);
-      return { user: payload.sub, fingerprint: payload.cred, expiresAt: Number(payload.exp) * 1000 };
+      // Tokens of earlier releases have no id.
+      const tokenId = payload.jti ?? String(payload.iat);
+      return { user: payload.sub, fingerprint: payload.cred, tokenId, expiresAt: Number(payload.exp) * 1000 };
     }
     const trusted = this.#issuers.get(issuer);
     if (!trusted) throw invalidToken("The token's issuer is not one that this service accepts.");

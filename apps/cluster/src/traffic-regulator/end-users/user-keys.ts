@@ -1,6 +1,7 @@
 /** The keys that regulators use for end users and secrets, all derived from one secret of the cluster. */
 import { createHmac, hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
+import type { SignCode } from "@redoubt/application";
 
 const SECRET_LENGTH_MIN = 32;
 
@@ -12,6 +13,7 @@ export interface UserKeys {
   readonly salts: Buffer;
   readonly digests: Buffer;
   readonly fingerprints: Buffer;
+  readonly codes: Buffer;
 }
 
 export function deriveUserKeys(secret: string): UserKeys {
@@ -23,6 +25,7 @@ export function deriveUserKeys(secret: string): UserKeys {
     salts: derive("salts"),
     digests: derive("digests"),
     fingerprints: derive("fingerprints"),
+    codes: derive("codes"),
   };
 }
 
@@ -36,3 +39,9 @@ export function readUserKeys(file: string): UserKeys {
 /** The texts are encoded as a JSON array, so different lists never have the same encoding. */
 export const keyedDigest = (key: Buffer, ...texts: readonly string[]): Buffer =>
   createHmac("sha256", key).update(JSON.stringify(texts)).digest();
+
+/** Signs reset and verification codes, with 128 bits. The manager's mailer uses it too. */
+export const codeSigner =
+  ({ codes }: UserKeys): SignCode =>
+  (claim) =>
+    keyedDigest(codes, claim).toString("hex", 0, 16);

@@ -9,7 +9,7 @@ import type { ContractJson } from "../../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
 import { isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
-import { sealForTrial } from "../accounts.ts";
+import { claimOf, sealForTrial } from "../accounts.ts";
 import { admissionProblem } from "../admission.ts";
 import { arbitraryOf } from "../arbitraries.ts";
 import { type RequestsOptions, requestsOf } from "../requests.ts";
@@ -52,7 +52,8 @@ export function jobOf(
   overlay: World,
   now: number,
 ): ExecutionJob | string {
-  const { operation, input, user } = request;
+  const { operation, input } = request;
+  const user = claimOf(contract, operation, input, 0)?.user ?? request.user;
   const declared = operationOf(contract, operation);
   if (!declared) return "the contract has no such operation";
   const caller = contract.users && declared.allow.includes("anonymous") ? ANONYMOUS : PRINCIPAL;

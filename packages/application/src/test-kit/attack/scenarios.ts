@@ -10,12 +10,17 @@ import type { TrialRequest } from "../test-kit.ts";
 import { type Bench, jobOf, type Request, runHonestly, timeOfStep } from "./cases.ts";
 import { type ExecutionJob, type World, withWritesOf } from "./jobs.ts";
 
-/** Runs one request of a scenario. `body` is a problem document when `status` is not 200; `newId` is the request's `$new`. */
+/** Runs one request of a scenario. `body` is a problem document when `status` is not 200; `newId` is the request's `$new`, and `code` the one that it mailed. */
 type Run<Contract extends ContractDefinition> = <Name extends OperationName<Contract>>(
   operation: Name,
   input: z.input<Contract["operations"][Name]["input"]>,
   request?: TrialRequest,
-) => Promise<{ readonly status: number; readonly body: OutputOf<Contract, Name>; readonly newId: string }>;
+) => Promise<{
+  readonly status: number;
+  readonly body: OutputOf<Contract, Name>;
+  readonly newId: string;
+  readonly code: string;
+}>;
 
 /** The default export of `scenarios.ts`: functions by name. Each starts from the contract's genesis objects. */
 export type Scenarios<Contract extends ContractDefinition = ContractDefinition> = Readonly<
@@ -47,10 +52,8 @@ export async function playScenarios(bench: Bench, scenarios: AnyScenarios): Prom
       if (typeof record === "string") throw new Error(`${place} failed: ${record}`);
       if (overlay !== job.overlay) throw new Error(`${place} ran at the same time as another: await each one`);
       overlay = withWritesOf(overlay, record);
-      return {
-        ...structuredClone(clientReplyOf(bench.contract, record, input).reply),
-        newId: newIdOf(factsOfTicket(record)),
-      };
+      const { reply, code = "" } = clientReplyOf(bench.contract, record, input);
+      return { ...structuredClone(reply), newId: newIdOf(factsOfTicket(record)), code };
     };
     try {
       await scenario(run as never);

@@ -9,7 +9,7 @@ import type { AcceptanceRecord } from "../../../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../../../contract/contract-json.ts";
 import { refusalProblem } from "../../../contract/refusal-problem.ts";
 import type { Scope } from "../../../data/scope.ts";
-import { isCredential } from "../../../users/credentials.ts";
+import { isAccountObject } from "../../../users/account-state.ts";
 import { forgedEffects, forgedIndexes, forgedLists, forgedRows, unwantedWrites } from "./data-forgeries.ts";
 import type { World } from "../jobs.ts";
 import { leakForgeries } from "./leaks.ts";
@@ -81,8 +81,8 @@ const otherRequest = ({ record }: HonestCase, { otherWork, scope }: ForgeryConte
     // Testers compute the scope themselves, so a forger lists the reads that they expect.
     const reads = scope ? record.reads : other.reads;
     // Testers also derive the credential, so it is left unchanged.
-    const kept = other.reply.status === 200 ? record.writes.filter(({ object }) => isCredential(object)) : [];
-    const writes = [...other.writes.filter(({ object }) => !isCredential(object)), ...kept];
+    const kept = other.reply.status === 200 ? record.writes.filter(({ object }) => isAccountObject(object)) : [];
+    const writes = [...other.writes.filter(({ object }) => !isAccountObject(object)), ...kept];
     const taken: AcceptanceRecord = { ...record, reads, writes, reply: other.reply };
     let body = other.reply.body;
     for (const leaf of leavesOf(input)) {

@@ -1,0 +1,73 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { type CodeClaim, writeCode } from "@redoubt/application";
+import { beforeEach, expect, test, vi } from "vitest";
+import { Site } from "./gate.test-support.ts";
+import { codeSigner, deriveUserKeys } from "./user-keys.ts";
+
+vi.mock("node:timers/promises", () => ({ setTimeout: vi.fn(async () => undefined) }));
+
+const ANN = { name: "ann", password: "correct horse" };
+const NONCE = "0123456789abcdef";
+
+let site: Site;
+let token: string;
+beforeEach(async () => {
+  site = new Site();
+  token = (await site.call("register", ANN)).body.token as string;
+});
+
+const codeOf = (claim: Partial<CodeClaim> = {}, key = "the key of this test"): string =>
+  writeCode(
+    { purpose: "reset", user: "ann", nonce: NONCE, expiresAt: site.now + 1, ...claim },
+    codeSigner(deriveUserKeys(key)),
+  );
+const reset = (code: string, address = "192.0.2.1") =>
+  site.call("reset", { code, password: "battery staple" }, { address });
+const statusesOf = (...tokens: (string | undefined)[]) =>
+  Promise.all(tokens.map(async (each) => (await site.as(each)).status));
+
+test("a reset runs as the code's user, shows the core no signature, and revokes earlier tokens", async () => {
+  await site.as(token);
+  const { body } = await reset(` ${codeOf()}\n`);
+  expect(site.admitted.at(-1)).toMatchObject({
+    endUser: { id: "ann" },
+    inputText: expect.stringContaining(`"${NONCE}"`),
+  });
+  expect(JSON.stringify(site.admitted)).not.toContain(codeOf().slice(-32));
+  expect(await statusesOf(token, body.token)).toEqual([401, 200]);
+});
+
+test("a forged, altered, expired or misused code never reaches the core", async () => {
+  const codes = [
+    codeOf({}, "another key"),
+    codeOf().replace("ann", "bob"),
+    codeOf({ expiresAt: site.now }),
+    codeOf({ purpose: "verification" }),
+    NONCE,
+    "",
+  ];
+  for (const code of codes) expect((await reset(code)).body).toMatchObject({ status: 400, title: "Invalid code" });
+  expect(site.admitted).toHaveLength(1);
+});
+
+test("guessing slows the guesser's address and not the account", async () => {
+  for (let count = 0; count < 20; count++) await reset(codeOf({}, `guess ${count}`), "192.0.2.66");
+  expect([(await reset(codeOf(), "192.0.2.66")).status, (await reset(codeOf())).status]).toEqual([429, 200]);
+});
+
+test("a request for a reset code gets an empty reply, at a time that does not show its work", async () => {
+  const clock = vi.spyOn(performance, "now").mockReturnValueOnce(1_000).mockReturnValueOnce(1_620);
+  const { bodyText } = await site.call("forgot", { name: "ann" });
+  clock.mockRestore();
+  expect([bodyText, vi.mocked(pause).mock.lastCall]).toEqual(["{}", [380]]);
+});
+
+test("a logout revokes its own token, and one everywhere revokes all, but not the password", async () => {
+  const logIn = async () => (await site.call("login", ANN)).body.token;
+  const [second, third] = [await logIn(), await logIn()];
+  expect((await site.as(token, "logout")).status).toBe(200);
+  expect(await statusesOf(token, second)).toEqual([401, 200]);
+  expect((await site.as(second, "$logout", { fingerprint: NONCE })).status).toBe(404);
+  await site.as(second, "logout-everywhere");
+  expect(await statusesOf(second, third, await logIn())).toEqual([401, 401, 200]);
+});
