@@ -10,7 +10,7 @@ const { SMTPServer } = createRequire(new URL("../../apps/cluster/package.json", 
 /** @typedef {{ order: number, key: string }} Arrival */
 
 export class EffectReceivers {
-  /** @type {(Arrival & { from: string, to: string[] })[]} */
+  /** @type {(Arrival & { from: string, to: string[], text: string })[]} */
   mails = [];
   /** @type {(Arrival & { isSigned: boolean })[]} */
   webhooks = [];
@@ -48,7 +48,7 @@ export class EffectReceivers {
     const text = Buffer.concat(await stream.toArray()).toString();
     const order = Number(/^Subject: Order (\d+)/m.exec(text)?.[1]);
     const key = /^Message-ID: <(.+)>/m.exec(text)?.[1] ?? "";
-    this.mails.push({ order, key, from: mailFrom.address, to: rcptTo.map(({ address }) => address) });
+    this.mails.push({ order, key, text, from: mailFrom.address, to: rcptTo.map(({ address }) => address) });
     if (!this.isStalling) acknowledge();
   }
 

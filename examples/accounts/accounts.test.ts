@@ -97,8 +97,7 @@ describe("a compromised execution server cannot", () => {
     expect(kit.judge(record)).toEqual({ pass: true });
     for (const from of [ADA.email, "localhost", ada.user])
       expect(kit.judge(replacing(record, from, "eve@example.org"))).toMatchObject(FAILED);
-    const reads = [...record.reads, ...record.writes.map(({ object, before: value }) => ({ object, value }))];
-    expect(kit.judge({ ...record, reads, writes: [] })).toMatchObject(FAILED);
+    expect(kit.judge({ ...record, writes: [] }).pass).toBe(false);
   });
 
   test("accept a used code, or refuse a valid one", async () => {

@@ -73,6 +73,7 @@ export class StoredData {
     await retention.open();
     this.#repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
     this.#repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
+    this.#repeat("values from before the horizon could not be erased", SWEEP_MS, () => retention.erase());
     this.#repeat("the growth of the disks could not be read", GROWTH_MS, () => retention.measureGrowth());
     retention.measureGrowth().catch(() => undefined);
     this.#repeat("journal reports could not be saved", REFRESH_MS, () => this.#reports.refresh(performance.now()));

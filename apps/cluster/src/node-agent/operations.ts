@@ -4,6 +4,7 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 import { answerRemoteRequests } from "./requests/answer.ts";
 import { archiveSegments, checkArchiveFolder, SegmentArchiver } from "./requests/archive-segments.ts";
 import { answerBackups } from "./requests/backup-session.ts";
+import { eraseLogs, eraseLogTexts } from "./requests/erase-logs.ts";
 import { serveFiles } from "./served-files.ts";
 import type { ServerRunner } from "./server-runner.ts";
 
@@ -19,6 +20,7 @@ export function answerOperations(calls: Calls, agent: AgentParts): void {
   const archiver = new SegmentArchiver(agent.server.environment);
   calls.answer(checkArchiveFolder, (folder) => archiver.check(folder));
   calls.answer(archiveSegments, (order) => archiver.order(order));
+  calls.answer(eraseLogs, (before) => eraseLogTexts(agent.server.layout.logs, before));
   const { data, node } = agent.server.environment;
   const endBackup = answerBackups(calls, { data, node, orderOf: (server) => agent.runners.get(server)?.order });
   agent.server.onStop(async () => endBackup());

@@ -44,6 +44,8 @@ export interface CheckpointOptions {
   /** A checkpoint is taken when the journal has grown by 1/growthShare; default 32. */
   readonly growthShare?: number;
   readonly companion?: Companion;
+  /** When this count changes, the core has dropped data: the segment ends and a checkpoint is taken at once. */
+  readonly erasures?: () => number;
   readonly onFailure?: (error: Error) => void;
   readonly onSaved?: (saved: { readonly through: number; readonly bytes: number; readonly ms: number }) => void;
 }
@@ -53,6 +55,7 @@ export class Checkpoints {
   readonly #journal: Journal;
   readonly #options: CheckpointOptions;
   #last = 0;
+  #erasures = 0;
   /** The record count, and the bytes appended in this run, at which the next checkpoint is due. */
   #dueAt = Number.POSITIVE_INFINITY;
   #dueAtBytes = Number.POSITIVE_INFINITY;
@@ -86,7 +89,11 @@ export class Checkpoints {
   /** To be called between steps. */
   makeIfDue(): void {
     const { records, appendedBytes } = this.#journal;
-    if ((records < this.#dueAt && appendedBytes < this.#dueAtBytes) || this.#saving !== undefined) return;
+    const erasures = this.#options.erasures?.() ?? 0;
+    const hasErased = erasures !== this.#erasures && this.#dueAt !== Number.POSITIVE_INFINITY;
+    if ((!hasErased && records < this.#dueAt && appendedBytes < this.#dueAtBytes) || this.#saving !== undefined) return;
+    if (hasErased) this.#journal.endSegment();
+    this.#erasures = erasures;
     this.#dueAtBytes = appendedBytes + CHECKPOINT_BYTES;
     const saving = this.#make();
     if (saving === undefined) {

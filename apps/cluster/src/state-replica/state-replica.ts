@@ -196,6 +196,7 @@ export async function runStateReplica(
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
     },
+    onStepped: () => history.stepped(core),
     isInternal: (effect) => effect.kind === "test" || effect.kind === "derive",
     checkpoints: checkpointOptions(confidentialDigest(applications), testing, server.log),
   });

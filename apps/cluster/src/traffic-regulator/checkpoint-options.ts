@@ -1,4 +1,5 @@
 /** When a primary or backup regulator writes checkpoints. */
+import type { TrafficRegulator } from "@redoubt/protocol";
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import type { JournalCutter } from "../runtime/journal-cutter.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
@@ -12,7 +13,12 @@ const CHECKPOINT_RECORDS_MIN = 4_000;
 /** A checkpoint holds all cached replies and pauses requests, so the interval grows with the journal. */
 const CHECKPOINT_GROWTH_SHARE = 8;
 
-export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, cutter?: JournalCutter): CheckpointOptions => ({
+export const checkpointOptions = (
+  { log }: Pick<ServerProcess, "log">,
+  cutter?: JournalCutter,
+  core?: Pick<TrafficRegulator, "erasures">,
+): CheckpointOptions => ({
+  erasures: () => core?.erasures ?? 0,
   owner: CHECKPOINT_OWNER,
   everyRecords: CHECKPOINT_RECORDS,
   fewestRecords: CHECKPOINT_RECORDS_MIN,

@@ -30,7 +30,7 @@ export class CopiedLogs {
     this.journal = journal;
     const cutter = new JournalCutter(journal, server.log);
     cutter.allow(Number.MAX_SAFE_INTEGER);
-    this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, cutter));
+    this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, cutter, core));
     this.#checkpoints.begin();
     // The journal is closed before the links, which were opened first.
     server.onStop(async () => {

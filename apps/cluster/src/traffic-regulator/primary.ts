@@ -79,7 +79,7 @@ export class PrimaryRegulator {
         this.#logs.stepped();
         if (reportReadiness()) onReady();
       },
-      checkpoints: checkpointOptions(server, cutter),
+      checkpoints: checkpointOptions(server, cutter, core),
       isCurrent: takeover?.copy !== undefined,
       perform: (effect) => this.#perform(effect),
     });
@@ -158,6 +158,7 @@ export class PrimaryRegulator {
       operations: this.#listener.operations.report(performance.now()),
       counters: {
         steps: this.#driver.steps,
+        clockMs: Date.now(),
         epoch: this.#core.epoch,
         configurationVersion: this.#core.configurationVersion,
         belowQuorum: Number(this.#core.isBelowQuorum),

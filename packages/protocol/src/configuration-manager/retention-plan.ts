@@ -21,6 +21,8 @@ export interface RetentionFacts {
   readonly status: RetentionStatus;
   /** Milliseconds since 1970. */
   readonly wall: number;
+  /** The primary regulator's clock, if it reports one. Without it, history ages only with verified requests. */
+  readonly regulatorWall?: number | undefined;
   readonly windowMs: number;
   /** History from this time on is evidence. */
   readonly keepFrom: number | null;
@@ -36,6 +38,17 @@ export interface RetentionPlan {
 
 /** The horizon moves in steps of this fraction of a limit, so history exceeds the limit by about as much. */
 const STEPS = 8;
+/**
+ * A value waits one step for a mark and one for the next horizon. A batch that was pending at the mark keeps its segment
+ * for one more, as does the regulator's older checkpoint.
+ */
+const ERASURE_STEPS = 4;
+/** For the snapshots, checkpoints and cleaning that follow a horizon. */
+const ERASURE_WORK_MS = 20_000;
+
+/** The time after which a deleted or replaced value is in no live file, unless something holds the horizon back. */
+export const erasureBoundOf = ({ maxAgeMs }: RetentionLimits): number | null =>
+  maxAgeMs === null ? null : Math.ceil(maxAgeMs * (1 + ERASURE_STEPS / STEPS)) + ERASURE_WORK_MS;
 
 export function planRetention(limits: RetentionLimits, facts: RetentionFacts): RetentionPlan {
   const { horizon, marks } = facts.status;
@@ -52,11 +65,13 @@ const isMostly = (sizes: readonly HistorySize[], holds: (size: HistorySize) => b
 
 function isMarkDue(
   { maxAgeMs, maxBytes }: RetentionLimits,
-  { status, wall, windowMs, sizes }: RetentionFacts,
+  { status, wall, regulatorWall, windowMs, sizes }: RetentionFacts,
   newest: Mark | null,
 ): boolean {
   if (maxAgeMs === null && maxBytes === null) return false;
-  if (status.newestAdmission <= (newest?.admittedThrough ?? 0)) return false;
+  // Reads and failed requests leave values in the regulator's journal, so an age limit needs marks without writes too.
+  const agesWhenIdle = maxAgeMs !== null && regulatorWall !== undefined;
+  if (!agesWhenIdle && status.newestAdmission <= (newest?.admittedThrough ?? 0)) return false;
   if (!newest) return true;
   if (maxAgeMs !== null && wall - newest.at >= Math.max(maxAgeMs, windowMs) / STEPS) return true;
   const hasGrown = ({ mark, bytesSinceMark }: HistorySize): boolean =>
@@ -66,11 +81,14 @@ function isMarkDue(
 
 function planHorizon(
   { maxAgeMs, maxBytes }: RetentionLimits,
-  { status, wall, windowMs, keepFrom, sizes }: RetentionFacts,
+  { status, wall, regulatorWall = 0, windowMs, keepFrom, sizes }: RetentionFacts,
 ): RetentionPlan {
-  // Two clocks must agree that a mark is old, and the regulator's advances only with verified requests.
+  // Two clocks must agree that a mark is old: the manager's, and the regulator's as reported or as seen in verified requests.
   const ageOf = ({ at, admittedThrough }: Mark): number =>
-    Math.min(wall - at, status.newestAdmission - admittedThrough);
+    Math.min(
+      wall - at,
+      Math.max(status.newestAdmission - admittedThrough, regulatorWall - Math.max(at, admittedThrough)),
+    );
   const isTooLarge = isMostly(
     sizes,
     ({ horizon, bytes }) => maxBytes !== null && horizon === (status.horizon?.slot ?? 0) && bytes > maxBytes,

@@ -106,7 +106,7 @@ export type MarkCommand = {
 export type HorizonCommand = {
   readonly kind: "horizon";
   readonly snapshot: SnapshotName;
-  /** The idempotency window. */
+  /** The idempotency window, or -1 if the proposer has seen it pass by the clocks. */
   readonly windowMs: number;
   readonly archives?: true;
 };

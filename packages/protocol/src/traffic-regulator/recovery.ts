@@ -10,7 +10,7 @@ import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
 import { applicationOf, noteRecovered, noteSanction, restoreGuards, restoreVersions } from "./attribution/index.ts";
 import { rememberCommand, restoreConfiguration } from "./commands.ts";
-import { applyLearningChange, noteVerified } from "./learning/index.ts";
+import { applyLearningChange, eraseBefore, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
 import { enter, makePending } from "./lifecycle/index.ts";
 import { note, type PendingRequest } from "./logs/index.ts";
@@ -89,6 +89,9 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       quarantine.learn({ kind: "exact-digest", signature, operation, inputDigest, requestId });
       return;
     }
+    case "erased":
+      eraseBefore(regulator, record.before);
+      return;
     case "signatureRevoked":
       quarantine.revoke(record.signature);
       return;

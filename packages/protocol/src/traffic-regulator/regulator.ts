@@ -130,6 +130,9 @@ export function createTrafficRegulator(
     get epoch() {
       return regulator.epoch;
     },
+    get erasures() {
+      return regulator.logs.erasures;
+    },
     get clientReplies() {
       return regulator.logs.clientReplies;
     },

@@ -281,6 +281,8 @@ export type RegulatorRecord =
       readonly inputDigest: Digest;
       readonly requestId: RequestId;
     }
+  /** The retention horizon has moved: inputs and replies from before this time are dropped. */
+  | { readonly kind: "erased"; readonly before: number }
   | { readonly kind: "signatureRevoked"; readonly signature: string }
   /** The application was at fault, so this quarantined request no longer counts against its sender. */
   | { readonly kind: "cleared"; readonly requestId: RequestId }
@@ -371,4 +373,6 @@ export interface TrafficRegulator
   clientOf(credentialDigest: string): string | undefined;
   isBlocked(who: { readonly principal?: string; readonly address?: string }): boolean;
   placement(): readonly DomainRecord[];
+  /** Counts the times that old requests were dropped for the retention horizon. Its host then replaces its checkpoints. */
+  readonly erasures: number;
 }

@@ -34,6 +34,8 @@ export type RetentionMessage = {
   readonly horizon?: Slot;
   /** The idempotency window. The masters refuse a horizon inside it. */
   readonly windowMs: number;
+  /** A time that the clocks of both the manager and the primary regulator have reached. It ends the window on an idle cluster. */
+  readonly clock?: number;
   readonly archives?: true;
 };
 

@@ -88,6 +88,12 @@ function describeLimits({ maxAgeMs, maxBytes }: Overview["policy"]): string {
   return limits.length === 0 ? "off; all new history is kept" : `history ${limits.join(" or ")} is dropped`;
 }
 
+function describeErasure({ erasedWithinMs, hold, problem }: Overview): string {
+  if (!erasedWithinMs) return "no bound without an age limit";
+  const bound = `deleted and replaced values leave all live files within ${formatDuration(erasedWithinMs)}`;
+  return `${bound}${hold || problem ? ", but that is delayed now" : ""}; backups and archives keep them`;
+}
+
 function describeGrowth({ bytesPerDay, measuredMs }: Overview["disks"][number]): string {
   if (bytesPerDay === null) return "not measured yet";
   return `${bytesPerDay > 0 ? `${formatBytes(bytesPerDay)} a day` : "none"} (last ${formatDuration(measuredMs)})`;
@@ -101,6 +107,7 @@ function show(overview: Overview, { json }: CommonOptions): void {
   const { policy, horizon, movingTo, hold, problem, replicas, disks } = overview;
   print(`retention: ${describeLimits(policy)}`);
   print(`archive:   ${policy.archiveFolder ?? "none"}`);
+  print(`erasure:   ${describeErasure(overview)}`);
   const isDropped = replicas.some(({ horizonSlot }) => horizonSlot);
   const place = horizon
     ? `${horizon.at} (slot ${horizon.slot})`

@@ -74,6 +74,11 @@ export async function writeCheckpoint(
   for (const number of old) await disk.remove(join(directory, fileName(number)));
 }
 
+export async function removeCheckpoints(disk: JournalDisk, directory: string, through: number): Promise<void> {
+  for (const number of listCheckpoints(directory))
+    if (number <= through) await disk.remove(join(directory, fileName(number)));
+}
+
 function* pieces(header: Buffer, parts: Iterable<Uint8Array>): Generator<Uint8Array> {
   yield header;
   let count = 0;

@@ -18,7 +18,13 @@
  * The journal does not interpret records, and deletes them only when its owner calls `cutBefore`.
  */
 
-import { type CheckpointFile, type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint-files.ts";
+import {
+  type CheckpointFile,
+  type CheckpointSource,
+  readCheckpoint,
+  removeCheckpoints,
+  writeCheckpoint,
+} from "./checkpoint-files.ts";
 import { lockDirectory } from "./directory-lock.ts";
 import { finishDiscard } from "./discard.ts";
 import { type JournalDisk, realDisk } from "./disk.ts";
@@ -29,6 +35,7 @@ import type { SegmentCatalogue } from "./segments/segment-catalogue.ts";
 import { SegmentFiles } from "./segments/segment-files.ts";
 import type { SegmentClosing } from "./segments/segment-scan.ts";
 import type { JournalExtent } from "./segments/stretch-reader.ts";
+import { measureSegments } from "./segments/used-bytes.ts";
 import { type AppendCallback, type Durability, Staging } from "./staging.ts";
 import { Upkeep } from "./upkeep.ts";
 import { JournalWriter } from "./writer.ts";
@@ -47,6 +54,7 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
     finishDiscard(options.directory);
     const disk = options.disk ?? realDisk;
     const open = await recoverJournal(disk, options.directory, segmentBytes, options.mayBeCut ?? false);
+    await measureSegments(options.directory, open.catalogue);
     return new Journal({ ...options, segmentBytes, disk }, open, unlock);
   } catch (error) {
     unlock();
@@ -68,6 +76,7 @@ const REPLAY_BATCH_RECORDS = 1024;
 export class Journal {
   readonly #options: OpenOptions;
   readonly #files: SegmentFiles;
+  readonly #staging: Staging;
   readonly #writer: JournalWriter;
   readonly #catalogue: SegmentCatalogue;
   readonly #reader: RecordReader;
@@ -96,11 +105,12 @@ export class Journal {
       records: this.#recordsAtOpening,
       segmentBytes,
       offsets,
-      onSegment: (next, nextOffsets) => {
-        catalogue.add(next);
+      onSegment: (next, nextOffsets, usedBefore) => {
+        catalogue.add(next, usedBefore);
         this.#reader.keepOffsets(next.segmentNumber, nextOffsets);
       },
     });
+    this.#staging = staging;
     this.#writer = new JournalWriter(options, open, this.#files, staging, () => this.#upkeep.archive());
     this.#upkeep = new Upkeep({
       disk,
@@ -159,9 +169,8 @@ export class Journal {
 
   get statistics(): JournalStatistics {
     const { counters } = this.#writer;
-    const closedSegments = Math.max(0, this.#catalogue.entries.length - 1);
     return {
-      storedBytes: closedSegments * this.#options.segmentBytes + counters.segmentOffset,
+      storedBytes: this.bytesFrom(0),
       records: this.#writer.records,
       firstRecord: this.#catalogue.firstRecord,
       archivedSegments: this.#catalogue.entries.filter(({ kind }) => kind === "archive").length,
@@ -242,15 +251,26 @@ export class Journal {
 
   /** The uncompressed size of the journal from this record on, estimated within the record's segment. */
   bytesFrom(number: number): number {
-    const { segmentBytes } = this.#options;
-    const { segmentNumber, segmentOffset } = this.#writer.counters;
-    const entry = this.#catalogue.find(number) ?? this.#catalogue.entries[0];
-    if (entry === undefined) return 0;
-    const { firstRecord, segmentNumber: first } = entry.header;
-    const records = this.#catalogue.closingOf(entry)?.records ?? this.#writer.records - firstRecord;
-    const before =
-      (first < segmentNumber ? segmentBytes : segmentOffset) * (Math.max(0, number - firstRecord) / (records || 1));
-    return Math.max(0, Math.round((segmentNumber - first) * segmentBytes + segmentOffset - before));
+    const first = this.#catalogue.find(number) ?? this.#catalogue.entries[0];
+    if (first === undefined) return 0;
+    const { firstRecord, segmentNumber } = first.header;
+    const openBytes = this.#writer.counters.segmentOffset;
+    let bytes = 0;
+    for (const { header, usedBytes = openBytes } of this.#catalogue.entries)
+      if (header.segmentNumber >= segmentNumber) bytes += usedBytes;
+    const records = this.#catalogue.closingOf(first)?.records ?? this.#writer.records - firstRecord;
+    const before = (first.usedBytes ?? openBytes) * (Math.max(0, number - firstRecord) / (records || 1));
+    return Math.max(0, Math.round(bytes - before));
+  }
+
+  /** The next record starts a new segment, so that `cutBefore` can remove all earlier ones. */
+  endSegment(): void {
+    this.#staging.endSegment();
+  }
+
+  /** Removes the checkpoints that cover no more than the records below `number`. */
+  removeCheckpoints(number: number): Promise<void> {
+    return removeCheckpoints(this.#options.disk, this.#options.directory, number);
   }
 
   /**

@@ -77,7 +77,7 @@ export interface StagingStart {
   /** The record offsets of the open segment. */
   readonly offsets: SparseOffsets;
   /** Called for each new segment when its first record is staged, long before it is on disk. */
-  readonly onSegment: (header: SegmentHeader, offsets: SparseOffsets) => void;
+  readonly onSegment: (header: SegmentHeader, offsets: SparseOffsets, usedBefore: number) => void;
 }
 
 export class Staging {
@@ -88,6 +88,7 @@ export class Staging {
   #offset: number;
   #records: number;
   #segmentIsNew = false;
+  #isEnding = false;
   readonly #chain: Buffer;
   readonly #segmentBytes: number;
   readonly #onSegment: StagingStart["onSegment"];
@@ -132,7 +133,7 @@ export class Staging {
   append(payload: Uint8Array, durability: Durability, callback: AppendCallback | undefined): number {
     const size = recordBytes(payload.length);
     const batch = this.#batch;
-    if (this.#offset + size > this.#segment.segmentBytes) this.#startSegment();
+    if (this.#isEnding || this.#offset + size > this.#segment.segmentBytes) this.#startSegment();
     let block = batch.blocks.at(-1);
     const fits = block !== undefined && block.segmentNumber === this.#segment.segmentNumber;
     if (!fits || block === undefined || block.used + size > block.bytes.length) block = this.#startBlock(size);
@@ -155,6 +156,11 @@ export class Staging {
       if (callback !== undefined) batch.writtenCallbacks.push(number, callback);
     }
     return number;
+  }
+
+  /** The next record starts a new segment, unless the current one is empty. */
+  endSegment(): void {
+    this.#isEnding = this.#records > this.#segment.firstRecord;
   }
 
   /** Hands the filled batch over and starts an empty one. */
@@ -182,7 +188,8 @@ export class Staging {
       identity: this.#segment.identity,
     };
     this.#offsets = new SparseOffsets();
-    this.#onSegment(this.#segment, this.#offsets);
+    this.#onSegment(this.#segment, this.#offsets, this.#offset);
+    this.#isEnding = false;
     this.#offset = SEGMENT_HEADER_BYTES;
     this.#segmentIsNew = true;
     // Nothing in the new segment is durable yet, and syncs of the old segment do not apply to it.

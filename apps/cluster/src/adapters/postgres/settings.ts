@@ -19,6 +19,8 @@ const defaults: PostgresSettings = {
   // No replication of Postgres's own: the state masters replicate by Paxos. That also makes the log smaller.
   wal_level: "minimal",
   max_wal_senders: 0,
+  // A recycled file would keep erased rows until it is overwritten.
+  wal_recycle: "off",
   min_wal_size: "32MB",
   max_wal_size: "256MB",
   // Helper processes.

@@ -174,7 +174,8 @@ export class Quarantine {
     const [row, payload] = await this.#parts.database.answering(({ quarantine }) =>
       Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
     );
-    if (!row || !payload) throw notFound();
+    if (!row) throw notFound();
+    if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
     const { contracts } = this.#parts.applications;
     const reduced = await this.#reduced(row, unmask ? new Set() : confidentialNames(contracts));
     return { ...maskPayload(contracts, requestId, Buffer.from(payload).toString("utf8"), unmask), reduced };

@@ -44,8 +44,8 @@ export class Replays {
     const [row, payload] = await database.answering(({ quarantine }) =>
       Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
     );
-    if (!row || !payload)
-      throw new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
+    if (!row) throw new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
+    if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
     const version = this.#versionOf(order.version ?? applications.current);
     const { contracts } = applications;
     const { operation } = row;

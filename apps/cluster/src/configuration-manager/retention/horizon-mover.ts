@@ -11,6 +11,8 @@ export interface MoverParts {
   readonly windowMs: number;
   readonly sendToMasters: (message: RetentionMessage) => void;
   readonly sizes: () => readonly HistorySize[];
+  /** The last time that the primary regulator reported. */
+  readonly regulatorWall?: () => number | undefined;
   /** Rejects if the incidents cannot be read. */
   readonly evidence: () => Promise<Evidence | undefined>;
   /** Scheduled operations that were admitted from this time on may still be retried with their keys. */
@@ -47,6 +49,7 @@ export class HorizonMover {
     const keepFrom = !isDue || evidence === "unknown" ? 0 : (holds[0]?.from ?? null);
     const { markAfter, horizon, heldBy } = isHeard ? this.#plan(policy(), keepFrom) : ({} as RetentionPlan);
     const { windowMs } = this.#parts;
+    const regulatorWall = this.#parts.regulatorWall?.();
     this.movingTo = horizon ?? null;
     this.hold = !isDue || !heldBy ? null : heldBy === "evidence" ? (holds[0]?.hold ?? null) : windowHold(windowMs);
     if (!isHeard) this.problem = "The state masters do not answer.";
@@ -54,6 +57,7 @@ export class HorizonMover {
     this.#parts.sendToMasters({
       kind: "retention",
       windowMs,
+      ...(horizon !== undefined && regulatorWall !== undefined && { clock: Math.min(regulatorWall, Date.now()) }),
       ...(markAfter !== undefined && { markAfter }),
       ...(horizon !== undefined && { horizon }),
       ...(policy().archiveFolder !== null && { archives: true }),
@@ -67,7 +71,8 @@ export class HorizonMover {
   #plan(policy: RetentionPolicy, keepFrom: number | null): RetentionPlan {
     const { status } = this;
     const { windowMs, sizes } = this.#parts;
-    return status ? planRetention(policy, { status, wall: Date.now(), windowMs, keepFrom, sizes: sizes() }) : {};
+    const clocks = { wall: Date.now(), regulatorWall: this.#parts.regulatorWall?.() };
+    return status ? planRetention(policy, { status, ...clocks, windowMs, keepFrom, sizes: sizes() }) : {};
   }
 
   /** Oldest first. */
@@ -92,6 +97,6 @@ export class HorizonMover {
 
 const windowHold = (windowMs: number): RetentionHold => ({
   reason: "idempotency-window",
-  text: `It is within the idempotency window, the ${formatDuration(windowMs)} before the newest write.`,
+  text: `It is within the idempotency window, the last ${formatDuration(windowMs)}.`,
   path: null,
 });

@@ -1,8 +1,9 @@
 /** The manager's part of retention: it stores the policy, acts on it once a second, and reports the state (docs/operate/retention.md). */
-import type { HistorySize } from "@redoubt/protocol";
+import { erasureBoundOf, type HistorySize } from "@redoubt/protocol";
 import type { Horizon } from "@redoubt/shared";
 import { messageOf } from "../../archive/file-errors.ts";
 import { archiveSegments, checkArchiveFolder } from "../../node-agent/requests/archive-segments.ts";
+import { eraseLogs } from "../../node-agent/requests/erase-logs.ts";
 import { serialQueue } from "../../runtime/async/promises.ts";
 import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-window.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
@@ -39,6 +40,11 @@ export class Retention {
   #archiveProblems = new Map<string, string | null>();
   #policy: RetentionPolicy = RETENTION_OFF;
   #samples: DiskSamples = new Map();
+  /** The horizon's slot up to which each node has erased its logs. */
+  readonly #erasedLogs = new Map<string, number>();
+  #erasedPayloads = 0;
+  /** An earlier manager may have stopped before it compacted. */
+  #needsCompacting = true;
   readonly #serially = serialQueue();
 
   constructor(parts: RetentionParts, jobs: () => readonly HistoryHold[]) {
@@ -50,6 +56,11 @@ export class Retention {
         for (const master of parts.state.masters) parts.server.send(master, message);
       },
       sizes: () => this.#sizes(),
+      regulatorWall: () =>
+        parts.registry
+          .of("traffic-regulator")
+          .map((view) => countersOf(view)?.clockMs)
+          .find(Boolean),
       evidence: () => parts.database.answering(oldestEvidence),
       keysNeededFrom: () => parts.effects.keysNeededFrom,
       jobs,
@@ -112,6 +123,27 @@ export class Retention {
     if (policy === this.#policy) this.#archiveProblems = problems;
   }
 
+  /** Erases the quarantine's payloads and the application's output from before the horizon. */
+  async erase(): Promise<void> {
+    const { agents, database, registry } = this.#parts;
+    const { horizon } = this;
+    if (!horizon) return;
+    const due = registry.nodes.filter(({ name, state }) => state === "up" && this.#erasedLogs.get(name) !== horizon.slot);
+    const asked = due.map(async ({ name }) => {
+      await agents.ask(name, eraseLogs, horizon.at, { timeoutMs: AGENT_TIMEOUT_MS });
+      this.#erasedLogs.set(name, horizon.slot);
+    });
+    const failed = (await Promise.allSettled(asked)).find((each) => each.status === "rejected");
+    const quarantine = database.store?.quarantine;
+    if (quarantine && this.#erasedPayloads !== horizon.slot) {
+      if ((await quarantine.erasePayloads(new Date(horizon.at))) > 0) this.#needsCompacting = true;
+      if (this.#needsCompacting) await quarantine.compact();
+      this.#needsCompacting = false;
+      this.#erasedPayloads = horizon.slot;
+    }
+    if (failed) throw failed.reason;
+  }
+
   async measureGrowth(): Promise<void> {
     const figures = this.#parts.database.store?.healthFigures;
     if (figures) this.#samples = await readDiskSamples(figures, Date.now());
@@ -129,6 +161,7 @@ export class Retention {
       asOf: new Date().toISOString(),
       policy: this.#policy,
       idempotencyWindowMs: this.#windowMs,
+      erasedWithinMs: erasureBoundOf(this.#policy),
       horizon: horizon ? { slot: horizon.slot, at: new Date(horizon.at).toISOString() } : null,
       movingTo,
       hold,

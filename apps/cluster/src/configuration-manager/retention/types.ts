@@ -47,6 +47,8 @@ export interface RetentionOverview {
   asOf: string;
   policy: RetentionPolicy;
   idempotencyWindowMs: number;
+  /** A deleted or replaced value leaves all live files within this time, unless there is a hold. Null without an age limit. */
+  erasedWithinMs: number | null;
   /** History up to here has been dropped; null if none has, or if no master has answered yet. */
   horizon: { slot: number; at: string } | null;
   /** The horizon is on its way to this slot. */

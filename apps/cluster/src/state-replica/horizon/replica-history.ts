@@ -34,13 +34,16 @@ const reasonOf = (error: unknown): string => (error instanceof Error ? error.mes
 export class ReplicaHistory {
   readonly #parts: HistoryParts;
   readonly #folder: SnapshotFolder;
+  readonly #recordsAtStart: number;
   #base: JournalBase | undefined;
   #thread: Worker | undefined;
   #unarchived = 0;
   #hasFailed = false;
+  #markSlot = 0;
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
+    this.#recordsAtStart = parts.journal.records;
     this.#folder = new SnapshotFolder(parts.journal.extent.directory);
   }
 
@@ -76,6 +79,13 @@ export class ReplicaHistory {
         .then((bytes) => this.#parts.input({ kind: "snapshotDone", token: effect.token, bytes }));
   }
 
+  /** Call after every step. A segment ends at each mark, so that a horizon there drops every older record. */
+  stepped({ newestMark }: StateReplica): void {
+    if (!newestMark || newestMark.slot === this.#markSlot) return;
+    this.#markSlot = newestMark.slot;
+    if (newestMark.through > this.#recordsAtStart) this.#parts.journal.endSegment();
+  }
+
   #failed(error: unknown, message: string): undefined {
     this.#hasFailed = true;
     this.#parts.log.warn({ error: reasonOf(error) }, message);
@@ -92,8 +102,9 @@ export class ReplicaHistory {
     return DONE;
   }
 
-  async #drop({ from, horizon }: JournalBase): Promise<void> {
+  async #drop({ from, through, horizon }: JournalBase): Promise<void> {
     await this.#parts.journal.cutBefore(from, horizon.archives && DROPPED_SUFFIX);
+    await this.#parts.journal.removeCheckpoints(through);
     await this.#folder.removeSnapshotsBefore(horizon.slot);
     if (!horizon.archives) await this.#folder.removeDropped();
     this.#unarchived = (await this.#folder.dropped()).length;

@@ -1,6 +1,5 @@
 /** Seals the secrets of a request, submits it, and completes the account action of its operation. */
 import { randomBytes } from "node:crypto";
-import { setTimeout as pause } from "node:timers/promises";
 import {
   type AccountContract,
   type CodeClaim,
@@ -34,6 +33,7 @@ export interface AccountParts {
   readonly tokens: Tokens;
   readonly sessions: Sessions;
   readonly now: () => number;
+  readonly pause: (ms: number) => Promise<void>;
   readonly passwordCost: number;
   readonly submit: (request: AdmitRequest) => Promise<SplitAnswer>;
   readonly onOtherKey: () => void;
@@ -80,7 +80,7 @@ export class Accounts {
   async #sendReset(call: Call): Promise<Answer> {
     const startedAt = performance.now();
     const answer = await this.#run(call);
-    await pause(RESET_REPLY_STEP_MS - ((performance.now() - startedAt) % RESET_REPLY_STEP_MS));
+    await this.#parts.pause(RESET_REPLY_STEP_MS - ((performance.now() - startedAt) % RESET_REPLY_STEP_MS));
     return answer.status === 200 ? { ...answer, bodyText: "{}" } : answer;
   }
 

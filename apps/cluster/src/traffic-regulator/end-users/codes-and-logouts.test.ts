@@ -1,10 +1,9 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { type CodeClaim, writeCode } from "@redoubt/application";
 import { beforeEach, expect, test, vi } from "vitest";
 import { Site } from "./gate.test-support.ts";
 import { codeSigner, deriveUserKeys } from "./user-keys.ts";
 
-vi.mock("node:timers/promises", () => ({ setTimeout: vi.fn(async () => undefined) }));
+const delay = vi.fn(async (_ms: number) => undefined);
 
 const ANN = { name: "ann", password: "correct horse" };
 const NONCE = "0123456789abcdef";
@@ -12,7 +11,7 @@ const NONCE = "0123456789abcdef";
 let site: Site;
 let token: string;
 beforeEach(async () => {
-  site = new Site();
+  site = new Site({ pause: delay });
   token = (await site.call("register", ANN)).body.token as string;
 });
 
@@ -59,7 +58,7 @@ test("a request for a reset code gets an empty reply, at a time that does not sh
   const clock = vi.spyOn(performance, "now").mockReturnValueOnce(1_000).mockReturnValueOnce(1_620);
   const { bodyText } = await site.call("forgot", { name: "ann" });
   clock.mockRestore();
-  expect([bodyText, vi.mocked(pause).mock.lastCall]).toEqual(["{}", [380]]);
+  expect([bodyText, delay.mock.lastCall]).toEqual(["{}", [380]]);
 });
 
 test("a logout revokes its own token, and one everywhere revokes all, but not the password", async () => {

@@ -2,6 +2,7 @@
  * Stands between the HTTP layer and the regulator's core (ADR 0030). It authenticates end users, keeps secrets and tokens from
  * reaching the core, and keeps credentials from reaching clients.
  */
+import { setTimeout as wait } from "node:timers/promises";
 import { type ContractJson, operationOf } from "@redoubt/application";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { isAccountOperation, SESSION_OPERATION } from "@redoubt/shared";
@@ -38,6 +39,7 @@ export interface GateParts {
   readonly respond: (exchange: string, answer: Answer) => void;
   readonly logError: (fields: Readonly<Record<string, string>>, message: string) => void;
   readonly now?: () => number;
+  readonly pause?: (ms: number) => Promise<void>;
   readonly passwordCost?: number;
 }
 
@@ -61,7 +63,7 @@ export class EndUserGate {
   #userKeys: UserKeys | undefined;
 
   constructor(parts: GateParts) {
-    const { issuers, logError, now = Date.now, passwordCost = PASSWORD_COST } = parts;
+    const { issuers, logError, now = Date.now, pause = wait, passwordCost = PASSWORD_COST } = parts;
     const keys = (): UserKeys => this.#keys();
     this.#parts = parts;
     this.#now = now;
@@ -74,6 +76,7 @@ export class EndUserGate {
     this.#accounts = new Accounts({
       keys,
       now,
+      pause,
       passwordCost,
       tokens: this.#tokens,
       sessions: this.#sessions,

@@ -18,6 +18,8 @@ import type { EpochRequests } from "./epoch-requests.ts";
 /** An incident may have opened since, so a command that the manager has not repeated for this long is not acted on. */
 const COMMAND_LAPSES_MS = 10_000;
 const ASK_AGAIN_MS = 200;
+/** Proposed in place of the window once that has passed by the clocks, which the replicated state does not have. */
+const WINDOW_HAS_PASSED = -1;
 
 interface Target {
   readonly slot: Slot;
@@ -50,7 +52,7 @@ export class HorizonDriver {
     this.#target = undefined;
   }
 
-  command(from: ServerName, { markAfter, horizon, windowMs, archives }: RetentionMessage): void {
+  command(from: ServerName, { markAfter, horizon, windowMs, clock, archives }: RetentionMessage): void {
     this.#archives = archives;
     const { state, wall } = this.#context;
     this.#context.send("configuration-manager", from, { kind: "retentionStatus", ...describeRetention(state) });
@@ -58,6 +60,8 @@ export class HorizonDriver {
       this.#context.propose({ kind: "mark", after: markAfter, at: Math.trunc(wall) });
     const mark = state.retention?.marks.find(({ slot }) => slot === horizon);
     if (mark && isBeyondWindow(state, mark, windowMs)) this.#want(mark.slot, windowMs);
+    else if (mark && clock !== undefined && Math.min(clock, wall) - Math.max(mark.at, mark.admittedThrough) > windowMs)
+      this.#want(mark.slot, WINDOW_HAS_PASSED);
     else this.clear();
   }
 

@@ -16,6 +16,7 @@ import { put } from "../../core.ts";
 import { inRanges } from "../../ranges.ts";
 import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index.ts";
 import { append, isPrimary, sendTo } from "../context.ts";
+import { eraseBefore } from "../learning/index.ts";
 import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
 import { noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
 import { advance, finishFetching } from "./advance.ts";
@@ -50,8 +51,16 @@ function skipToHorizon(regulator: LifecycleContext, { horizon, resume }: StreamM
   if (!horizon || !resume || link.through >= horizon.slot) return false;
   link.through = horizon.slot;
   expireBefore(regulator, horizon, () => true);
+  erase(regulator, horizon);
   if (resume.lease) onPrimary(regulator, { kind: "primary", component: "traffic-regulator", ...resume.lease });
   return true;
+}
+
+/** Replies within the idempotency window stay, whatever the masters' clocks show. */
+function erase(regulator: LifecycleContext, { at }: Horizon): void {
+  const before = Math.min(at, Math.trunc(regulator.step.wall) - regulator.settings.windowMs);
+  append(regulator, { kind: "erased", before });
+  eraseBefore(regulator, before);
 }
 
 /** These requests may have had an outcome that nobody remembers any more, so they must not run again. */
@@ -115,6 +124,7 @@ function applyDecision(regulator: LifecycleContext, decision: Decision): boolean
     // The replicas are about to drop the replies that these requests wait for.
     case "horizon":
       expireBefore(regulator, decision.horizon, ({ state }) => state === "fetching");
+      erase(regulator, decision.horizon);
       return false;
     default:
       return unreachable(decision);

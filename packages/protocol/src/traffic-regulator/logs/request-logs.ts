@@ -33,6 +33,8 @@ export class RequestLogs {
   readonly inputs = new VerifiedInputs();
   /** The part of L1 that awaits review. */
   readonly held = new HeldRequests();
+  /** Calls of {@link eraseBefore} since the start. */
+  erasures = 0;
   readonly #verifiedMax: number;
   readonly #pending = new Map<RequestId, PendingRequest>();
   readonly #verified: VerifiedLog;
@@ -132,6 +134,15 @@ export class RequestLogs {
       this.#evictVerified();
   }
 
+  /** Evicts all that is older, except pending and held requests. */
+  eraseBefore(before: number): void {
+    this.erasures++;
+    this.forgetBefore(before, Number.POSITIVE_INFINITY);
+    this.inputs.eraseBefore(before);
+    for (const entry of this.#malformed.values()) if (entry.at < before) this.#evictMalformed(entry);
+    while ((this.#unqualified[0]?.at ?? before) < before) this.#unqualified.shift();
+  }
+
   /** L3 → L1, or straight into L1. */
   quarantine(record: QuarantinedRecord): void {
     if (this.#pending.has(record.requestId)) this.#leave(record.requestId);
@@ -208,8 +219,7 @@ export class RequestLogs {
     return oldest;
   }
 
-  #evictMalformed(): void {
-    const [oldest] = this.#malformed.values();
+  #evictMalformed(oldest = this.#malformed.values().next().value): void {
     if (!oldest) return;
     this.#malformed.delete(oldest.requestId);
     this.#malformedBytes -= oldest.inputText.length;

@@ -34,11 +34,21 @@ export class VerifiedInputs {
 
   #push(input: LoggedInput): void {
     this.#characters += input.inputText.length;
-    while (this.#end - this.#first >= BACKTEST_REQUESTS_MAX || this.#characters > BACKTEST_CHARACTERS_MAX) {
-      this.#characters -= this.#at(this.#first).inputText.length;
-      this.#ring[this.#first++ % BACKTEST_REQUESTS_MAX] = undefined;
-    }
+    while (this.#end - this.#first >= BACKTEST_REQUESTS_MAX || this.#characters > BACKTEST_CHARACTERS_MAX)
+      this.#dropOldest();
     this.#ring[this.#end++ % BACKTEST_REQUESTS_MAX] = input;
+  }
+
+  /** Inputs are in the order of their replies, so a few newer ones may go with an old one. */
+  eraseBefore(before: number): void {
+    let end = this.#end;
+    while (end > this.#first && this.#at(end - 1).at >= before) end--;
+    while (this.#first < end) this.#dropOldest();
+  }
+
+  #dropOldest(): void {
+    this.#characters -= this.#at(this.#first).inputText.length;
+    this.#ring[this.#first++ % BACKTEST_REQUESTS_MAX] = undefined;
   }
 
   #at(position: number): LoggedInput {

@@ -8,6 +8,8 @@ export type SegmentKind = "segment" | "archive";
 export interface SegmentEntry {
   readonly header: SegmentHeader;
   kind: SegmentKind;
+  /** Of a closed segment, if known. */
+  usedBytes?: number;
 }
 
 export class SegmentCatalogue {
@@ -27,7 +29,10 @@ export class SegmentCatalogue {
     return this.#entries[0]?.header.firstRecord ?? 0;
   }
 
-  add(header: SegmentHeader): void {
+  /** @param usedBefore the bytes used in the segment that this one closes */
+  add(header: SegmentHeader, usedBefore?: number): void {
+    const last = this.#entries.at(-1);
+    if (last && usedBefore !== undefined) last.usedBytes = usedBefore;
     this.#entries.push({ header, kind: "segment" });
   }
 
