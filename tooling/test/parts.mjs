@@ -242,7 +242,11 @@ export const furtherParts = [
     limitMs: 15 * minuteMs,
     run: clusterProgram("bench/retention.mjs", "retention-bench", ["--requests", "60000"]),
   },
-  { name: "accounts", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/access/accounts.e2e.ts", "accounts") },
+  {
+    name: "accounts",
+    limitMs: 8 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/access/accounts.e2e.ts", "accounts"),
+  },
   { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },
   {

@@ -9,7 +9,7 @@ import { ask, order, soon } from "../../../torture/administration.mjs";
 import { killAndAwaitReplacement, stop } from "../../cluster.mjs";
 import { EffectReceivers } from "../../effect-receivers.mjs";
 import { after, check, useCluster, usePlace } from "../../harness.mjs";
-import { callUntilAnswered } from "../../http.mjs";
+import { call as callOnce, callUntilAnswered } from "../../http.mjs";
 import { projectRoot, redoubtJson } from "../../place.mjs";
 
 const LIMIT_MS = 90_000;
@@ -30,7 +30,8 @@ const call = (operation: string, input: object, token = "") =>
   callUntilAnswered({ url: caller.url, key: token }, operation, input, { deadlineMs: LIMIT_MS });
 const tokenOf = async (operation: string, input: object): Promise<string> =>
   ((await call(operation, input)).json as { token: string }).token;
-const statusesOf = (...tokens: string[]) => Promise.all(tokens.map(async (token) => (await call("me", {}, token)).status));
+const statusesOf = (...tokens: string[]) =>
+  Promise.all(tokens.map(async (token) => (await call("me", {}, token)).status));
 
 /** The link in the next mail. */
 async function nextLink(to: string): Promise<string> {
@@ -75,46 +76,70 @@ const mailIsSetUp = check("the operator sets up mail", async () => {
   await call("register", BOB);
 });
 
-const isReset = check("a user resets the password in a browser, and old tokens stop working", [mailIsSetUp], async () => {
-  const tokens = [await tokenOf("register", ADA), await tokenOf("login", ADA)];
-  expect(await statusesOf(...tokens)).toEqual([200, 200]);
-  const browser = await chromium.launch(await browserOptions());
-  try {
-    const page = await browser.newPage();
-    const body = readFileSync(join(EXAMPLE, "index.html"), "utf8").replace("http://127.0.0.1:7400", "/api");
-    await page.route("http://localhost:8080/**", async (route) => {
-      const [, path] = route.request().url().split("/api");
-      if (path === undefined) return route.fulfill({ body, contentType: "text/html" });
-      return route.fulfill({ response: await route.fetch({ url: caller.url + path }) });
-    });
-    await page.goto("http://localhost:8080/");
-    await press(page, "Forgot password", { Address: "nobody@example.org" }, "a mail is on its way");
-    await press(page, "Forgot password", { Address: ADA.email }, "a mail is on its way");
-    const link = await nextLink(ADA.email);
-    await page.goto(link);
-    await press(page, "Set new password", { Password: NEW }, `${ADA.email} (not confirmed)`);
-    expect(await statusesOf(...tokens)).toEqual([401, 401]);
-    await press(page, "Set new password", { Password: "a third password" }, "has been used");
-    await press(page, "Log in", { Password: ADA.password }, "is wrong");
-    await press(page, "Send confirmation mail", {}, "A mail is on its way");
-    await page.goto(await nextLink(ADA.email));
-    await press(page, "Confirm address", {}, "(confirmed)");
-    // Execution servers get nothing that the journals do not have.
-    expect(filesWith(place.data, link.slice(-32))).toEqual([]);
-  } finally {
-    await browser.close();
-  }
-});
+const isReset = check(
+  "a user resets the password in a browser, and old tokens stop working",
+  [mailIsSetUp],
+  async () => {
+    const tokens = [await tokenOf("register", ADA), await tokenOf("login", ADA)];
+    expect(await statusesOf(...tokens)).toEqual([200, 200]);
+    const browser = await chromium.launch(await browserOptions());
+    try {
+      const page = await browser.newPage();
+      const body = readFileSync(join(EXAMPLE, "index.html"), "utf8").replace("http://127.0.0.1:7400", "/api");
+      await page.route("http://localhost:8080/**", async (route) => {
+        const [, path] = route.request().url().split("/api");
+        if (path === undefined) return route.fulfill({ body, contentType: "text/html" });
+        return route.fulfill({ response: await route.fetch({ url: caller.url + path }) });
+      });
+      await page.goto("http://localhost:8080/");
+      await press(page, "Forgot password", { Address: "nobody@example.org" }, "a mail is on its way");
+      await press(page, "Forgot password", { Address: ADA.email }, "a mail is on its way");
+      const link = await nextLink(ADA.email);
+      await page.goto(link);
+      await press(page, "Set new password", { Password: NEW }, `${ADA.email} (not confirmed)`);
+      expect(await statusesOf(...tokens)).toEqual([401, 401]);
+      await press(page, "Set new password", { Password: "a third password" }, "has been used");
+      await press(page, "Log in", { Password: ADA.password }, "is wrong");
+      await press(page, "Send confirmation mail", {}, "A mail is on its way");
+      await page.goto(await nextLink(ADA.email));
+      await press(page, "Confirm address", {}, "(confirmed)");
+      // Execution servers get nothing that the journals do not have.
+      expect(filesWith(place.data, link.slice(-32))).toEqual([]);
+    } finally {
+      await browser.close();
+    }
+  },
+);
 
 const erased = check("a deleted account's address is in no file after the stated bound", [isReset], async () => {
-  await redoubtJson(place, ["rule", "add", "moves", 'operation == "change-email"', "--action", "reject", "--mode", "enforce", "--skip-backtest"]);
+  await redoubtJson(place, [
+    "rule",
+    "add",
+    "moves",
+    'operation == "change-email"',
+    "--action",
+    "hold",
+    "--mode",
+    "enforce",
+    "--skip-backtest",
+  ]);
   const token = await tokenOf("login", { ...ADA, password: NEW });
-  const rejected = await soon("the rule applies", LIMIT_MS, async () => {
-    const reply = await call("change-email", { email: ADA.email }, token);
-    return reply.status === 403 ? reply : undefined;
+  const held = await soon("the rule applies", LIMIT_MS, async () => {
+    const reply = await callOnce({ url: caller.url, key: token }, "change-email", { email: ADA.email });
+    return reply.status === 202 ? reply : undefined;
   });
-  await soon("the payload is in the manager's database", LIMIT_MS, async () => filesWith(join(place.data, "postgres"), ADA.email)[0]);
-  await redoubtJson(place, ["quarantine", "release", String(rejected.headers["redoubt-request-id"]), "--reason", "a test"]);
+  await soon(
+    "the payload is in the manager's database",
+    LIMIT_MS,
+    async () => filesWith(join(place.data, "postgres"), ADA.email)[0],
+  );
+  await redoubtJson(place, [
+    "quarantine",
+    "release",
+    String(held.headers["redoubt-request-id"]),
+    "--reason",
+    "a test",
+  ]);
   await redoubtJson(place, ["retention", "set", "--max-age", "20s"]);
   await soon("no incident is open", LIMIT_MS, async () => {
     const open = JSON.stringify(await ask(place, "incidents.groups", { limit: 9, state: "open" }));
@@ -130,25 +155,35 @@ const erased = check("a deleted account's address is in no file after the stated
   return `the bound is ${erasedWithinMs / 1_000} s`;
 });
 
-const failedOver = check("codes, logouts and the mail limit survive a failover", [mailIsSetUp, after([erased])], async () => {
-  const [first, second] = [await tokenOf("login", BOB), await tokenOf("login", BOB)];
-  await call("logout", {}, first);
-  const forgot = () => call("forgot-password", { email: BOB.email });
-  await Promise.all([forgot(), forgot(), forgot()]);
-  const [link] = [await nextLink(BOB.email), await nextLink(BOB.email), await nextLink(BOB.email)];
-  await killAndAwaitReplacement(place, ({ name, role }) => name.startsWith("traffic-regulator") && role === "primary", LIMIT_MS);
-  expect(await statusesOf(first, second)).toEqual([401, 200]);
-  await forgot();
-  await call("send-verification", {}, second);
-  expect(await nextLink(BOB.email)).toContain("#verify=");
-  await call("logout-everywhere", {}, second);
-  expect(await statusesOf(second)).toEqual([401]);
-  expect((await call("reset-password", { code: link.split("=")[1], password: NEW })).status).toBe(200);
-});
+const failedOver = check(
+  "codes, logouts and the mail limit survive a failover",
+  [mailIsSetUp, after([erased])],
+  async () => {
+    const [first, second] = [await tokenOf("login", BOB), await tokenOf("login", BOB)];
+    await call("logout", {}, first);
+    const forgot = () => call("forgot-password", { email: BOB.email });
+    await Promise.all([forgot(), forgot(), forgot()]);
+    const [link] = [await nextLink(BOB.email), await nextLink(BOB.email), await nextLink(BOB.email)];
+    await killAndAwaitReplacement(
+      place,
+      ({ name, role }) => name.startsWith("traffic-regulator") && role === "primary",
+      LIMIT_MS,
+    );
+    expect(await statusesOf(first, second)).toEqual([401, 200]);
+    await forgot();
+    await call("send-verification", {}, second);
+    expect(await nextLink(BOB.email)).toContain("#verify=");
+    await call("logout-everywhere", {}, second);
+    expect(await statusesOf(second)).toEqual([401]);
+    expect((await call("reset-password", { code: link.split("=")[1], password: NEW })).status).toBe(200);
+  },
+);
 
 check("the backup from after the bound does not have the deleted address", [erased, after([failedOver])], async () => {
   await stop(place);
-  await redoubtJson(restored, ["restore", backupFile(), "--port-base", String(restored.portBase)], { limitMs: 2 * LIMIT_MS });
+  await redoubtJson(restored, ["restore", backupFile(), "--port-base", String(restored.portBase)], {
+    limitMs: 2 * LIMIT_MS,
+  });
   expect(filesWith(restored.data, ADA.email)).toEqual([]);
   expect(filesWith(restored.data, BOB.email)).not.toEqual([]);
 });

@@ -79,6 +79,7 @@ const EXAMPLES: {
   }),
   holdEnding: (number) => ({ kind: "holdEnding", requestId: idOf(number) }),
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
+  erased: (number) => ({ kind: "erased", before: number }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),
   cleared: (number) => ({ kind: "cleared", requestId: idOf(number) }),
   unqualified: (number) => ({

@@ -128,7 +128,9 @@ export class Retention {
     const { agents, database, registry } = this.#parts;
     const { horizon } = this;
     if (!horizon) return;
-    const due = registry.nodes.filter(({ name, state }) => state === "up" && this.#erasedLogs.get(name) !== horizon.slot);
+    const due = registry.nodes.filter(
+      ({ name, state }) => state === "up" && this.#erasedLogs.get(name) !== horizon.slot,
+    );
     const asked = due.map(async ({ name }) => {
       await agents.ask(name, eraseLogs, horizon.at, { timeoutMs: AGENT_TIMEOUT_MS });
       this.#erasedLogs.set(name, horizon.slot);

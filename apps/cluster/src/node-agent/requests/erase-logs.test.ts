@@ -11,6 +11,8 @@ test("old output of the application is blanked, and the log stays valid JSON", a
   const lines = [1, 2, 3].map((at) => ({ time: new Date(at).toISOString(), text: 'ä "ada" \\', msg: "output" }));
   writeFileSync(file, lines.map((line) => JSON.stringify(line)).join("\n"));
   for (const before of [2, 3]) await eraseLogTexts(folder, before);
-  const erased = readFileSync(file, "utf8").split("\n").map((line) => JSON.parse(line));
+  const erased = readFileSync(file, "utf8")
+    .split("\n")
+    .map((line) => JSON.parse(line));
   expect(erased).toEqual([{ ...lines[0], text: "" }, { ...lines[1], text: "" }, lines[2]]);
 });
