@@ -79,7 +79,7 @@ const EXAMPLES: {
   }),
   holdEnding: (number) => ({ kind: "holdEnding", requestId: idOf(number) }),
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
-  erased: (number) => ({ kind: "erased", before: number }),
+  erased: () => ({ kind: "erased", before: Number.MAX_SAFE_INTEGER }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),
   cleared: (number) => ({ kind: "cleared", requestId: idOf(number) }),
   unqualified: (number) => ({
