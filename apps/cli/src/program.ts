@@ -24,6 +24,8 @@ import { registerRetention } from "./commands/cluster/retention.ts";
 import { registerServer } from "./commands/cluster/server.ts";
 import { registerStatus } from "./commands/cluster/status.ts";
 import { registerUp } from "./commands/cluster/up.ts";
+import { registerData } from "./commands/data/data.ts";
+import { registerHistory } from "./commands/history/history.ts";
 import { registerRecords } from "./commands/records/records.ts";
 import { registerState } from "./commands/records/state.ts";
 import { registerAttempts } from "./commands/security/attempts.ts";
@@ -70,6 +72,8 @@ export function buildProgram(): Command {
     registerTokens,
     registerRecords,
     registerState,
+    registerHistory,
+    registerData,
     registerMasters,
     registerDegree,
     registerServer,

@@ -21,6 +21,9 @@ import { detectorProcedures } from "./detectors/procedures.ts";
 import { drillProcedures } from "./drill-control/procedures.ts";
 import { effectProcedures } from "./effects/procedures.ts";
 import { healthProcedures } from "./health/procedures.ts";
+import { ChangeFeed } from "./history/change-feed.ts";
+import { historyProcedures } from "./history/procedures.ts";
+import { HistorySearch } from "./history/search.ts";
 import { IncidentRecords } from "./incidents/incident-records.ts";
 import { incidentProcedures } from "./incidents/procedures.ts";
 import { archiveRoute } from "./isolation/archive-download.ts";
@@ -66,8 +69,10 @@ export interface ApiParts {
 
 export function administrationRouter(manager: Manager, { audit, tokens, people, singleSignOn }: ApiParts) {
   const { database, alerts, rules, signatures, rejuvenation } = manager;
-  const { backups, retention } = manager.storedData;
+  const { backups, retention, history, checks } = manager.storedData;
   const explorer = new StateExplorer(manager, retention);
+  const values = new ObjectValues(manager);
+  const search = new HistorySearch({ history, values, state: manager.state, applications: manager.applications });
   return router({
     applications: applicationProcedures(manager.applications),
     audit: auditProcedures(audit),
@@ -81,6 +86,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     drills: drillProcedures(manager.drills),
     effects: effectProcedures(manager.effects),
     health: healthProcedures(manager.history),
+    history: historyProcedures(search, checks, new ChangeFeed({ history, applications: manager.applications })),
     hosts: hostProcedures(manager.blocks, signatures),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
     isolation: isolationProcedures(manager.isolation),
@@ -90,7 +96,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     nodes: { ...nodeProcedures(manager.joining), ...moveProcedures(manager.moves) },
     people: peopleProcedures(singleSignOn, people),
     quarantine: quarantineProcedures(manager.quarantine, new Replays(manager)),
-    requests: requestProcedures(new Requests(manager, retention)),
+    requests: requestProcedures(new Requests(manager, retention, search)),
     retention: retentionProcedures(retention),
     rules: ruleProcedures(rules),
     senders: senderProcedures(manager.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),
@@ -98,7 +104,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     setup: setupProcedures(new Checklist(manager), manager),
     signatures: signatureProcedures(signatures, rules.backtests),
     silences: silenceProcedures(alerts),
-    state: stateProcedures(new ObjectValues(manager), explorer, new VersionSearch(manager), new Corruption(manager)),
+    state: stateProcedures(values, explorer, new VersionSearch(manager), new Corruption(manager)),
     subscriptions: subscriptionProcedures(alerts),
     tokens: tokenProcedures(tokens),
   });

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../archive/file-errors.ts";
 import { inStep } from "../runtime/in-step.ts";
+import { HistoryChecks } from "./history/checks.ts";
 import { HistoryReader } from "./history/reader.ts";
 import type { Manager } from "./manager.ts";
 import { Retention } from "./retention/retention.ts";
@@ -23,6 +24,7 @@ export class StoredData {
   readonly backups: Backups;
   readonly retention: Retention;
   readonly history: HistoryReader;
+  readonly checks: HistoryChecks;
   readonly relay: BackupRelay;
   readonly #manager: Manager;
   readonly #reports: JournalReports;
@@ -52,6 +54,9 @@ export class StoredData {
           evidence: { what },
         }),
     });
+    const { database, applications } = manager;
+    const removed = async () => new Set<string>();
+    this.checks = new HistoryChecks({ history: this.history, applications, database, log, removed });
     this.retention = new Retention(manager, () => this.history.holds);
     this.relay = {
       agents: manager.agents,
@@ -90,6 +95,7 @@ export class StoredData {
 
   close(): void {
     this.backups.close();
+    this.checks.close();
     for (const stop of this.#stops) stop();
   }
 

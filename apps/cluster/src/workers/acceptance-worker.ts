@@ -29,6 +29,8 @@ export interface AcceptanceWorkerOptions {
   /** The timeout of one test, excluding time that its thread waits for a CPU; default 500. */
   readonly timeLimitMs?: number;
   readonly memoryMegabytes?: number;
+  /** Tests handed over at once; default 64. No verdict is reported before the last of them. */
+  readonly batchMax?: number;
 }
 
 export type FindLeak = () => CheckFailure | undefined;
@@ -53,7 +55,6 @@ const START_LIMIT_MS = 60_000;
 const MEMORY_MEGABYTES = 128;
 /** Enough for most cached index pages to be replaced before a collection has to copy them. An idle thread uses less. */
 const YOUNG_MEGABYTES = 24;
-/** Tests handed over at once. */
 const BATCH_MAX = 64;
 /** How many times progress is checked within one time limit. */
 const POLLS_PER_LIMIT = 4;
@@ -165,8 +166,8 @@ class AcceptanceThread implements AcceptanceWorker {
     if (this.#closed || this.#testing.length > 0 || this.#waiting.length === 0) return;
     if (!this.#thread) this.#start();
     if (!this.#ready) return;
-    this.#testing = this.#waiting.slice(0, BATCH_MAX);
-    this.#waiting = this.#waiting.slice(BATCH_MAX);
+    this.#testing = this.#waiting.slice(0, this.#options.batchMax ?? BATCH_MAX);
+    this.#waiting = this.#waiting.slice(this.#testing.length);
     Atomics.store(this.#progress, 0, 0);
     this.#thread?.postMessage(this.#sent ? this.#postedTests(this.#sent) : this.#parsedRecords());
     this.#watchProgress(0, 0);

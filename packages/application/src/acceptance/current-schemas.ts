@@ -3,10 +3,11 @@ import { objectContractOf } from "../contract/contract-json.ts";
 import { valueNow } from "../contract/upgrades.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
-import type { AcceptanceRecord } from "./record.ts";
+import type { AcceptanceRecord, RecordedWrite } from "./record.ts";
 
 /** New versions must be written in this application version's schema, or readers would misinterpret them. */
 export function schemaFailure({ contract }: AcceptanceApplication, record: AcceptanceRecord): CheckFailure | undefined {
+  if (record.isPast) return undefined;
   for (const { object, afterSchema } of record.writes) {
     const expected = objectContractOf(contract, object)?.version;
     if (afterSchema !== undefined && expected !== undefined && afterSchema !== expected)
@@ -23,14 +24,15 @@ export function inCurrentSchemas(
   const now = (object: string, value: unknown, schemaVersion: number | undefined): unknown =>
     schemaVersion === undefined ? value : valueNow(contract, upgrades, object, { schemaVersion, value });
   const isOld = ({ schema }: { readonly schema?: number }): boolean => schema !== undefined;
-  if (!record.reads.some(isOld) && !record.writes.some(({ beforeSchema }) => beforeSchema !== undefined)) return record;
+  const hasOld = ({ beforeSchema, afterSchema }: RecordedWrite): boolean => (beforeSchema ?? afterSchema) !== undefined;
+  if (!record.reads.some(isOld) && !record.writes.some(hasOld)) return record;
   return {
     ...record,
     reads: record.reads.map(({ object, value, schema }) => ({ object, value: now(object, value, schema) })),
-    writes: record.writes.map(({ object, before, beforeSchema, after }) => ({
+    writes: record.writes.map(({ object, before, beforeSchema, after, afterSchema }) => ({
       object,
       before: now(object, before, beforeSchema),
-      after,
+      after: record.isPast ? now(object, after, afterSchema) : after,
     })),
   };
 }

@@ -42,6 +42,8 @@ export interface AcceptanceRecord {
   readonly writes: readonly RecordedWrite[];
   /** Absent when the access log was lost, which is not a failure. */
   readonly accesses?: readonly RecordedAccess[];
+  /** Another application version may have made the change, so its writes are upgraded like its reads. */
+  readonly isPast?: boolean;
   readonly reply: { readonly status: number; readonly body: unknown };
 }
 

@@ -19,6 +19,8 @@ export interface StoredRecord {
   readonly reads: readonly { readonly object: string; readonly bytes: string | null }[];
   readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
   readonly accesses?: readonly RecordedAccess[];
+  /** See {@link AcceptanceRecord.isPast}. */
+  readonly isPast?: boolean | undefined;
   /** The JSON of {status, body}. */
   readonly reply: string;
 }
@@ -72,5 +74,6 @@ function parseRecord(contract: ContractJson, stored: StoredRecord, parse: ParseO
   };
   if (stored.seed !== undefined) record.seed = stored.seed;
   if (accesses) record.accesses = accesses;
+  if (stored.isPast) record.isPast = true;
   return record;
 }

@@ -16,6 +16,8 @@ export const permissions = {
   "payload.read": ["reviewer", "approver"],
   /** The unmasked payload; always requires a reason. */
   "payload.unmask": reviewers,
+  /** Read all of the application's objects and their changes in bulk. */
+  "data.export": admin,
   "quarantine.claim": reviewers,
   /** Low severity needs one user. High severity needs a second user with the approver role. */
   "quarantine.release": reviewers,
@@ -32,6 +34,8 @@ export const permissions = {
   "rule.manage": ["approver", "admin"],
   /** A backtest's matches reveal something about payloads, so it is for the roles that may unmask them. */
   "backtest.run": reviewers,
+  /** What fails a test reveals something about payloads too. */
+  "history.check": reviewers,
   /** Change a signature's mode or remove it. */
   "signature.manage": ["approver", "admin"],
   /** Pause and resume learning and automatic blocking. On-call staff need it when either misfires. */

@@ -130,13 +130,13 @@ export class ApplicationVersions {
   }
 
   contractOf(hash: string): LoadedApplication["contract"] {
-    const contract = this.#contracts.get(hash) ?? this.#load(hash).contract;
+    const contract = this.#contracts.get(hash) ?? this.bundle(hash).contract;
     this.#contracts.set(hash, contract);
     return contract;
   }
 
   /** Loads the bundle with this content address from this node. Throws unless it is intact. */
-  #load(hash: string): LoadedApplication {
+  bundle(hash: string): LoadedApplication {
     try {
       return loadApplication(join(this.#parts.folder, hash));
     } catch {
@@ -181,8 +181,8 @@ export class ApplicationVersions {
   /** Compares a bundle on the manager's node with the current version. */
   async check(hash: string): Promise<ApplicationCheck> {
     const { current } = this.#state.choice;
-    const next = this.#load(hash).contract;
-    const before = this.#load(current).contract;
+    const next = this.bundle(hash).contract;
+    const before = this.bundle(current).contract;
     const { problems, notes, rollback } = compareContracts(before, next, {
       isInUse: (operation) => Date.now() - (this.#status?.lastUsed[operation] ?? 0) < IN_USE_MS,
     });
@@ -260,11 +260,11 @@ export class ApplicationVersions {
   }
 
   #offer(to: string): RollbackOffer {
-    return describeRollback(to, this.#load(to).contract, this.#load(this.#state.choice.current).contract);
+    return describeRollback(to, this.bundle(to).contract, this.bundle(this.#state.choice.current).contract);
   }
 
   #describe({ hash, deployedAt, deployedBy }: RecordedVersion): ApplicationVersion {
-    const { contract } = this.#load(hash);
+    const { contract } = this.bundle(hash);
     const { choice } = this.#state;
     const { loaded, missing } = loadedBy(this.#parts, hash);
     const isCurrent = hash === choice.current;
@@ -365,7 +365,7 @@ export class ApplicationVersions {
 
   #recordChange(action: "deployed" | "rolled-back" | "trial-passed", by: string, previous?: string): void {
     const { current, replaces } = this.#state.choice;
-    const { version } = this.#load(current).contract;
+    const { version } = this.bundle(current).contract;
     const cause =
       action === "trial-passed"
         ? "its trial has ended: the circuit breaker now counts only failures of the last minute"

@@ -8,6 +8,8 @@ import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { isCancellationCause, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import type { TrafficView } from "../health/traffic.ts";
+import type { HistorySearch } from "../history/search.ts";
+import { summaryOf } from "../history/summary.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StoredRequestStep } from "../links/state-link.ts";
@@ -38,8 +40,10 @@ interface RequestParts extends BaseParts<"database" | "regulator" | "state"> {
 export class Requests {
   readonly #parts: RequestParts;
   readonly #retention: Pick<Retention, "horizon">;
+  readonly #history: Pick<HistorySearch, "ofRequest">;
 
-  constructor(parts: RequestParts, retention: Pick<Retention, "horizon">) {
+  constructor(parts: RequestParts, retention: Pick<Retention, "horizon">, history: Pick<HistorySearch, "ofRequest">) {
+    this.#history = history;
     this.#parts = parts;
     this.#retention = retention;
   }
@@ -54,10 +58,11 @@ export class Requests {
     const steps = decided?.steps;
     const keptFrom = decided?.kept.at == null ? null : new Date(decided.kept.at).toISOString();
     const dropped = droppedNote(this.#retention.horizon);
-    if (found.entry === undefined && !steps?.length && recorded.isEmpty)
+    const journalled = found.entry ? undefined : await this.#journalled(requestId, steps ?? []);
+    if (found.entry === undefined && !journalled && !steps?.length && recorded.isEmpty)
       throw new AdministrationError("not-found", notFound(keptFrom) + dropped, "requestId");
     const log = found.log ?? (recorded.quarantined ? "L1" : "L2");
-    const entry = found.entry ?? {};
+    const entry = found.entry ?? journalled ?? {};
     const shown = toLogEntry(log, entry, 1);
     const trace = traceOf(entry) ?? recorded.trace;
     const verified = verifiedVersions(steps ?? []);
@@ -107,6 +112,15 @@ export class Requests {
         keptFrom,
       }),
     };
+  }
+
+  /** What the replicas' journals know of a verified request, in the form of a log entry. */
+  async #journalled(requestId: RequestId, steps: readonly StoredRequestStep[]): Promise<Entry | undefined> {
+    const slot = steps.findLast(({ decisions }) => decisions.some(({ kind }) => kind === "verified"))?.slot;
+    const change = await this.#history.ofRequest(requestId, slot).catch(() => undefined);
+    if (!change) return undefined;
+    const { operation, principal: clientId, now: admittedAt, executionServer, attempt } = change;
+    return { operation, clientId, admittedAt, executionServer, attempt, status: summaryOf(change).status };
   }
 
   cancel(requestId: RequestId, by: string): ReturnType<typeof cancelRequest> {
@@ -304,7 +318,7 @@ export function unknownOf(known: {
   if (!found.answered)
     sentences.push("The traffic regulator did not answer: client, host, attempts and answers may be missing.");
   else if (!found.entry)
-    sentences.push("It has left the regulator's logs: its client and response are no longer available.");
+    sentences.push("It has left the regulator's logs: its host and its response are no longer there.");
   if (found.answered && trace === undefined)
     sentences.push(
       "It has no timeline. The regulator keeps one for the newest requests only, and none for those stopped at admission.",

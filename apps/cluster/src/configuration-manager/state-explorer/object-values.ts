@@ -41,7 +41,7 @@ export class ObjectValues {
     const { bytes, servers } = await this.#read(object, number, c1 as Digest);
     const { schemaVersion, text } = parseStored(bytes);
     const deleted = text === "null";
-    const shown = unmask || deleted ? { text, maskedFields: [] } : await this.#mask(object, text);
+    const shown = unmask || deleted ? { text, maskedFields: [] } : await this.masked(object, text);
     return { object, number, deleted, schemaVersion, ...shown, confirmedBy: servers };
   }
 
@@ -65,7 +65,7 @@ export class ObjectValues {
   }
 
   /** System objects copy application data, such as indexed fields and effect payloads, under other names. */
-  async #mask(object: string, text: string): Promise<Masked> {
+  async masked(object: string, text: string): Promise<Masked> {
     return object.startsWith("$") ? ALL_MASKED : mask(text, await this.#confidentialFields(object));
   }
 

@@ -25,7 +25,8 @@ export function postedTest(contract: ContractJson, stored: StoredRecord, sent: S
   const accesses = operationOf(contract, operation)?.scoped
     ? stored.accesses?.filter(({ granted }) => !granted)
     : stored.accesses;
-  return { operation, applicationVersion, input, principal, now, seed, reply, reads, writes, accesses };
+  const posted = { operation, applicationVersion, input, principal, now, seed, reply, reads, writes, accesses };
+  return stored.isPast ? Object.assign(posted, { isPast: true }) : posted;
 }
 
 export function storedRecordOf(posted: PostedTest, received: ReceivedVersions): StoredRecord {

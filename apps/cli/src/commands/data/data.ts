@@ -1,0 +1,8 @@
+/** `redoubt data`. This folder has the commands that move an application's data out of a cluster and into it. */
+import type { Command } from "commander";
+import { registerChanges } from "./changes.ts";
+
+export function registerData(program: Command): void {
+  const data = program.command("data").description("export, follow and import the application's data");
+  registerChanges(data);
+}
