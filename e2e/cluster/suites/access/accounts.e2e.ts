@@ -124,7 +124,7 @@ const erased = check("a deleted account's address is in no file after the stated
     "--skip-backtest",
   ]);
   const token = await tokenOf("login", { ...ADA, password: NEW });
-  const held = await soon("the rule applies", LIMIT_MS, async () => {
+  await soon("the rule applies", LIMIT_MS, async () => {
     const reply = await callOnce({ url: caller.url, key: token }, "change-email", { email: ADA.email });
     return reply.status === 202 ? reply : undefined;
   });
@@ -133,13 +133,6 @@ const erased = check("a deleted account's address is in no file after the stated
     LIMIT_MS,
     async () => filesWith(join(place.data, "postgres"), ADA.email)[0],
   );
-  await redoubtJson(place, [
-    "quarantine",
-    "release",
-    String(held.headers["redoubt-request-id"]),
-    "--reason",
-    "a test",
-  ]);
   await redoubtJson(place, ["retention", "set", "--max-age", "20s"]);
   await soon("no incident is open", LIMIT_MS, async () => {
     const open = JSON.stringify(await ask(place, "incidents.groups", { limit: 9, state: "open" }));
