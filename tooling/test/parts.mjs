@@ -247,6 +247,11 @@ export const furtherParts = [
     limitMs: 8 * minuteMs,
     run: clusterTests("e2e/cluster/suites/access/accounts.e2e.ts", "accounts"),
   },
+  {
+    name: "repair",
+    limitMs: 30 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/repair", "repair", { E2E_RELEASE: "ff5652bd" }),
+  },
   { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },
   {

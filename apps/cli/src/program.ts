@@ -27,6 +27,7 @@ import { registerUp } from "./commands/cluster/up.ts";
 import { registerData } from "./commands/data/data.ts";
 import { registerHistory } from "./commands/history/history.ts";
 import { registerRecords } from "./commands/records/records.ts";
+import { registerRepair } from "./commands/records/repair.ts";
 import { registerState } from "./commands/records/state.ts";
 import { registerAttempts } from "./commands/security/attempts.ts";
 import { registerConvictions } from "./commands/security/convictions.ts";
@@ -74,6 +75,7 @@ export function buildProgram(): Command {
     registerState,
     registerHistory,
     registerData,
+    registerRepair,
     registerMasters,
     registerDegree,
     registerServer,

@@ -66,6 +66,8 @@ import { Quarantine } from "./quarantine/quarantine.ts";
 import { AgentRenewal } from "./rejuvenation/agent-renewal.ts";
 import { Rejuvenation, REJUVENATION_PERIOD_MS } from "./rejuvenation/rejuvenation.ts";
 import { restartProblemOf } from "./rejuvenation/restart-check.ts";
+import type { Repairs } from "./repairs/repairs.ts";
+import { repairsOf } from "./repairs-wiring.ts";
 import { Rules } from "./rules/rules.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./senders/console-address.ts";
 import { takeServerMessage } from "./server-messages.ts";
@@ -116,6 +118,7 @@ export class Manager {
   readonly isolation: Isolation;
   readonly convictions: Convictions;
   readonly quarantine: Quarantine;
+  readonly repairs: Repairs;
   readonly facts: FactIntake;
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
@@ -220,6 +223,7 @@ export class Manager {
     this.convictions = convictionsOf(this, memory);
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
     this.quarantine = new Quarantine(this);
+    this.repairs = repairsOf(this);
     this.facts = factIntakeOf(this);
   }
 
@@ -248,7 +252,7 @@ export class Manager {
       clearInterval(housekeeping);
       const { registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects } = this;
       const parts = [registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects];
-      for (const part of [...parts, this.quarantine, this.monitoring, this.storedData]) part.close();
+      for (const part of [...parts, this.quarantine, this.repairs, this.monitoring, this.storedData]) part.close();
       this.#memory.write();
       await this.alerts.close();
     });
@@ -265,6 +269,7 @@ export class Manager {
     this.nodes.onChange(() => void this.degrees.place());
     this.applications.open(opening);
     this.effects.open();
+    this.repairs.open(opening);
     this.blocks.open(opening);
     this.signatures.open(opening);
     this.rules.open(opening);

@@ -41,6 +41,7 @@ import type { SingleSignOnProvider } from "./people/single-sign-on.ts";
 import { moveProcedures } from "./placement/procedures.ts";
 import { quarantineProcedures } from "./quarantine/procedures.ts";
 import { Replays } from "./quarantine/replays.ts";
+import { repairProcedures } from "./repairs/procedures.ts";
 import { requestProcedures } from "./requests/procedures.ts";
 import { Requests } from "./requests/request-history.ts";
 import { retentionProcedures } from "./retention/procedures.ts";
@@ -96,6 +97,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     nodes: { ...nodeProcedures(manager.joining), ...moveProcedures(manager.moves) },
     people: peopleProcedures(singleSignOn, people),
     quarantine: quarantineProcedures(manager.quarantine, new Replays(manager)),
+    repairs: repairProcedures(manager.repairs),
     requests: requestProcedures(new Requests(manager, retention, search)),
     retention: retentionProcedures(retention),
     rules: ruleProcedures(rules),

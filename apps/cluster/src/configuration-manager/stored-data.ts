@@ -55,7 +55,7 @@ export class StoredData {
         }),
     });
     const { database, applications } = manager;
-    const removed = async () => new Set<string>();
+    const removed = () => manager.repairs.removedBy();
     this.checks = new HistoryChecks({ history: this.history, applications, database, log, removed });
     this.retention = new Retention(manager, () => this.history.holds);
     this.relay = {

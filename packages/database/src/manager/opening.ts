@@ -6,6 +6,7 @@ import type pg from "pg";
 import { connectClient } from "../connection.ts";
 import { type FeedRange, SOURCE } from "./feed.ts";
 import type { StoredRule } from "./rules.ts";
+import { DOCUMENT_PREFIX } from "./settings.ts";
 
 export interface ManagerOpening {
   readonly degrees: readonly {
@@ -50,7 +51,9 @@ export async function readManagerOpening(url: string, sourcesMax: number): Promi
       `SELECT id, name, description, expression, rate, action, "holdSeconds", mode, revision, "expiresAt"
        FROM "ScreeningRule" ORDER BY name`,
     );
-    const settings = await rows<{ key: string; value: unknown }>(`SELECT key, value FROM "ClusterSetting"`);
+    const settings = await rows<{ key: string; value: unknown }>(
+      `SELECT key, value FROM "ClusterSetting" WHERE key NOT LIKE '${DOCUMENT_PREFIX}%'`,
+    );
     const [range] = await rows<{ oldest: string | null; latest: string | null }>(
       `SELECT min(number) AS oldest, max(number) AS latest FROM "FeedEvent"`,
     );

@@ -1,19 +1,14 @@
 /** `redoubt history`: search the verified changes, and show a change or an object of the past. */
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
-import { readEndTime } from "../../arguments/times.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { registerCheck } from "./check.ts";
-import { objectsOf, readSince } from "./options.ts";
+import { type FilterOptions, filterOf, objectsOf, readSince, withFilterOptions } from "./options.ts";
 
-type Search = Parameters<Administration["history"]["search"]["query"]>[0];
 type Found = Awaited<ReturnType<Administration["history"]["search"]["query"]>>;
 
-interface SearchOptions extends CommonOptions, Omit<NonNullable<Search["filter"]>, "executionServer"> {
-  readonly server?: string;
-  readonly appVersion?: string;
-  readonly request?: string;
+interface SearchOptions extends CommonOptions, FilterOptions {
   readonly after?: string;
   readonly limit: number;
 }
@@ -31,17 +26,7 @@ export function registerHistory(program: Command): void {
 }
 
 function registerSearch(history: Command): void {
-  subcommand(history, "search", "list verified changes, oldest first")
-    .option("--client <name>", "only this client's")
-    .option("--user <id>", "only this end user's")
-    .option("--operation <name>", "only those of this operation")
-    .option("--server <name>", "only those of this execution server")
-    .option("--epoch <n>", "only those of this epoch, which has one execution server process", wholeNumber(1))
-    .option("--app-version <hash>", "only those of this application version")
-    .option("--object <name>", "only those that wrote this object, or with type/ any object of the type")
-    .option("--request <id>", "only that of this request")
-    .option("--since <time>", "admitted from this time on, or this long ago, such as 2h", readSince)
-    .option("--until <time>", "admitted up to this time", readEndTime)
+  withFilterOptions(subcommand(history, "search", "list verified changes, oldest first"))
     .option("--after <cursor>", "continue an earlier search")
     .option("--limit <n>", "maximum number of changes", wholeNumber(1, 1_000_000), 100)
     .action(async (options: SearchOptions) => {
@@ -65,20 +50,8 @@ function registerSearch(history: Command): void {
 }
 
 async function search({ history }: Administration, options: SearchOptions): Promise<Found> {
-  const { client, user, operation, epoch, object, since, until, limit } = options;
-  const { server: executionServer, appVersion: applicationVersion, request: requestId } = options;
-  const filter = {
-    client,
-    user,
-    operation,
-    executionServer,
-    epoch,
-    applicationVersion,
-    object,
-    requestId,
-    since,
-    until,
-  };
+  const { limit } = options;
+  const filter = filterOf(options);
   const changes: Found["changes"] = [];
   for (let { after } = options; ; ) {
     const page = await history.search.query({ filter, after, limit: Math.min(PAGE_MAX, limit - changes.length) });

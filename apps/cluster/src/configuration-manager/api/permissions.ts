@@ -28,6 +28,11 @@ export const permissions = {
   "quarantine.configure": admin,
   /** Run a request without effects. Its result follows the rules for payloads. */
   "quarantine.replay": reviewers,
+  /** A plan changes nothing. Its values follow the rules for payloads. */
+  "repair.plan": reviewers,
+  "repair.apply": admin,
+  /** Under the two-person rule. */
+  "repair.approve": ["approver"],
   "host.unblock": ["approver", "admin"],
   "host.block": ["approver", "admin"],
   "host.allow": ["approver", "admin"],

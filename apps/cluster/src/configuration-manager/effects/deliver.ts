@@ -81,13 +81,16 @@ function postSigned(destination: WebhookDestination, effect: OutboxEffect): Prom
 }
 
 /** A new key is used only after the one before was closed, so at most one key can ever run the operation. */
+export const scheduledKey = ({ id, closedKeys }: Pick<OutboxEffect, "id" | "closedKeys">): string =>
+  closedKeys === 0 ? id : `${id}-${closedKeys}`;
+
 async function runScheduled(
   { request }: DeliveryParts,
   operation: string,
-  { id, closedKeys, payload }: OutboxEffect,
+  effect: OutboxEffect,
 ): Promise<DeliveryOutcome> {
-  const key = closedKeys === 0 ? id : `${id}-${closedKeys}`;
-  const answer = await request({ principal: SCHEDULER_PRINCIPAL, operation, key, input: payload });
+  const key = scheduledKey(effect);
+  const answer = await request({ principal: SCHEDULER_PRINCIPAL, operation, key, input: effect.payload });
   // A refusal of the application is a verified reply too, and an expired key had one more than a day ago.
   if (answer?.outcome === "replied" || answer?.status === KEY_EXPIRED) return { kind: "sent" };
   const reply = describeReply(answer);

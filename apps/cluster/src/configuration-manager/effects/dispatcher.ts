@@ -68,6 +68,8 @@ export class Dispatcher {
   readonly #parts: DispatcherParts;
   #isWanted = false;
   #isRunning = false;
+  #running: Promise<void> | undefined;
+  #isPaused = false;
   #isClosed = false;
   #timer: NodeJS.Timeout | undefined;
   /** Kept while the outbox is unavailable, so that nothing is sent again for that reason. */
@@ -89,7 +91,18 @@ export class Dispatcher {
   /** Something may be due. */
   wake(): void {
     this.#isWanted = true;
-    if (!this.#isRunning) void this.#run();
+    if (!this.#isRunning) this.#running = this.#run();
+  }
+
+  /** Resolves when the deliveries under way are recorded or have moved to the background. No other begins until {@link resume}. */
+  async pause(): Promise<void> {
+    this.#isPaused = true;
+    await this.#running;
+  }
+
+  /** It still has to be woken. */
+  resume(): void {
+    this.#isPaused = false;
   }
 
   close(): void {
@@ -125,6 +138,7 @@ export class Dispatcher {
     this.#unrecorded ??= this.#takeFinished();
     if (this.#unrecorded) await outbox("$outbox-record", this.#unrecorded);
     this.#unrecorded = undefined;
+    if (this.#isPaused) return;
     if ([...this.#background.values()].some(({ outcome }) => outcome)) this.#isWanted = true;
     const page = await outbox("$outbox-list", { name, state: "pending" });
     this.noteCounts(page);

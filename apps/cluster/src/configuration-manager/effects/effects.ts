@@ -96,6 +96,16 @@ export class Effects {
     for (const { dispatcher } of this.#known.values()) dispatcher.close();
   }
 
+  /** A repair may drop effects, so none may be delivered from an earlier read. Resolves with the function that resumes. */
+  async pause(): Promise<() => void> {
+    const dispatchers = [...this.#known.values()].map(({ dispatcher }) => dispatcher);
+    await Promise.all(dispatchers.map((dispatcher) => dispatcher.pause()));
+    return () => {
+      for (const dispatcher of dispatchers) dispatcher.resume();
+      this.#wake(this.#known.keys());
+    };
+  }
+
   /** A report of the primary regulator. After a restart, a failover or a lost notification every dispatcher checks its queue. */
   takeHealth({ incarnation, server, ready, counters }: ServerHealthMessage): void {
     if (!this.#isOpen || !ready) return;

@@ -10,6 +10,7 @@ import type {
   DefenceSwitches,
   DryRunOutcome,
   InputPage,
+  PauseStatus,
   QuarantineOrderMessage,
   ReadLogMessage,
   RegulatorConfigurationMessage,
@@ -76,6 +77,7 @@ export class RegulatorLink {
   readonly #drained = new Set<ServerName>();
   #clients: Clients | undefined;
   #rules: readonly ActiveRule[] = [];
+  #pausedFor: number | undefined;
   #soon: NodeJS.Immediate | undefined;
   #sentTo: ServerName | undefined;
   /** Returns the current allow list. Called on every tick, because entries expire. */
@@ -146,6 +148,16 @@ export class RegulatorLink {
   setSwitches(switches: DefenceSwitches): void {
     this.#switches = switches;
     this.configure();
+  }
+
+  /** Makes all requests wait, except those of the repair with this ID. Undefined resumes them. */
+  pauseFor(repair: number | undefined): void {
+    this.#pausedFor = repair;
+    this.configure();
+  }
+
+  async readPause(): Promise<PauseStatus> {
+    return supported((await this.#read({ log: "L3", limit: 0, withPause: true })).pause);
   }
 
   drain(servers: readonly ServerName[]): void {
@@ -343,6 +355,7 @@ export class RegulatorLink {
       ...(settings.auditPercent === undefined ? {} : { auditPercent: Number(settings.auditPercent) }),
       strictPaper,
       ...(SERVICE_DRILLS.test(this.#memory.value.drill?.drill ?? "") && { executesReads: true }),
+      ...(this.#pausedFor !== undefined && { pausedFor: this.#pausedFor }),
       exemptAddresses: neverBlocked(this.#cluster),
       allowed: this.#allowed(),
       switches: { ...this.#switches, isExactOnly: Number(settings.exactSignaturesOnly ?? 0) !== 0 },

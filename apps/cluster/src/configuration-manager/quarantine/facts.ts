@@ -21,6 +21,7 @@ import {
   type NumberedFact,
   type QuarantineReason,
   quarantineStateSchema,
+  REPAIR_OPERATION,
   type RegulatorFact,
   type ServerName,
 } from "@redoubt/shared";
@@ -246,7 +247,8 @@ export class FactIntake {
       class: "malformed" as const,
       severity: severityOf(reason),
       detail: stored,
-      payload: Buffer.from(payload).subarray(0, PAYLOAD_BYTES_MAX),
+      // The input of a repair has stored values, credentials among them.
+      payload: Buffer.from(operation === REPAIR_OPERATION ? "{}" : payload).subarray(0, PAYLOAD_BYTES_MAX),
       payloadKey: payloadKeyOf(operation, payload),
       at,
       held: fact.state === "held",

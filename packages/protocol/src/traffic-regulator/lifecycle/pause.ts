@@ -1,5 +1,5 @@
 /**
- * The pause during which a repair is written. Other requests are admitted and wait in L3, so none
+ * The pause during which a repair is written (docs/internals/protocol.md §13). Other requests are admitted and wait in L3, so none
  * reads or writes a partly repaired state. The pause is part of the manager's configuration, which is journalled.
  */
 import { type PauseStatus, REPAIR_OPERATION } from "@redoubt/shared";

@@ -1,0 +1,60 @@
+/** Connects repairs to the rest of the manager. */
+import { StoredData } from "@redoubt/application";
+import { PROTOCOL_REVISION } from "@redoubt/shared";
+import { tryOr } from "../adapters/try-or.ts";
+import { AdministrationError } from "./api/actor.ts";
+import type { Manager } from "./manager.ts";
+import type { Version } from "./repairs/planning/reexecution.ts";
+import { RepairStore } from "./repairs/repair-store.ts";
+import { Repairs } from "./repairs/repairs.ts";
+
+/** Execution servers are left out, because a compromised one could block every repair by what it reports. */
+const TRUSTED = ["traffic-regulator", "state-replica", "acceptance-test-server"] as const;
+
+const ERASE_MS = 10_000;
+
+export function repairsOf(manager: Manager): Repairs {
+  const { applications, regulator, registry, effects, storedData } = manager;
+  const { history } = storedData;
+  const versions = new Map<string, Version>();
+  const load = (hash: string): Version => {
+    const contract = applications.contractOf(hash);
+    const version = versions.get(hash) ?? { hash, contract, data: new StoredData(contract) };
+    versions.set(hash, version);
+    return version;
+  };
+  const store = new RepairStore(manager.database);
+  manager.server.regularly(() => {
+    const at = storedData.retention.horizon?.at;
+    // It is tried again in the next round.
+    if (at !== undefined) store.eraseBefore(at).catch(() => undefined);
+  }, ERASE_MS);
+  return new Repairs({
+    store,
+    log: manager.server.log,
+    incidents: manager.incidents,
+    history,
+    regulator,
+    applications,
+    request: effects.requests.request,
+    failedOf: (check) => storedData.checks.failedOf(check),
+    currentVersion: () => load(applications.current),
+    needsTwoPersons: () => manager.quarantine.twoPersonRule.reasons.length > 0,
+    pauseEffects: () => effects.pause(),
+    ports: {
+      valuesAt: (objects, cursor) => history.valuesAt(objects, cursor),
+      replay: (request) => regulator.replay(request),
+      versionOf: (hash) => tryOr(() => load(hash), undefined),
+    },
+    checkServers() {
+      const older = TRUSTED.flatMap((component) => registry.of(component)).find(
+        ({ state, health }) => state === "up" && health && (health.counters.protocolRevision ?? 0) < PROTOCOL_REVISION,
+      );
+      if (older)
+        throw new AdministrationError(
+          "unavailable",
+          `${older.server} runs an older version; finish the upgrade first.`,
+        );
+    },
+  });
+}
