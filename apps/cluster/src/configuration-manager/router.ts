@@ -16,6 +16,9 @@ import { backupProcedures } from "./backups/procedures.ts";
 import { hostProcedures } from "./blocks/procedures.ts";
 import { clientProcedures } from "./clients/procedures.ts";
 import { convictionProcedures } from "./convictions/procedures.ts";
+import { Exports } from "./data-export/exports.ts";
+import { objectNames } from "./data-export/object-names.ts";
+import { dataProcedures } from "./data-export/procedures.ts";
 import { degreeProcedures } from "./degrees/procedures.ts";
 import { detectorProcedures } from "./detectors/procedures.ts";
 import { drillProcedures } from "./drill-control/procedures.ts";
@@ -74,6 +77,12 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
   const explorer = new StateExplorer(manager, retention);
   const values = new ObjectValues(manager);
   const search = new HistorySearch({ history, values, state: manager.state, applications: manager.applications });
+  const exports = new Exports({
+    history: manager.storedData.history,
+    names: objectNames(manager.state),
+    applications: manager.applications,
+    bundles: manager.server.layout.applications,
+  });
   return router({
     applications: applicationProcedures(manager.applications),
     audit: auditProcedures(audit),
@@ -82,6 +91,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     clients: clientProcedures(manager.clients),
     cluster: clusterProcedures(new ClusterView(manager, backups), manager.traffic, manager.feed),
     convictions: convictionProcedures(manager.convictions),
+    data: dataProcedures(exports),
     degrees: degreeProcedures(manager.advice, manager.degrees),
     detectors: detectorProcedures(manager.detectors),
     drills: drillProcedures(manager.drills),

@@ -1,8 +1,10 @@
 /** `redoubt data`. This folder has the commands that move an application's data out of a cluster and into it. */
 import type { Command } from "commander";
 import { registerChanges } from "./changes.ts";
+import { registerExport } from "./export.ts";
 
 export function registerData(program: Command): void {
   const data = program.command("data").description("export, follow and import the application's data");
+  registerExport(data);
   registerChanges(data);
 }
