@@ -65,6 +65,7 @@ export const boundaries = [
       "@redoubt/client",
       "@redoubt/simulator",
       "@redoubt/adversary",
+      "@redoubt/application",
       "@redoubt/application/test",
     ],
     types: ["@redoubt/cluster/api"],

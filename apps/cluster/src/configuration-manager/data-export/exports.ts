@@ -50,12 +50,17 @@ export class Exports {
     this.#parts = parts;
   }
 
+  get contract(): ContractJson {
+    const { applications } = this.#parts;
+    return applications.contractOf(applications.current);
+  }
+
   async start({ types: asked, format, confidential }: ExportRequest, { name: owner }: Actor) {
     const { history, applications, bundles } = this.#parts;
     const cursor = await history.end();
     if (this.#running.size >= EXPORTS_MAX)
       throw new AdministrationError("conflict", `${EXPORTS_MAX} exports are running; try again later.`);
-    const chosen = chosenTypes(applications.contractOf(applications.current), asked);
+    const chosen = chosenTypes(this.contract, asked);
     const omittedOf = ({ type }: ObjectContract): string[] => (confidential ? [] : this.#confidentialFields(type));
     const types = new Map(chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type)) }]));
     const id = randomUUID();

@@ -1,0 +1,165 @@
+/** Runs `redoubt data import`: connects the file, the cluster, the saved progress and the file of rejected rows. */
+import { createHash, randomUUID } from "node:crypto";
+import { appendFileSync, createReadStream, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { extname, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import type { ContractJson } from "@redoubt/application";
+import { createClient, type Outcome } from "@redoubt/client";
+import { apiOf } from "../../../administration.ts";
+import { readSecret } from "../../../arguments/input-files.ts";
+import { defaultClientKey } from "../../../default-client.ts";
+import { CommandFailure } from "../../../failure.ts";
+import { note, printJson, printResult } from "../../../output.ts";
+import { currentConnection } from "../../../remote/options.ts";
+import { bundle, lineOf } from "../../application/app-bundle.ts";
+import { type Progress, type Rejection, sendRows, type Verdict } from "./batches.ts";
+import type { ImportOptions } from "./options.ts";
+import { openCsv, openJsonLines, type Source } from "./source.ts";
+import { Target } from "./target.ts";
+
+const RETRY_FOR_MS = 120_000;
+const PROGRESS_MS = 2_000;
+const REASONS_SHOWN = 10;
+/** The pause after a batch, as a share of its duration, leaves the cluster to other requests. */
+const PAUSE_SHARE = 0.5;
+
+interface Saved extends Progress {
+  readonly id: string;
+  /** Of the file, the options and the client key. */
+  readonly fingerprint: string;
+  rejectedBytes: number;
+}
+
+async function contractOf({ app, data }: ImportOptions): Promise<ContractJson> {
+  if (app === undefined) return apiOf(data).data.contract.query();
+  const out = mkdtempSync(join(tmpdir(), "redoubt-app-"));
+  try {
+    const made = await bundle(app, out, 1);
+    if (!made.ok) throw new CommandFailure(`--app is refused:\n${made.problems.map(lineOf).join("\n")}`);
+    return JSON.parse(readFileSync(join(out, made.hash, "contract.json"), "utf8")) as ContractJson;
+  } finally {
+    rmSync(out, { recursive: true, force: true });
+  }
+}
+
+export async function runImport(file: string, options: ImportOptions): Promise<void> {
+  if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw new CommandFailure(`${file} is not a file`, 2);
+  if (options.app !== undefined && !options.dryRun) throw new CommandFailure("--app needs --dry-run", 2);
+  const target = new Target(await contractOf(options), options.operation, options.rows, options.set ?? []);
+  const format = options.format ?? (/\.(jsonl|ndjson|json)$/i.test(file) ? "jsonl" : "csv");
+  const source = format === "csv" ? await openCsv(file, target, options) : openJsonLines(file, target, options);
+  // A file that cannot be read to its end is refused before anything is sent.
+  let total = 0;
+  for await (const _ of source.rows()) total++;
+  const { rejected, rejectedFile } = await (options.dryRun ? preview(source, target) : send(file, source, target, total, options));
+  for (const text of source.notes) note(text);
+  const accepted = total - rejected;
+  const where = rejectedFile === null ? "" : `; correct and import ${rejectedFile}`;
+  const text = `${accepted} rows ${options.dryRun ? "are valid" : "imported"}, ${rejected} rejected${where}`;
+  const result = { rows: total, accepted, rejected, rejectedFile, dryRun: options.dryRun, notes: [...source.notes] };
+  printResult(options.json, result, text);
+  if (rejected > 0) throw new CommandFailure("");
+}
+
+const reasonOf = ({ source, reason }: Rejection): string => `line ${source.line}: ${reason}`;
+
+async function preview(source: Source, target: Target) {
+  const progress = { done: 0, rejected: 0, size: 1, closed: 0 };
+  await sendRows(source.rows(), target, progress, {
+    async send(input) {
+      printJson(JSON.parse(input));
+      return { kind: "imported", ms: 0 };
+    },
+    save(_, rejected) {
+      for (const each of rejected) note(reasonOf(each));
+    },
+  });
+  return { rejected: progress.rejected, rejectedFile: null };
+}
+
+async function send(file: string, source: Source, target: Target, total: number, options: ImportOptions) {
+  const { data, keyFile, clientUrl } = options;
+  if (currentConnection().url !== undefined && (keyFile === undefined || clientUrl === undefined))
+    throw new CommandFailure("a remote cluster needs --client-url and --key-file", 2);
+  const key = readSecret("--key-file", keyFile) ?? (await defaultClientKey(data));
+  const url = clientUrl ?? (await apiOf(data).cluster.settings.query()).clientUrl;
+  const stateFile = `${file}.progress`;
+  const rejectedFile = `${file.slice(0, file.length - extname(file).length)}.rejected${extname(file)}`;
+  const saved = resume(stateFile, rejectedFile, await fingerprintOf(file, key, options));
+  const write = (): void => {
+    writeFileSync(`${stateFile}.tmp`, JSON.stringify(saved), { mode: 0o600, flush: true });
+    renameSync(`${stateFile}.tmp`, stateFile);
+  };
+  write();
+  const client = createClient({ url, key, attemptLimitMs: 15_000 });
+  let shownAt = performance.now();
+  try {
+    await sendRows(source.rows(), target, saved, {
+      async send(input, batch) {
+        const call = { idempotencyKey: `import-${saved.id}-${batch}`, deadlineMs: RETRY_FOR_MS };
+        const outcome = await client.callText(target.operation, input, call);
+        await pause(Math.min(5_000, PAUSE_SHARE * outcome.latencyMs));
+        return verdictOf(outcome);
+      },
+      save(_, rejected) {
+        if (rejected.length > 0) {
+          const lines = rejected.map((each) => each.source.rejected(reasonOf(each))).join("");
+          const text = (saved.rejectedBytes === 0 ? source.rejectedHeader : "") + lines;
+          appendFileSync(rejectedFile, text, { mode: 0o600, flush: true });
+          saved.rejectedBytes += Buffer.byteLength(text);
+          if (saved.rejected - rejected.length < REASONS_SHOWN) for (const each of rejected.slice(0, REASONS_SHOWN)) note(reasonOf(each));
+        }
+        write();
+        if (performance.now() - shownAt < PROGRESS_MS) return;
+        shownAt = performance.now();
+        note(`${saved.done} of ${total} rows, ${saved.rejected} rejected`);
+      },
+    });
+  } catch (error) {
+    note(`${saved.done} of ${total} rows are done; the same command continues from there`);
+    throw error;
+  } finally {
+    client.close();
+  }
+  return { rejected: saved.rejected, rejectedFile: saved.rejected > 0 ? rejectedFile : null };
+}
+
+async function fingerprintOf(file: string, key: string, options: ImportOptions): Promise<string> {
+  const { operation, rows, set, format, encoding, decimal, dateOrder } = options;
+  const hash = createHash("sha256").update(JSON.stringify([key, operation, rows, set, format, encoding, decimal, dateOrder]));
+  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
+  return hash.digest("hex");
+}
+
+function resume(stateFile: string, rejectedFile: string, fingerprint: string): Saved {
+  const saved = existsSync(stateFile) ? (JSON.parse(readFileSync(stateFile, "utf8")) as Saved) : undefined;
+  if (!saved) {
+    if (existsSync(rejectedFile)) throw new CommandFailure(`${rejectedFile} already exists; move it away`, 2);
+    return { id: randomUUID(), fingerprint, done: 0, rejected: 0, size: 1, closed: 0, rejectedBytes: 0 };
+  }
+  if (saved.fingerprint !== fingerprint)
+    throw new CommandFailure(
+      `an earlier import got through ${saved.done} rows with other content, options or key; to send every row again, delete ${stateFile}`,
+      2,
+    );
+  note(`continuing after ${saved.done} rows, as ${stateFile} records`);
+  // Rows that were appended after the last save are rejected again.
+  const size = statSync(rejectedFile, { throwIfNoEntry: false })?.size ?? 0;
+  if (size > saved.rejectedBytes) truncateSync(rejectedFile, saved.rejectedBytes);
+  else saved.rejectedBytes = size;
+  return saved;
+}
+
+/** Anything but a refusal stops the import, because repeated failures would get its client blocked. */
+function verdictOf(outcome: Outcome): Verdict {
+  if (outcome.kind === "no-answer") return { kind: "stopped", reason: outcome.reason, isClosed: false };
+  if (outcome.status === 200) return { kind: "imported", ms: outcome.latencyMs };
+  const { type = "", title = "", detail = title } = (outcome.body ?? {}) as Partial<Record<string, string>>;
+  const problem = type.slice(type.lastIndexOf("/") + 1);
+  if (outcome.refusal !== undefined) return { kind: "refused", reason: `${outcome.refusal}: ${detail}` };
+  if (["limit-exceeded", "duplicate", "too-large", "malformed-request"].includes(problem)) return { kind: "refused", reason: detail };
+  const request = outcome.requestId === undefined ? "" : ` (request ${outcome.requestId})`;
+  const isClosed = ["too-many-attempts", "cancelled"].includes(problem);
+  return { kind: "stopped", reason: `${outcome.status} ${detail}${request}`, isClosed };
+}
