@@ -96,7 +96,6 @@ function nearValue(limit: "object" | "reply", what: string, text: string, bytesM
 
 /** In the order in which they are tried. */
 const SENTENCES: readonly (readonly [report: RegExp, sentence: string])[] = [
-  [/duplicate: /, "Two objects would have the same key or unique value"],
   [/ levels deep/, `An object or the reply would be nested more than ${LIMITS.valueDepthMax} levels deep`],
   [/the reply has \d+ bytes/, `The reply would be larger than ${LIMITS.replyBytesMax} bytes`],
   [/an effect has \d+ bytes/, `An effect would be larger than ${LIMITS.effectBytesMax} bytes`],

@@ -121,12 +121,16 @@ export const PROBLEMS = {
     "Remove the header, and put the condition into the operation's input.",
   ],
   "expectation-failed": ["`Expect` has a value other than `100-continue`.", "Remove the header."],
+  duplicate: [
+    "The request would create an object that exists or store a unique value twice, and the operation has no refusal for that. Nothing was changed.",
+    "Do not retry unchanged. Remove the duplicate, and use a new key.",
+  ],
   "key-reused": [
     "The client has already used this `Idempotency-Key` with another operation or input.",
     "Use a new key for a new request. A retry must have the same input.",
   ],
   "limit-exceeded": [
-    "Running the request would exceed a limit, such as the size of an object or of the reply, or store a key or unique value twice. Nothing was changed; `detail` names the limit.",
+    "Running the request would exceed a limit, such as the size of an object or of the reply. Nothing was changed; `detail` names the limit.",
     "Do not retry unchanged. Ask for less, for example a smaller page.",
   ],
   "quota-used-up": ["Rate limit: the caller has used up its quota of requests for the idempotency window.", RETRY],

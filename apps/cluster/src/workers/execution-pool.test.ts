@@ -1,5 +1,4 @@
 import { existsSync, readFileSync } from "node:fs";
-import { limitSentenceOf } from "@redoubt/shared";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import type { ExecutionOutput } from "./execution-frames.ts";
@@ -163,7 +162,6 @@ describe("requests", () => {
     const failed = await probe('for (const row of [1, 2]) await transaction.create("thing/new", row);');
     const detail = expect.stringMatching(/^duplicate: thing\/new already exists/);
     expect(failed).toMatchObject({ kind: "failed", reason: "oversize", detail });
-    expect(limitSentenceOf((failed as { detail: string }).detail)).toContain("the same key or unique value");
   });
 
   test("any other throw fails only that execution", async () => {

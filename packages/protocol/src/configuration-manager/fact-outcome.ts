@@ -273,7 +273,7 @@ const HASH_SHOWN = 12;
 /** Ways in which an operation fails before there is anything to test. */
 const HANDLER_FAULTS: ReadonlyMap<string, string> = new Map([
   ["thrown", "throws an error"],
-  ["oversize", "exceeds a size limit"],
+  ["oversize", "exceeds a size limit or stores a duplicate"],
   ["crash", "crashes its worker"],
   ["timeout", "times out"],
   ["cpu", "exceeds its CPU limit"],

@@ -11,7 +11,7 @@ import { type CommonOptions, subcommand } from "../shared-options.ts";
 interface ExportOptions extends CommonOptions {
   readonly type?: string[];
   readonly format?: "jsonl" | "csv";
-  readonly confidential: boolean;
+  readonly unmask: boolean;
   readonly reason?: string;
 }
 
@@ -25,7 +25,7 @@ export function registerExport(data: Command): void {
         "csv",
       ]),
     )
-    .option("--confidential", "include confidential fields; needs --reason", false)
+    .option("--unmask", "include confidential fields; needs --reason", false)
     .option("--reason <text>", "reason to record in the audit log")
     .action(run);
 }
@@ -65,7 +65,7 @@ function partialFolderOf(target: string): string {
 }
 
 async function exportTo(data: Administration["data"], target: string, folder: string, options: ExportOptions) {
-  const { type: asked, confidential, reason } = options;
+  const { type: asked, unmask: confidential, reason } = options;
   const isCsvName = /\.csv$/i.test(target);
   const format = options.format ?? (isCsvName ? "csv" : "jsonl");
   const { id, cursor, types, omitted } = await data.export.mutate({ types: asked, format, confidential, reason });

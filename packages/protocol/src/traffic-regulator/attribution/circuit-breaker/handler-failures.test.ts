@@ -22,11 +22,11 @@ function stageOf(...options: ConstructorParameters<typeof Stage>): Stage {
 }
 
 /** The attempt, where there is one, and every shadow run fail in the same way; the masters close what they are asked to. */
-function failEverywhere(stage: Stage, key: string, reason: Reason, client = "alice"): string {
+function failEverywhere(stage: Stage, key: string, reason: Reason, client = "alice", report = TOO_LARGE): string {
   const [dispatches, sent] = [stage.dispatches.length, stage.sent.length];
   let runs = stage.shadowRuns.length;
   const exchange = ask(stage, key, client);
-  const detail = reason === "oversize" ? TOO_LARGE : "TypeError: secret-name is undefined";
+  const detail = reason === "oversize" ? report : "TypeError: secret-name is undefined";
   for (const attempt of stage.dispatches.slice(dispatches)) stage.executionFailed(attempt, reason, [], detail);
   for (stage.pass(50); runs < stage.shadowRuns.length; stage.pass(50)) {
     runs = stage.shadowRuns.length;
@@ -75,6 +75,20 @@ describe("a limit", () => {
     const { status, detail } = bodyOf(stage, failEverywhere(stage, "k", "oversize"));
     expect([status, detail]).toEqual([422, expect.stringContaining(TOO_LARGE)]);
   });
+});
+
+test("a duplicate gets 409 without the server's text, and is never an attack", () => {
+  const stage = stageOf();
+  for (let time = 0; time < 2 * THROWN_MAX; time++) {
+    const exchange = failEverywhere(stage, `k${time}`, "oversize", "alice", "duplicate: account/secret already exists");
+    expect(bodyOf(stage, exchange)).toMatchObject({
+      status: 409,
+      type: "https://redoubt.dev/problems/duplicate",
+      detail: "Two objects would have the same key or unique value. Nothing was changed.",
+    });
+  }
+  for (const kind of ["hostBlocked", "signatureLearned", "discardServer", "breakerTripped"])
+    expect(stage.factsOf(kind), kind).toEqual([]);
 });
 
 describe("a thrown error", () => {

@@ -1,9 +1,9 @@
 /**
- * Failures that an honest client can cause: the request runs into a limit, or its handler throws (docs/internals/protocol.md §6). Only
- * execution servers report them, so they count only when shadow runs on distinct processes end the same way. A limit then
- * blames nobody. A thrown error blames a principal only when it keeps causing them.
+ * Failures that an honest client can cause: the request runs into a limit, stores a duplicate, or its handler throws (docs/internals/protocol.md §6). Only
+ * execution servers report them, so they count only when shadow runs on distinct processes end the same way. A limit or
+ * a duplicate then blames nobody. A thrown error blames a principal only when it keeps causing them.
  */
-import { limitSentenceOf, trimOldest } from "@redoubt/shared";
+import { isDuplicateReport, limitSentenceOf, trimOldest } from "@redoubt/shared";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { AdmittedRecord, QuarantinedRecord, RespondEffect } from "../../types.ts";
@@ -84,6 +84,10 @@ export function failureResponse(
   if (entry.failure === "thrown")
     return errorResponse(regulator, entry, "Nothing was changed. The request is kept for review.", requestId);
   const cause = regulator.wanted?.trial?.isDevelopment ? ` (${entry.detail})` : "";
+  if (isDuplicateReport(entry.detail)) {
+    const detail = `Two objects would have the same key or unique value${cause}. Nothing was changed.`;
+    return problemResponse("duplicate", { detail, requestId });
+  }
   const detail = `${limitSentenceOf(entry.detail)}${cause}. Nothing was changed.`;
   return problemResponse("limit-exceeded", { detail, requestId });
 }
