@@ -238,6 +238,11 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/storage/retention.e2e.ts", "retention"),
   },
   {
+    name: "import-export",
+    limitMs: 20 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/storage/import-export.e2e.ts", "import-export"),
+  },
+  {
     name: "retention-bench",
     limitMs: 15 * minuteMs,
     run: clusterProgram("bench/retention.mjs", "retention-bench", ["--requests", "60000"]),

@@ -66,11 +66,18 @@ function fitting(entries: readonly Entry[], target: Target): readonly Entry[] {
   });
   const batch = end < 0 ? entries : entries.slice(0, end);
   const rows = rowsOf(batch);
-  return rows.length > 1 && target.problemsOf(rows).length > 0 ? fitting(batch.slice(0, batch.length >> 1), target) : batch;
+  return rows.length > 1 && target.problemsOf(rows).length > 0
+    ? fitting(batch.slice(0, batch.length >> 1), target)
+    : batch;
 }
 
 /** Continues from `progress`, and updates it. */
-export async function sendRows(rows: AsyncIterable<SourceRow>, target: Target, progress: Progress, ports: BatchPorts): Promise<void> {
+export async function sendRows(
+  rows: AsyncIterable<SourceRow>,
+  target: Target,
+  progress: Progress,
+  ports: BatchPorts,
+): Promise<void> {
   const waiting: Entry[] = [];
   let skipped = progress.done;
   for await (const source of rows) {
@@ -81,7 +88,12 @@ export async function sendRows(rows: AsyncIterable<SourceRow>, target: Target, p
   while (waiting.length > 0) await sendNext(waiting, target, progress, ports);
 }
 
-async function sendNext(waiting: Entry[], target: Target, progress: Progress, { send, save }: BatchPorts): Promise<void> {
+async function sendNext(
+  waiting: Entry[],
+  target: Target,
+  progress: Progress,
+  { send, save }: BatchPorts,
+): Promise<void> {
   const batch = fitting(waiting.slice(0, progress.size), target);
   const rows = rowsOf(batch);
   // The key does not depend on the batch's extent: if a resumed import built another batch, the cluster would refuse it.
@@ -91,7 +103,9 @@ async function sendNext(waiting: Entry[], target: Target, progress: Progress, { 
   if (verdict.kind === "stopped") {
     if (verdict.isClosed) progress.closed++;
     save(progress, []);
-    throw new CommandFailure(`stopped at lines ${batch[0]?.source.line} to ${batch.at(-1)?.source.line}: ${verdict.reason}`);
+    throw new CommandFailure(
+      `stopped at lines ${batch[0]?.source.line} to ${batch.at(-1)?.source.line}: ${verdict.reason}`,
+    );
   }
   if (verdict.kind === "refused" && rows.length > 1) {
     progress.closed++;

@@ -59,7 +59,10 @@ function otherOf(text: string, types: ReadonlySet<string>, notation: Notation): 
 }
 
 const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
-const GROUPED = { point: /^[+-]?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?$/, comma: /^[+-]?[1-9]\d{0,2}([.'\s]\d{3})+(,\d*)?$/ };
+const GROUPED = {
+  point: /^[+-]?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?$/,
+  comma: /^[+-]?[1-9]\d{0,2}([.'\s]\d{3})+(,\d*)?$/,
+};
 const ASK_DECIMAL = "give --decimal point or --decimal comma";
 
 function numberOf(text: string, isInteger: boolean, { decimal, delimiter, isExport }: Notation): number {
@@ -67,7 +70,8 @@ function numberOf(text: string, isInteger: boolean, { decimal, delimiter, isExpo
     const mayBeThousands = !isExport && (isInteger || delimiter !== ",") && /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(text);
     if (mayBeThousands || !PLAIN_NUMBER.test(text)) throw new RowProblem(`is ambiguous; ${ASK_DECIMAL}`);
   }
-  let plain = decimal && GROUPED[decimal].test(text) ? text.replace(decimal === "point" ? /[,'\s]/g : /[.'\s]/g, "") : text;
+  let plain =
+    decimal && GROUPED[decimal].test(text) ? text.replace(decimal === "point" ? /[,'\s]/g : /[.'\s]/g, "") : text;
   if (decimal === "comma") plain = plain.includes(".") ? "" : plain.replace(",", ".");
   if (!PLAIN_NUMBER.test(plain)) throw new RowProblem(`is not a number${decimal ? ` with a decimal ${decimal}` : ""}`);
   return exactNumber(plain);
@@ -89,7 +93,8 @@ export function parseExactly(text: string): unknown {
   } catch {
     throw new RowProblem("is not valid JSON");
   }
-  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi)) if (token[0] !== '"') exactNumber(token);
+  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi))
+    if (token[0] !== '"') exactNumber(token);
   return value;
 }
 

@@ -8,7 +8,12 @@ import { type Progress, sendRows } from "./batches.ts";
 import { openCsv, openJsonLines, type SourceOptions } from "./source.ts";
 import { Target } from "./target.ts";
 
-const row = z.object({ id: z.string(), amount: z.number(), dueOn: z.iso.date().optional(), memo: z.string().nullish() });
+const row = z.object({
+  id: z.string(),
+  amount: z.number(),
+  dueOn: z.iso.date().optional(),
+  memo: z.string().nullish(),
+});
 const input = z.object({ tenant: z.string(), rows: z.array(row).max(8) });
 const operations = { load: { title: "Load", input, output: z.null(), access: [] } };
 const compiled = compileContract({ name: "billing", title: "Billing", version: 1, objects: {}, operations });
@@ -25,20 +30,25 @@ async function importOf(content: string | Buffer, options: SourceOptions = {}, l
   let saved: Progress = { done: 0, rejected: 0, size: 1, closed: 0 };
   let [rejected, requests] = [source.rejectedHeader, 0];
   const run = (): Promise<void> =>
-    sendRows(source.rows(), target, { ...saved }, {
-      async send(text, key) {
-        expect(keys.get(key) ?? text).toBe(text);
-        const isRefused = text.includes('"bad"');
-        if (!isRefused && !keys.has(key)) stored.push(...JSON.parse(text).rows);
-        keys.set(key, text);
-        if (requests++ === lost) throw new Error("killed");
-        return isRefused ? { kind: "refused", reason: "no" } : { kind: "imported", ms: 1 };
+    sendRows(
+      source.rows(),
+      target,
+      { ...saved },
+      {
+        async send(text, key) {
+          expect(keys.get(key) ?? text).toBe(text);
+          const isRefused = text.includes('"bad"');
+          if (!isRefused && !keys.has(key)) stored.push(...JSON.parse(text).rows);
+          keys.set(key, text);
+          if (requests++ === lost) throw new Error("killed");
+          return isRefused ? { kind: "refused", reason: "no" } : { kind: "imported", ms: 1 };
+        },
+        save(progress, more) {
+          saved = { ...progress };
+          rejected += more.map(({ source, reason }) => source.rejected(`line ${source.line}: ${reason}`)).join("");
+        },
       },
-      save(progress, more) {
-        saved = { ...progress };
-        rejected += more.map(({ source, reason }) => source.rejected(`line ${source.line}: ${reason}`)).join("");
-      },
-    });
+    );
   await (lost < 0 ? run() : expect(run()).rejects.toThrow("killed").then(run));
   return { stored, rejected };
 }
@@ -66,14 +76,25 @@ test.each([
 
 test("an export's text is taken exactly", async () => {
   const { stored } = await importOf(`$object,id,amount,memo\r\nx,'=1,1,""\r\nx,"a\r\n",1,\\N\r\nx,'a,1,\r\n`);
-  expect(stored).toEqual([{ id: "=1", amount: 1, memo: "" }, { id: "a\r\n", amount: 1, memo: null }, { id: "'a", amount: 1 }]);
+  expect(stored).toEqual([
+    { id: "=1", amount: 1, memo: "" },
+    { id: "a\r\n", amount: 1, memo: null },
+    { id: "'a", amount: 1 },
+  ]);
 });
 
-test.each([0, 1, 2, 3, 4, 5, 6])("a kill at request %i doubles nothing, and rejected rows can be imported again", async (lost) => {
-  const ids = Array.from({ length: 20 }, (_, at) => (at === 9 ? "bad" : `r${at}`));
-  const { stored, rejected } = await importOf(`id,amount,memo\r\n${ids.map((id) => `${id},1,"""\n"`).join("\r\n")}`, {}, lost);
-  const rowOf = (id: string) => ({ id, amount: 1, memo: '"\n' });
-  expect(stored).toEqual(ids.filter((id) => id !== "bad").map(rowOf));
-  expect(rejected).toContain("line 20: no");
-  expect((await importOf(rejected.replace("bad", "good"))).stored).toEqual([rowOf("good")]);
-});
+test.each([0, 1, 2, 3, 4, 5, 6])(
+  "a kill at request %i doubles nothing, and rejected rows can be imported again",
+  async (lost) => {
+    const ids = Array.from({ length: 20 }, (_, at) => (at === 9 ? "bad" : `r${at}`));
+    const { stored, rejected } = await importOf(
+      `id,amount,memo\r\n${ids.map((id) => `${id},1,"""\n"`).join("\r\n")}`,
+      {},
+      lost,
+    );
+    const rowOf = (id: string) => ({ id, amount: 1, memo: '"\n' });
+    expect(stored).toEqual(ids.filter((id) => id !== "bad").map(rowOf));
+    expect(rejected).toContain("line 20: no");
+    expect((await importOf(rejected.replace("bad", "good"))).stored).toEqual([rowOf("good")]);
+  },
+);

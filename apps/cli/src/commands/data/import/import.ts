@@ -5,10 +5,17 @@ import type { ImportOptions } from "./options.ts";
 
 export function registerImport(data: Command): void {
   const choice = (flags: string, text: string, values: string[]): Option => new Option(flags, text).choices(values);
-  subcommand(data, "import", "send the rows of a CSV or JSON Lines file through an operation; exits with 1 if any is rejected")
+  subcommand(
+    data,
+    "import",
+    "send the rows of a CSV or JSON Lines file through an operation; exits with 1 if any is rejected",
+  )
     .argument("<file>", "file to read; its progress and its rejected rows are saved beside it")
     .requiredOption("--operation <name>", "operation to call")
-    .option("--rows <field>", "the input's array of rows, or none for one request per row (default: its only array of objects)")
+    .option(
+      "--rows <field>",
+      "the input's array of rows, or none for one request per row (default: its only array of objects)",
+    )
     .option("--set <field=value...>", "fields of the input that are the same for all rows")
     .addOption(choice("--format <format>", "file format (default: by the file's name)", ["jsonl", "csv"]))
     .option("--encoding <name>", "encoding of a file without a byte-order mark, such as windows-1252 (default: UTF-8)")

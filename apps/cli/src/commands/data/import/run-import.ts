@@ -1,6 +1,17 @@
 /** Runs `redoubt data import`: connects the file, the cluster, the saved progress and the file of rejected rows. */
 import { createHash, randomUUID } from "node:crypto";
-import { appendFileSync, createReadStream, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  createReadStream,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -52,7 +63,9 @@ export async function runImport(file: string, options: ImportOptions): Promise<v
   // A file that cannot be read to its end is refused before anything is sent.
   let total = 0;
   for await (const _ of source.rows()) total++;
-  const { rejected, rejectedFile } = await (options.dryRun ? preview(source, target) : send(file, source, target, total, options));
+  const { rejected, rejectedFile } = await (options.dryRun
+    ? preview(source, target)
+    : send(file, source, target, total, options));
   for (const text of source.notes) note(text);
   const accepted = total - rejected;
   const where = rejectedFile === null ? "" : `; correct and import ${rejectedFile}`;
@@ -108,7 +121,8 @@ async function send(file: string, source: Source, target: Target, total: number,
           const text = (saved.rejectedBytes === 0 ? source.rejectedHeader : "") + lines;
           appendFileSync(rejectedFile, text, { mode: 0o600, flush: true });
           saved.rejectedBytes += Buffer.byteLength(text);
-          if (saved.rejected - rejected.length < REASONS_SHOWN) for (const each of rejected.slice(0, REASONS_SHOWN)) note(reasonOf(each));
+          if (saved.rejected - rejected.length < REASONS_SHOWN)
+            for (const each of rejected.slice(0, REASONS_SHOWN)) note(reasonOf(each));
         }
         write();
         if (performance.now() - shownAt < PROGRESS_MS) return;
@@ -127,7 +141,9 @@ async function send(file: string, source: Source, target: Target, total: number,
 
 async function fingerprintOf(file: string, key: string, options: ImportOptions): Promise<string> {
   const { operation, rows, set, format, encoding, decimal, dateOrder } = options;
-  const hash = createHash("sha256").update(JSON.stringify([key, operation, rows, set, format, encoding, decimal, dateOrder]));
+  const hash = createHash("sha256").update(
+    JSON.stringify([key, operation, rows, set, format, encoding, decimal, dateOrder]),
+  );
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
   return hash.digest("hex");
 }
@@ -158,7 +174,8 @@ function verdictOf(outcome: Outcome): Verdict {
   const { type = "", title = "", detail = title } = (outcome.body ?? {}) as Partial<Record<string, string>>;
   const problem = type.slice(type.lastIndexOf("/") + 1);
   if (outcome.refusal !== undefined) return { kind: "refused", reason: `${outcome.refusal}: ${detail}` };
-  if (["limit-exceeded", "duplicate", "too-large", "malformed-request"].includes(problem)) return { kind: "refused", reason: detail };
+  if (["limit-exceeded", "duplicate", "too-large", "malformed-request"].includes(problem))
+    return { kind: "refused", reason: detail };
   const request = outcome.requestId === undefined ? "" : ` (request ${outcome.requestId})`;
   const isClosed = ["too-many-attempts", "cancelled"].includes(problem);
   return { kind: "stopped", reason: `${outcome.status} ${detail}${request}`, isClosed };

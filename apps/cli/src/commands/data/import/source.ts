@@ -44,12 +44,19 @@ async function* textOf(file: string, encoding = "utf-8"): AsyncGenerator<string,
     yield decoder?.decode() ?? "";
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw error;
-    throw new CommandFailure(`${file} is not ${decoder?.encoding}; name its encoding, such as --encoding windows-1252`, 2);
+    throw new CommandFailure(
+      `${file} is not ${decoder?.encoding}; name its encoding, such as --encoding windows-1252`,
+      2,
+    );
   }
 }
 
 const DIALECT = { record_delimiter: ["\r\n", "\n", "\r"], trim: true, relax_quotes: true, relax_column_count: true };
-const plainName = (name: string): string => name.normalize().toLowerCase().replace(/[\s_-]/g, "");
+const plainName = (name: string): string =>
+  name
+    .normalize()
+    .toLowerCase()
+    .replace(/[\s_-]/g, "");
 const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`;
 
 /** The row and delimiter that name the most fields. */
@@ -64,7 +71,10 @@ function headerOf(start: string, { fields }: Target): { delimiter: string; index
     }
   }
   if (best.matches > 0) return best;
-  throw new CommandFailure(`the file has no header row; expected columns: ${fields.map(({ name }) => name).join(", ")}`, 2);
+  throw new CommandFailure(
+    `the file has no header row; expected columns: ${fields.map(({ name }) => name).join(", ")}`,
+    2,
+  );
 }
 
 function columnsOf(names: readonly string[], { fields }: Target, notation: Notation) {
@@ -75,8 +85,13 @@ function columnsOf(names: readonly string[], { fields }: Target, notation: Notat
     const [at, another] = [...exact, ...names.flatMap((name, index) => (isAlike(name) ? index : []))];
     if (another !== undefined) throw new CommandFailure(`the file has two columns for ${field.name}`, 2);
     if (at === undefined && field.isRequired)
-      throw new CommandFailure(`the file has no column ${field.name}${field.isInRow ? "" : `; add it, or give --set ${field.name}=VALUE`}`, 2);
-    return at === undefined ? [] : { name: field.name, at, read: cellReader(field, notation), isSecret: field.schema.writeOnly === true };
+      throw new CommandFailure(
+        `the file has no column ${field.name}${field.isInRow ? "" : `; add it, or give --set ${field.name}=VALUE`}`,
+        2,
+      );
+    return at === undefined
+      ? []
+      : { name: field.name, at, read: cellReader(field, notation), isSecret: field.schema.writeOnly === true };
   });
 }
 
@@ -98,7 +113,9 @@ export async function openCsv(file: string, target: Target, options: SourceOptio
         values[name] = read(cells[at] ?? null);
       } catch (error) {
         if (!(error instanceof RowProblem)) throw error;
-        throw new RowProblem(`${name}: ${isSecret ? "the value" : JSON.stringify(cells[at]?.slice(0, 40))} ${error.message}`);
+        throw new RowProblem(
+          `${name}: ${isSecret ? "the value" : JSON.stringify(cells[at]?.slice(0, 40))} ${error.message}`,
+        );
       }
     return values;
   };

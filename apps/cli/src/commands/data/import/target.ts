@@ -21,7 +21,12 @@ export interface Row {
 
 function fieldsOf(schema: JsonSchema, isInRow: boolean): Field[] {
   const required: unknown[] = Array.isArray(schema.required) ? schema.required : [];
-  return [...fieldSchemas(schema)].map(([name, each]) => ({ name, schema: each, isRequired: required.includes(name), isInRow }));
+  return [...fieldSchemas(schema)].map(([name, each]) => ({
+    name,
+    schema: each,
+    isRequired: required.includes(name),
+    isInRow,
+  }));
 }
 
 export class Target {
@@ -46,7 +51,10 @@ export class Target {
     const arrays = outer.filter(({ schema }) => fieldSchemas((schema.items ?? {}) as JsonSchema).size > 0);
     const batch = arrays.find((field) => field.name === rows || (rows === undefined && arrays.length === 1));
     if (!batch && rows !== "none" && (rows !== undefined || arrays.length > 0))
-      throw new CommandFailure(`--rows: one of ${[...arrays.map((field) => field.name), "none"].join(", ")} expected`, 2);
+      throw new CommandFailure(
+        `--rows: one of ${[...arrays.map((field) => field.name), "none"].join(", ")} expected`,
+        2,
+      );
     const own = batch ? fieldsOf(batch.schema.items as JsonSchema, true) : [];
     this.operation = name;
     this.#contract = contract;
@@ -59,11 +67,19 @@ export class Target {
 
   #fix(fields: readonly Field[], entry: string): void {
     const field = fields.find(({ name }) => entry.startsWith(`${name}=`));
-    if (!field) throw new CommandFailure(`--set: field=value expected, with one of: ${fields.map(({ name }) => name).join(", ")}`, 2);
+    if (!field)
+      throw new CommandFailure(
+        `--set: field=value expected, with one of: ${fields.map(({ name }) => name).join(", ")}`,
+        2,
+      );
     try {
-      this.#fixed[field.name] = cellReader(field, { isExport: false, delimiter: "," })(entry.slice(field.name.length + 1));
+      this.#fixed[field.name] = cellReader(field, { isExport: false, delimiter: "," })(
+        entry.slice(field.name.length + 1),
+      );
     } catch (error) {
-      throw error instanceof RowProblem ? new CommandFailure(`--set ${field.name}: the value ${error.message}`, 2) : error;
+      throw error instanceof RowProblem
+        ? new CommandFailure(`--set ${field.name}: the value ${error.message}`, 2)
+        : error;
     }
   }
 
@@ -87,7 +103,8 @@ export class Target {
 
   problemsOf(rows: readonly Row[]): string[] {
     return inputProblems(this.#contract, this.operation, this.inputOf(rows)).map(
-      ({ field, expected, got }) => `${field.replace(`/${this.#batch}/0/`, "/").slice(1) || "row"}: expected ${expected}, got ${got}`,
+      ({ field, expected, got }) =>
+        `${field.replace(`/${this.#batch}/0/`, "/").slice(1) || "row"}: expected ${expected}, got ${got}`,
     );
   }
 }
