@@ -3,14 +3,7 @@
  * has the behaviours that need real time, which the simulator cannot use.
  */
 import { digestText } from "@redoubt/protocol";
-import {
-  type AnyMessage,
-  type Batch,
-  type ChangeMessage,
-  type RequestId,
-  type ServerName,
-  ZERO_DIGEST,
-} from "@redoubt/shared";
+import { type Batch, type ChangeMessage, type RequestId, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
 import type { ExecutionOutcome, SeededAdversaryFactory } from "./adversary.ts";
 import {
   altered,
