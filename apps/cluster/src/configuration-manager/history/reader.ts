@@ -5,6 +5,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { type DecidedBatch, HISTORY_ITEMS_MAX, type Slot } from "@redoubt/shared";
+import type { HistoryHold } from "../retention/types.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { StateLink } from "../links/state-link.ts";
 import { ChangeValues, type PlacedRecord } from "./change-values.ts";
@@ -22,12 +23,6 @@ const PAUSE_MS_MAX = 1_000;
 export interface HistoryParts extends RecordSources {
   readonly state: Pick<StateLink, "masters" | "ask" | "replicas" | "readHistory">;
   readonly hasTraffic: () => boolean;
-}
-
-/** A job that needs the history from this slot on. */
-export interface HistoryHold {
-  readonly job: string;
-  readonly slot: Slot;
 }
 
 export class HistoryReader implements History {

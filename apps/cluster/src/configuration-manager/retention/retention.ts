@@ -9,7 +9,6 @@ import { idempotencyWindowOf } from "../../runtime/configuration/idempotency-win
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Effects } from "../effects/effects.ts";
 import type { Finding } from "../health/finding.ts";
-import type { HistoryHold } from "../history/reader.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { ServerView } from "../membership/registry.ts";
 import type { Agents } from "../nodes/agents.ts";
@@ -18,7 +17,7 @@ import { oldestEvidence } from "./evidence.ts";
 import { type DiskSamples, growthOf, readDiskSamples } from "./growth.ts";
 import { HorizonMover } from "./horizon-mover.ts";
 import { changedPolicy, isOn, type PolicyChange, policySchema, RETENTION_OFF } from "./policy.ts";
-import type { DiskGrowth, ReplicaRetention, RetentionOverview, RetentionPolicy } from "./types.ts";
+import type { DiskGrowth, HistoryHold, ReplicaRetention, RetentionOverview, RetentionPolicy } from "./types.ts";
 
 const SETTING = "retention";
 const AGENT_TIMEOUT_MS = 5_000;

@@ -59,3 +59,9 @@ export interface RetentionOverview {
   replicas: ReplicaRetention[];
   disks: DiskGrowth[];
 }
+
+/** A job that needs the history from this slot on. */
+export interface HistoryHold {
+  readonly job: string;
+  readonly slot: number;
+}
