@@ -275,6 +275,11 @@ export const furtherParts = [
     limitMs: 20 * minuteMs,
     run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "ff5652bd" }),
   },
+  {
+    name: "index-builds",
+    limitMs: 60 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/storage/index-builds.e2e.ts", "index-builds"),
+  },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/author.e2e.mjs", "author") },
   { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },

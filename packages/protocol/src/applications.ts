@@ -32,14 +32,18 @@ export class Applications<Version extends ApplicationPort = ApplicationPort> {
     return this.#byVersion.get(version) ?? this.#candidates.get(version);
   }
 
+  get deployed(): Version[] {
+    return [...this.#byVersion.values()];
+  }
+
   /** True if any deployed version declares the operation read-only. */
   isReadOnly(operation: string): boolean {
     return [...this.#byVersion.values()].some((application) => application.isReadOnly(operation));
   }
 
   /**
-   * Versions agree about every object that two of them know: the part of the key that correlates objects may not change
-   * (contract compatibility). So whichever version knows the object may be asked.
+   * The first version that knows the object answers. Versions differ only about a type that has become linked, which is
+   * safe because every replica stores all object clusters and requests are routed by their own version.
    */
   clusterOf(object: string): ObjectClusterNumber | undefined {
     for (const application of this.#byVersion.values()) {

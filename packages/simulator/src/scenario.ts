@@ -18,6 +18,7 @@ import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
 import { checkFailures } from "./checkers/clients/failures.ts";
 import { checkHorizons } from "./checkers/replicas/horizons.ts";
+import { checkIndexBuild } from "./checkers/index-build.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkLinearizability } from "./checkers/clients/linearizability.ts";
@@ -47,6 +48,7 @@ import type { WorldPlan } from "./world-plan.ts";
 import { withFailures } from "./worlds/attacks/failures.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
 import { withDerivedReads } from "./worlds/derived-reads.ts";
+import { buildingIndexes } from "./worlds/index-builds.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
 export interface SeedResult {
@@ -88,6 +90,9 @@ const BANK_CHECKERS: ReadonlySet<Checker> = new Set([
 /** One seed in this many serves the board, with its queries, users and effects, instead of the bank. */
 const BOARD_EVERY = 10;
 
+/** In one seed in this many, the board's indexes change. */
+const INDEX_BUILD_EVERY = 20;
+
 /** One seed in this many runs with a retention horizon. */
 const RETENTION_EVERY = 7;
 
@@ -120,6 +125,7 @@ const CHECKERS: readonly Checker[] = [
   checkBystanders,
   checkLearning,
   checkFailures,
+  checkIndexBuild,
 ];
 
 /**
@@ -177,6 +183,7 @@ const vary = (plan: WorldPlan): WorldPlan =>
   plan.seed % DERIVED_EVERY === 0 ? withDerivedReads(withService(plan)) : withService(plan);
 
 function withService(plan: WorldPlan): WorldPlan {
+  if (plan.seed % INDEX_BUILD_EVERY === 0) return buildingIndexes(plan);
   if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
   if (plan.seed % RETENTION_EVERY === 0) return withRetention(plan);
   return plan.seed % FAILURES_EVERY === 0 ? withFailures(plan) : plan;

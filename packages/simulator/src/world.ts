@@ -10,7 +10,6 @@ import type {
   PublishedFact,
   RespondEffect,
   SendEffect,
-  StateMaster,
   StateMasterEffect,
 } from "@redoubt/protocol";
 import { BREAKER_OPEN_MS } from "@redoubt/protocol";
@@ -18,9 +17,10 @@ import { type AnyMessage, type Component, MAY_SEND, type RequestId, type ServerN
 import { canonical } from "./bank.ts";
 import { type Response, SimulatedClient } from "./cluster/clients.ts";
 import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
+import { deploymentFor, type SimulatedDeployment } from "./cluster/deployment.ts";
 import { RegulatorFailover } from "./cluster/failover.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
-import { MasterDatabases } from "./cluster/master-databases.ts";
+import { databasesOf, type MasterDatabases } from "./cluster/master-databases.ts";
 import { retentionFor, type SimulatedRetention, snapshotsOf } from "./cluster/retention.ts";
 import { type ExecuteEffect, runDerive, runExecution, runTest } from "./cluster/workers.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
@@ -63,6 +63,7 @@ export class World {
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
   readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server), this.counts);
   readonly #retention: SimulatedRetention | undefined;
+  readonly #deployment: SimulatedDeployment | undefined;
   readonly #formerlyStored: StoredChange[] = [];
   #operationId = 0;
   #isHealed = false;
@@ -98,11 +99,14 @@ export class World {
         this.#quarantines.released(requestId);
       },
     });
-    this.#databases = this.#createDatabases();
+    this.#databases = databasesOf(this, this.#random.fork("databases"));
     this.#retention = retentionFor(plan.shape, this, (message) => {
       for (const master of this.#cluster.manager.masters)
         this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
     });
+    this.#deployment = deploymentFor(plan, this, this.#databases, this.#manager, (input) =>
+      this.#deliver(this.#failover.primary, input),
+    );
     this.#injector = new FaultInjector({
       ...all,
       network: this.#network,
@@ -131,19 +135,6 @@ export class World {
     });
   }
 
-  #createDatabases(): MasterDatabases {
-    const master = (server: ServerName) => this.host(server).core as unknown as Partial<StateMaster>;
-    return new MasterDatabases(
-      {
-        later: (delay, run) => this.time.later(delay, run),
-        horizon: (server) => master(server).horizon?.slot ?? 0,
-        rowsAfter: (server) => master(server).status?.().rowsAfter ?? 0,
-        deliver: (server, input) => this.#deliver(server, input),
-      },
-      this.#random.fork("databases"),
-    );
-  }
-
   /** For inspecting a run manually. */
   host(server: ServerName): Host {
     const host = this.#hosts.get(server);
@@ -164,7 +155,7 @@ export class World {
     this.#isHealed = true;
     for (const host of this.#hosts.values()) if (this.#isNoticed(this.#intruders.of(host.server))) host.crash("killed");
     this.#injector.heal();
-    const isDone = (): boolean => this.clients.every((client) => client.done);
+    const isDone = (): boolean => this.clients.every((client) => client.done) && this.#deployment?.done !== false;
     this.time.runUntil(this.time.now + livenessPhaseMs, isDone);
     // Framing several clients can trip the circuit breaker; the refused requests must be answered once it closes.
     if (this.#plan.mayFrame && this.counts["fact:breakerTripped"])
@@ -194,6 +185,7 @@ export class World {
       stored,
       formerlyStored: this.#formerlyStored,
       ...(this.#retention && { heldSnapshots: snapshotsOf(this.#plan.hasher, replicas) }),
+      ...(this.#deployment && { deployment: this.#deployment.record }),
       faultyReplicas: this.#plan.faultyReplicas,
       mayFrame: this.#plan.mayFrame ?? false,
       executionsAfterRejection: this.#quarantines.executionsAfterRejection,
@@ -275,6 +267,7 @@ export class World {
       this.time.at(at, () => {
         if (to === MANAGER) {
           this.#retention?.receive(message);
+          if (from === this.#failover.primary) this.#deployment?.receive(message);
           if (from === this.#failover.primary || component !== "traffic-regulator") this.#manager.receive(message);
         } else {
           for (const heard of this.#intruders.observe(to, from, message))
@@ -327,6 +320,7 @@ export class World {
         this.#watches.published((effect as unknown as { readonly fact: PublishedFact }).fact);
         return;
       case "respond":
+        this.#deployment?.responded(effect as unknown as RespondEffect);
         this.#respond(effect as unknown as RespondEffect);
         return;
       case "passedOver":

@@ -70,7 +70,12 @@ async function bundleInto(
     return fail([...(execution.ok ? [] : execution.error), ...(acceptance.ok ? [] : acceptance.error)]);
   const evaluated = await evaluateContract(source, work);
   if (!evaluated.ok) return evaluated;
-  const contract = { ...evaluated.value, version: version ?? evaluated.value.version, derivesInTestThread: true };
+  const contract = {
+    ...evaluated.value,
+    version: version ?? evaluated.value.version,
+    derivesInTestThread: true,
+    buildsIndexes: true,
+  };
   const unservable = servingProblems(contract);
   if (unservable.length > 0) return fail(unservable);
   const contents: Record<BundleFile, string> = {

@@ -26,7 +26,7 @@ const SOURCES = "sources.txt";
 
 const EVALUATE_CONTRACT = `
 import { readFileSync } from "node:fs";
-import { compileContract, prepareAcceptance, upgradeIndexProblems, withStrength } from "@redoubt/application";
+import { checkUpgrades, compileContract, prepareAcceptance, withStrength } from "@redoubt/application";
 import definition from "./contract.ts";
 const contract = compileContract(definition);
 let answer = contract;
@@ -35,8 +35,7 @@ if (contract.ok) {
     const routines = await import("./acceptance.ts");
     const acceptance = prepareAcceptance(contract.value, routines.default, routines["upgrades"]);
     answer = acceptance.ok ? { ok: true, value: withStrength(acceptance.value) } : acceptance;
-    const changed = upgradeIndexProblems(contract.value, routines["upgrades"], readFileSync("${SOURCES}", "utf8"));
-    if (acceptance.ok && changed.length > 0) answer = { ok: false, error: changed };
+    if (answer.ok) answer = checkUpgrades(answer.value, routines["upgrades"], readFileSync("${SOURCES}", "utf8"));
   } catch (error) {
     answer = { ok: false, error: [{ where: "acceptance.ts", field: "", message: error instanceof Error ? error.message : String(error) }] };
   }

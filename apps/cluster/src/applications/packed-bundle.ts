@@ -33,12 +33,16 @@ const contractSchema = z.object({
   objects: z.record(z.string(), z.object({})),
 });
 
+type Contents = Record<BundleFile, string>;
+
+async function readFiles(directory: string): Promise<Contents> {
+  const files = BUNDLE_FILES.map(async (name) => [name, await readFile(join(directory, name), "utf8")]);
+  return Object.fromEntries(await Promise.all(files));
+}
+
 /** Throws InvalidBundle if the bundle is too large. */
 export async function packBundle(directory: string): Promise<Buffer> {
-  const files = await Promise.all(
-    BUNDLE_FILES.map(async (name) => [name, await readFile(join(directory, name), "utf8")]),
-  );
-  const plain = Buffer.from(JSON.stringify(Object.fromEntries(files)));
+  const plain = Buffer.from(JSON.stringify(await readFiles(directory)));
   const packed = await promisify(gzip)(plain);
   if (plain.length > UNPACKED_BYTES_MAX || packed.length > PACKED_BYTES_MAX) throw tooLarge();
   return packed;
@@ -52,8 +56,24 @@ const tooLarge = (): InvalidBundle =>
 /** Stores it as `applications/<hash>`, in place of a damaged copy. Throws InvalidBundle before anything is written. */
 export async function unpackBundle(packed: Uint8Array, hash: string, applications: string): Promise<void> {
   const contents = await contentsOf(packed);
-  const files = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(contents[name])])) as typeof contents;
-  if (bundleHash(files) !== hash) throw new InvalidBundle(`the files have the hash ${bundleHash(files)}, not ${hash}`);
+  const found = bundleHash(digestsOf(contents));
+  if (found !== hash) throw new InvalidBundle(`the files have the hash ${found}, not ${hash}`);
+  await storeBundle(contents, applications);
+}
+
+/** Stores a bundle with the code of `applications/<source>` and this contract, and returns its hash. */
+export async function deriveBundle(source: string, contract: object, applications: string): Promise<string> {
+  const contents = { ...(await readFiles(join(applications, source))), "contract.json": JSON.stringify(contract) };
+  await storeBundle(contents, applications);
+  return bundleHash(digestsOf(contents));
+}
+
+const digestsOf = (contents: Contents): Contents =>
+  Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(contents[name])])) as Contents;
+
+async function storeBundle(contents: Contents, applications: string): Promise<void> {
+  const files = digestsOf(contents);
+  const hash = bundleHash(files);
   const { name, title, version } = parse(contractSchema, contents["contract.json"], "contract.json is not a contract");
   const directory = join(applications, hash);
   if (isIntactBundle(directory)) return;
@@ -78,7 +98,7 @@ export function isIntactBundle(directory: string): boolean {
   return succeeds(() => loadApplication(directory));
 }
 
-async function contentsOf(packed: Uint8Array): Promise<Record<BundleFile, string>> {
+async function contentsOf(packed: Uint8Array): Promise<Contents> {
   const plain = await promisify(gunzip)(packed, { maxOutputLength: UNPACKED_BYTES_MAX }).catch(
     ({ code }: NodeJS.ErrnoException) => {
       throw code === "ERR_BUFFER_TOO_LARGE" ? tooLarge() : new InvalidBundle("complete gzip data expected");

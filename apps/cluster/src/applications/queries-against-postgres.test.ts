@@ -92,6 +92,8 @@ const INDEXES: readonly Index[] = [
 ];
 const fieldOf = (order: string): Name => order.replace("-", "") as Name;
 
+const SORTS = { newest: ["-day"], largest: ["-whole", "flag"] };
+
 /** One object type for each index, all with the same rows. */
 function contractOf(): ContractJson {
   const fields = Object.fromEntries(NAMES.map((name) => [name, COLUMNS[name].schema.nullish()]));
@@ -118,12 +120,28 @@ function contractOf(): ContractJson {
     return [[`query${at}`, { ...read, input, access: [query] }], ...(by.length > 0 ? distinct : [])];
   });
   const objects = INDEXES.map((index, at) => [`row${at}`, { key: "{id}", schema, indexes: { index } }]);
+  const ledger = {
+    key: "{id}",
+    schema: schema.extend({ code: z.string(), cents: z.int().nullable() }),
+    unique: [["code"]],
+    indexes: Object.fromEntries(
+      Object.entries(SORTS).map(([name, order]) => [name, { by: ["state"], order, sum: ["cents"] }]),
+    ),
+  };
+  const sorted = { query: "ledger", where: { state: "{states[]}" }, sort: "{sort}", orders: SORTS, sum: ["cents"] };
+  const states = z.array(COLUMNS.state.schema.nullable());
+  const choice = z.object({ states, sort: z.enum(Object.keys(SORTS)).optional(), after: z.string().optional() });
+  const lookUp = { find: "ledger", where: { code: "{codes[]}" }, as: "found" };
+  const others = {
+    totals: { ...read, input: choice, access: [{ ...sorted, limit: 5, after: "{after}", count: true, as: "found" }] },
+    find: { ...read, input: z.object({ codes: z.array(z.string()) }), access: [lookUp] },
+  };
   const compiled = compileContract({
     name: "rows",
     title: "Rows",
     version: 1,
-    objects: Object.fromEntries(objects),
-    operations: Object.fromEntries(operations),
+    objects: { ...Object.fromEntries(objects), ledger },
+    operations: { ...Object.fromEntries(operations), ...others },
   });
   if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
   return compiled.value;
@@ -143,7 +161,9 @@ beforeAll(async () => {
   sql = new pg.Client({ connectionString: postgres.url("rows") });
   await sql.connect();
   const columns = NAMES.map((name) => `"${name}" ${COLUMNS[name].sql}`);
-  await sql.query(`CREATE TABLE rows (id ${TEXT} PRIMARY KEY, tags text[] COLLATE "C", ${columns.join()})`);
+  await sql.query(
+    `CREATE TABLE rows (id ${TEXT} PRIMARY KEY, tags text[] COLLATE "C", code text, cents bigint, ${columns.join()})`,
+  );
   const fields = Object.fromEntries(NAMES.map((name) => [name, fc.option<unknown>(COLUMNS[name].values, { freq: 8 })]));
   const row = fc.record(
     { ...fields, tags: fc.option(fc.array(text, { maxLength: 3 })) },
@@ -154,10 +174,15 @@ beforeAll(async () => {
   const data = new StoredData(contract);
   const rows = new Map<string, object | null>();
   for (let from = 0; from < writes.length; from += 50) {
-    const batch = new Map(writes.slice(from, from + 50).map(([id, value]) => [String(id), value]));
+    const batch = new Map(
+      writes.slice(from, from + 50).map(([id, value], at) => {
+        const cents = at % 7 === 0 ? null : (from - 600) * 1_000_003 + at;
+        return [String(id), value && { ...value, code: `code-${from + at}`, cents }];
+      }),
+    );
     for (const [id, value] of batch) rows.set(id, value);
-    for (const at of INDEXES.keys()) {
-      const own = [...batch].map(([id, value]) => ({ object: `row${at}/${id}`, value: JSON.stringify(value) }));
+    for (const type of Object.keys(contract.objects)) {
+      const own = [...batch].map(([id, value]) => ({ object: `${type}/${id}`, value: JSON.stringify(value) }));
       const derived = data.deriveIndexWrites(own, (object) => stored.get(object) ?? null);
       if (derived.kind === "failed") throw new Error(derived.detail);
       for (const { object, value } of [...own, ...derived.writes]) stored.set(object, value);
@@ -178,6 +203,7 @@ interface Found {
   readonly objects: string[];
   readonly values: unknown[];
   readonly count: number;
+  readonly sums: unknown;
   readonly next: string | null;
 }
 
@@ -284,4 +310,32 @@ test("distinct gives the same values", async () => {
           rows.map((row) => row.shown),
         );
     }
+});
+
+const keysOf = ({ objects }: Found): unknown[] => objects.map((object) => object.split("/")[1]);
+
+test("sums and an order that the input chooses give the same results", async () => {
+  const states = fc.array(fc.option(COLUMNS.state.values), { maxLength: 4 });
+  const inputs = fc.record({ states, sort: fc.constantFrom("newest", "largest", undefined) });
+  for (const [run, input] of fc.sample(inputs, { seed: SEED, numRuns: 100 }).entries()) {
+    const order = input.sort === "largest" ? "whole DESC NULLS LAST, flag NULLS FIRST" : '"day" DESC NULLS LAST';
+    const matches = `FROM rows WHERE state = ANY($1)${input.states.includes(null) ? " OR state IS NULL" : ""}`;
+    const page = `ARRAY(SELECT id ${matches} ORDER BY ${order}, id LIMIT 10) AS keys`;
+    const totals = "count(*)::int AS count, json_build_object('cents', coalesce(sum(cents), 0)) AS sums";
+    const { rows } = await sql.query(`SELECT ${page}, ${totals} ${matches}`, [input.states]);
+    const first = ask("totals", input, run % 5 === 0);
+    const rest = first.next === null ? [] : keysOf(ask("totals", { ...input, after: first.next }, false));
+    expect({ keys: [...keysOf(first), ...rest], count: first.count, sums: first.sums }).toEqual(rows[0]);
+  }
+});
+
+test("find with a list gives the same rows, in the order of the list", async () => {
+  const code = fc.nat(2 * ROWS).map((number) => `code-${number}`);
+  for (const [run, list] of fc.sample(fc.array(code, { maxLength: 30 }), { seed: SEED, numRuns: 100 }).entries()) {
+    const codes = [...list, ...list.slice(0, 2)];
+    const { rows } = await sql.query("SELECT id FROM rows WHERE code = ANY($1) ORDER BY array_position($1, code)", [
+      codes,
+    ]);
+    expect(keysOf(ask("find", { codes }, run % 5 === 0))).toEqual(rows.map(({ id }) => id));
+  }
 });

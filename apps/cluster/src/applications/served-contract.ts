@@ -6,6 +6,7 @@ import {
   type ContractJson,
   type ContractProblem,
   derivedReadsOf,
+  indexLayoutOf,
   type JsonSchema,
   sealedInputProblems,
 } from "@redoubt/application";
@@ -49,6 +50,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
           hasSecrets: operation.secrets !== undefined,
           secretFields: operation.secrets?.fields ?? [],
           isDerived: operation.derived === true,
+          ...(operation.spansClusters && { spansClusters: true }),
           ...hold,
           ...(cpuMs === undefined ? {} : { cpuMs }),
         },
@@ -67,6 +69,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
     ...inputFormsOf(contract),
     operationOf,
     derivedReads: derivedReadsOf(contract),
+    indexLayout: indexLayoutOf(contract),
     hasUsers: contract.users !== undefined,
     validate: (operation, inputText) =>
       operationOf(operation)?.hasSecrets

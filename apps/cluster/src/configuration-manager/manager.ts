@@ -17,6 +17,7 @@ import { takeAgentMessage } from "./agent-messages.ts";
 import type { Alerts } from "./alerts/alerts.ts";
 import { alertsOf } from "./alerts-wiring.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
+import type { IndexBuildParts } from "./applications/index-builds.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./applications/missing-bundles.ts";
 import { Blocks } from "./blocks/blocks.ts";
 import { Clients } from "./clients/clients.ts";
@@ -200,7 +201,9 @@ export class Manager {
       periodMs,
       restartProblem: (target) => restartProblemOf(this, target, memory.value.applications?.known),
     });
-    this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
+    const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
+    const folder = layout.applications;
+    this.applications = new ApplicationVersions({ ...common, folder, regulator, state: this.state, request });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
     this.rules = new Rules(this);
     this.signatures = new Signatures(this);
@@ -252,7 +255,8 @@ export class Manager {
       clearInterval(housekeeping);
       const { registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects } = this;
       const parts = [registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects];
-      for (const part of [...parts, this.quarantine, this.repairs, this.monitoring, this.storedData]) part.close();
+      const others = [this.applications, this.quarantine, this.repairs, this.monitoring, this.storedData];
+      for (const part of [...parts, ...others]) part.close();
       this.#memory.write();
       await this.alerts.close();
     });

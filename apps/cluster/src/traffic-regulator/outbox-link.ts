@@ -37,12 +37,11 @@ export class OutboxLink {
   }
 
   admit(
-    { query, principal, operation, key, inputText }: SystemRequestMessage,
+    { kind: _kind, query, principal, ...request }: SystemRequestMessage,
     primary: Pick<PrimaryRegulator, "admit">,
   ): void {
-    if (!isSystemPrincipal(principal)) return;
-    const request = { exchange: EXCHANGE_PREFIX + query, clientId: principal, address: ADDRESS, operation, inputText };
-    primary.admit(key === undefined ? request : { ...request, key });
+    if (isSystemPrincipal(principal))
+      primary.admit({ ...request, exchange: EXCHANGE_PREFIX + query, clientId: principal, address: ADDRESS });
   }
 
   /** True for the answer to a request of the manager, which must not go to a client. */

@@ -5,7 +5,7 @@
  * leaks. A string is detected regardless of case, spaces and punctuation, and when it is split across fields, reversed,
  * percent-, hex- or base64-encoded, or written as character codes. Other encodings are not detected.
  */
-import { isOutboxOperation } from "@redoubt/shared";
+import { isManagerOperation } from "@redoubt/shared";
 import { evaluateAccess, type ObjectAccess } from "../contract/access.ts";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import { isIndexObject } from "../data/names.ts";
@@ -48,7 +48,7 @@ export function checkConfidentiality(
   find: FindConfidential,
 ): CheckFailure | undefined {
   // Payloads were checked when they were emitted, and one that looks like a leak only now must not stop the others.
-  if (isOutboxOperation(record.operation)) return undefined;
+  if (isManagerOperation(record.operation)) return undefined;
   const values: string[] = [];
   const keys: string[] = [];
   collectText(record.reply.body, values, keys);

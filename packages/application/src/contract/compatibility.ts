@@ -5,7 +5,8 @@
  */
 
 import { isOutboxOperation, REHASH_OPERATION } from "@redoubt/shared";
-import { compareIndexes, isAllLinked } from "../data/compare-data.ts";
+import { compareStorage, isAllLinked } from "../data/compare-data.ts";
+import { isIndexObject } from "../data/names.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
 import { compareUsers } from "../users/compare-users.ts";
@@ -48,8 +49,7 @@ export function compareContracts(
     const where = `operation ${operation.name}`;
     if (next) {
       compareOperation(operation, next, where, problem, note);
-      if (!isAllLinked(before, operation) || !isAllLinked(after, next))
-        compareHome(operation, next, where, problem, note);
+      if (!isAllLinked(after, next)) compareHome(operation, next, where, problem, note);
     } else if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
     else if (isInUse(operation.name)) problem(where, "", "was removed, but clients have called it within the last day");
     else note(where, "", "was removed; no client has called it within the last day");
@@ -64,7 +64,7 @@ export function compareContracts(
   compareEffects(before, after, problem, note);
   compareUsers(before, after, problem, note);
   const known = new Set(before.genesis.map(({ object }) => object));
-  const added = after.genesis.filter(({ object }) => !known.has(object));
+  const added = after.genesis.filter(({ object }) => !known.has(object) && !isIndexObject(object));
   if (added.length > 0)
     note("genesis", added[0]?.object ?? "", "will not be created: genesis objects are created only at the first start");
   return { problems, notes, rollback: compareBack(before, after) };
@@ -119,7 +119,7 @@ function compareObject(
   if (before.key !== after.key) problem(where, "key", `must stay "${before.key}": object names cannot change`);
   if (before.correlation !== after.correlation)
     problem(where, "correlation", `must stay "${before.correlation}": objects cannot move to another object cluster`);
-  compareIndexes(before, after, (field, message) => problem(where, field, message));
+  compareStorage(before, after, (field, message) => problem(where, field, message));
   if (after.version < before.version) problem(where, "version", `must be at least ${before.version}`);
   const isSame = isSameSchema(before.schema, after.schema);
   if (!isSame && after.version === before.version)

@@ -33,11 +33,18 @@ export interface DistinctContract {
   readonly exact?: true;
 }
 
-export interface QueryContract {
-  readonly where: Readonly<Record<string, FilterValue>>;
+export interface QueryOrder {
   readonly order: readonly string[];
   /** One for each `order` field. Absent in older bundles, which compare index keys (data/indexes/legacy-scan.ts). */
   readonly collations?: readonly CollationName[];
+}
+
+export interface QueryContract extends QueryOrder {
+  readonly where: Readonly<Record<string, FilterValue>>;
+  /** A field of the input that chooses one of `orders`. Without a value, `order` applies. */
+  readonly sort?: string;
+  readonly orders?: Readonly<Record<string, QueryOrder>>;
+  readonly sum?: readonly string[];
   readonly limit?: number | string;
   readonly offset?: number | string;
   readonly after?: string;
@@ -50,6 +57,8 @@ export interface QueryContract {
 export interface IndexContract {
   readonly by: readonly string[];
   readonly order: readonly string[];
+  /** Integer fields whose total is kept for each group. */
+  readonly sum?: readonly string[];
 }
 
 /** One line of an operation's access list. */
@@ -66,6 +75,8 @@ export interface AccessTemplate {
   readonly find?: Pick<QueryContract, "where">;
   readonly query?: QueryContract;
   readonly distinct?: DistinctContract;
+  /** Only in built-in operations: it names the objects of its type that `input.objects` lists by their stored names. */
+  readonly listed?: true;
 }
 
 /** A business refusal: a normal reply, always the same problem document, proved by the acceptance test. */
@@ -92,6 +103,10 @@ export interface OperationContract {
   readonly scoped?: true;
   /** Its refusals and its reply are computed by acceptance.ts. */
   readonly derived?: true;
+  /** Only in built-in operations: name prefixes of the index objects that it writes. */
+  readonly indexPrefixes?: readonly string[];
+  /** Only in built-in operations: it runs with all object clusters in one domain. */
+  readonly spansClusters?: true;
   readonly readOnly: boolean;
   readonly deadlineMs: number;
   /** CPU time of one request with all its threads; absent: one and a half times its deadline. */
@@ -131,9 +146,16 @@ export interface ObjectContract {
   /** Validation rules for values; absent in older bundles. */
   readonly rules?: ValueRules;
   readonly confidential: readonly ConfidentialField[];
+  /** By the name under which each is stored. One that a deployment built ends in `~` and the number of that build. */
   readonly indexes?: Readonly<Record<string, IndexContract>>;
   /** Lists of fields whose values no two objects may share. */
   readonly unique?: readonly (readonly string[])[];
+  /** The stored names of the `unique` entries that a deployment built, by their fields joined with `+`. */
+  readonly uniqueNames?: Readonly<Record<string, string>>;
+  /** By number: builds that indexed upgraded values, with the schema version of that time (data/indexes/stored-names.ts). */
+  readonly recordedBuilds?: Readonly<Record<string, number>>;
+  /** By schema version: the indexed fields that the upgrade to it changes. */
+  readonly upgradedFields?: Readonly<Record<string, readonly string[]>>;
   /** Its objects are in the one object cluster that queries and references can reach. */
   readonly linked?: true;
   /** Its keys may contain any string, escaped. Keys of linked types always may. */
@@ -178,6 +200,12 @@ export interface ContractJson {
   readonly strength?: Readonly<Record<string, OperationStrength>>;
   /** Added by the bundler: the test thread in this bundle can compute derived reads. */
   readonly derivesInTestThread?: boolean;
+  /** Added by the bundler: the workers in this bundle can build indexes, and use those that were built. */
+  readonly buildsIndexes?: boolean;
+  /** In a bundle that the manager derived: the hash of the uploaded one (ADR 0046). */
+  readonly source?: string;
+  /** Only in the bundle that carries out a change of indexes: the number of that build. */
+  readonly indexBuild?: number;
 }
 
 /** The operation of that name, or undefined; safe for names that a client chose (`constructor`, `__proto__`). */

@@ -10,6 +10,7 @@ import type {
   FilterValue,
   ConfidentialField,
   GenesisObject,
+  IndexContract,
   OperationRoute,
   RefusalContract,
 } from "./contract-json.ts";
@@ -26,7 +27,9 @@ export interface ObjectDefinition {
   /** Version of the schema, from 1. */
   readonly version?: number;
   /** By name. Objects are grouped by the `by` fields and sorted by the `order` fields (`-field`: descending). */
-  readonly indexes?: Readonly<Record<string, { readonly by?: readonly string[]; readonly order?: readonly string[] }>>;
+  readonly indexes?: Readonly<Record<string, Partial<IndexContract>>>;
+  /** The upgrade to `version` changes indexed or unique values, although `app check` does not notice it. */
+  readonly reindex?: boolean;
   /** Lists of fields whose values no two objects may share: `[["email"], ["team", "name"]]`. */
   readonly unique?: readonly (readonly string[])[];
   /** Lets references and `{$new}` name its objects. A type with indexes or unique fields is always linked. */
@@ -41,7 +44,7 @@ export interface ObjectDefinition {
 export interface AccessDefinition {
   /** A name template: `account/{from}`, `user/{$user}`, `user/{page[].author}`. */
   readonly object?: string;
-  /** An object type: the object whose unique fields are as `where` says. */
+  /** An object type: the object whose unique fields are as `where` says; with `[]` in a path, one for each item. */
   readonly find?: string;
   /** An object type: one page of an index. */
   readonly query?: string;
@@ -57,6 +60,9 @@ export interface AccessDefinition {
   readonly where?: Readonly<Record<string, FilterValue>>;
   /** Chooses between indexes with the same `by` fields. */
   readonly order?: readonly string[];
+  /** Instead of `order`: a field of the input, `"{sort}"`, whose value names one of `orders`. The first is the default. */
+  readonly sort?: string;
+  readonly orders?: Readonly<Record<string, readonly string[]>>;
   readonly limit?: number | string;
   readonly offset?: number | string;
   /** The `next` cursor of the page before. */
@@ -66,6 +72,8 @@ export interface AccessDefinition {
   readonly max?: FilterValue;
   /** Also count all rows that match. */
   readonly count?: boolean;
+  /** Also total these fields over all rows that match. The index must list them under `sum`. */
+  readonly sum?: readonly string[];
   readonly field?: string;
   /** Default false. */
   readonly complete?: boolean;

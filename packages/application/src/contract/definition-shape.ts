@@ -31,6 +31,9 @@ const accessEntry = z
     unless: text,
     where: z.record(text, filterValue),
     order: z.array(text),
+    sort: text,
+    orders: z.record(text, z.array(text)),
+    sum: z.array(text),
     limit: pagingValue,
     offset: pagingValue,
     after: text,
@@ -72,8 +75,9 @@ export const SHAPES = {
     confidential: z.array(z.strictObject({ field: text, visibleTo: z.enum(["naming-operations"]) })).optional(),
     version: z.int().min(1).max(999_999).optional(),
     indexes: z
-      .record(text, z.strictObject({ by: z.array(text).optional(), order: z.array(text).optional() }))
+      .record(text, z.strictObject({ by: z.array(text), order: z.array(text), sum: z.array(text) }).partial())
       .optional(),
+    reindex: z.boolean().optional(),
     unique: z.array(z.array(text)).optional(),
     linked: z.boolean().optional(),
     anyKey: z.boolean().optional(),

@@ -5,7 +5,8 @@
  * whether that is safe.
  */
 
-import { changedIndexedField } from "../data/indexes/index-entries.ts";
+import { differsIn } from "../data/indexes/index-entries.ts";
+import { buildOf, partsOf } from "../data/indexes/stored-names.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import { objectContractOf } from "./contract-json.ts";
@@ -30,7 +31,7 @@ const own = (value: unknown, key: string): unknown =>
     ? (value as Readonly<Record<string, unknown>>)[key]
     : undefined;
 
-/** Converts a value to this contract's schema version. Throws when a step is missing, throws or changes an indexed value. */
+/** Converts a value to this contract's schema version. Throws when a step is missing, throws or departs from what is indexed. */
 export function valueNow(
   contract: ContractJson,
   upgrades: unknown,
@@ -41,6 +42,7 @@ export function valueNow(
   if (!type || stored.value === null || stored.schemaVersion === type.version) return stored.value;
   if (stored.schemaVersion > type.version) return projected(type.schema, stored.value);
   let value: unknown = stored.value;
+  const byVersion = new Map<number, unknown>();
   for (let version = stored.schemaVersion + 1; version <= type.version; version++) {
     const step = stepOf(upgrades, type.type, version);
     if (!step) throw new Error(`${type.type} has no upgrade to version ${version} of its schema`);
@@ -48,10 +50,16 @@ export function valueNow(
     if (text === undefined)
       throw new TypeError(`the upgrade of ${type.type} to version ${version} did not return a JSON value`);
     value = JSON.parse(text) as unknown;
+    byVersion.set(version, value);
   }
-  const changed = changedIndexedField(type, stored.value, value);
-  if (changed !== undefined)
-    throw new Error(`the upgrade of ${type.type} changes "${changed}", which is indexed or unique`);
+  for (const part of partsOf(type)) {
+    const indexed = byVersion.get(type.recordedBuilds?.[buildOf(part.stored)] ?? 0) ?? stored.value;
+    const changed = part.fields.find((field) => differsIn(field, indexed, value));
+    if (changed !== undefined)
+      throw new Error(
+        `the upgrade of ${type.type} changes "${changed}", which is indexed or unique; deploy its next schema version with reindex: true`,
+      );
+  }
   return value;
 }
 

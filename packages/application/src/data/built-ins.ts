@@ -9,11 +9,12 @@ import type { ContractJson, OperationContract } from "../contract/contract-json.
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { OUTBOX_BUILT_IN } from "../effects/outbox-built-in.ts";
 import { CREDENTIALS } from "../users/credentials.ts";
+import { INDEX_BUILT_IN } from "./index-builds/index-built-in.ts";
 
 export interface BuiltIn {
   /** Adds its object types, operations and access entries to a contract that uses the feature, before that is compiled. */
   readonly extend?: (definition: ContractDefinition) => ContractDefinition;
-  /** Handlers of its operations, by name. They run in the execution server's worker and are not trusted. */
+  /** Handlers of its operations, by name. They run in the execution server's worker and are not trusted. Their fourth argument is the contract. */
   readonly handlers?: Readonly<Record<string, unknown>>;
   /** Acceptance tests of its operations, by name. */
   readonly routines?: Readonly<Record<string, AcceptanceRoutine>>;
@@ -28,7 +29,7 @@ export interface JudgedChange {
   readonly view: AcceptanceView;
 }
 
-export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS, OUTBOX_BUILT_IN];
+export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS, OUTBOX_BUILT_IN, INDEX_BUILT_IN];
 
 export const withBuiltIns = (definition: ContractDefinition): ContractDefinition =>
   BUILT_INS.reduce((extended, { extend }) => extend?.(extended) ?? extended, definition);

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { compareContracts } from "../contract/compatibility.ts";
 import { compileContract } from "../contract/compile-contract.ts";
-import type { ContractJson } from "../contract/contract-json.ts";
+import type { ContractJson, ObjectContract } from "../contract/contract-json.ts";
 import { valueNow } from "../contract/upgrades.ts";
-import { upgradeIndexProblems } from "./check-upgrades.ts";
+import { checkUpgrades, upgradeIndexProblems } from "./check-upgrades.ts";
+import { changedFields } from "./compare-data.ts";
 
 const fields = {
   number: z.string(),
@@ -49,6 +49,11 @@ const problemsOf = (upgrade: Upgrade): string[] =>
     ({ message }) => message,
   );
 
+function upgradedBy(upgrade: Upgrade): unknown {
+  const checked = checkUpgrades(second, { invoice: { 2: upgrade } }, 'RENAMED = { draft: "open" }');
+  return checked.ok ? checked.value.objects.invoice?.upgradedFields : checked.error;
+}
+
 test.each<[string, Upgrade]>([
   ["number", (old) => ({ ...old, number: old.number.toUpperCase() })],
   ["number", (old) => ({ ...old, number: old.number.trim(), note: old.memo.trim() })],
@@ -61,9 +66,13 @@ test.each<[string, Upgrade]>([
   ["due", (old) => ({ ...old, due: old.due ?? 0 })],
   ["tags", (old) => ({ ...old, tags: [...old.tags, "old"] })],
   ["payer.name", (old) => ({ ...old, payer: { name: old.payer.name.toLowerCase(), note: old.payer.phones.join() } })],
-  ["parent", ({ memo, ...rest }) => ({ ...rest, parent: memo })],
-])("an upgrade that changes %s is refused (%#)", (field, upgrade) => {
-  expect(problemsOf(upgrade)).toEqual([expect.stringContaining(`version 2 changes "${field}"`)]);
+])("an upgrade that changes %s is noted for a rebuild (%#)", (field, upgrade) => {
+  expect(upgradedBy(upgrade)).toEqual({ 2: [field] });
+});
+
+test("an upgrade that changes a reference is refused", () => {
+  const problems = problemsOf(({ memo, ...rest }) => ({ ...rest, parent: memo }));
+  expect(problems).toEqual([expect.stringContaining('version 2 changes "parent"')]);
 });
 
 test.each<Upgrade>([
@@ -79,7 +88,7 @@ test.each<Upgrade>([
   }),
   (old) => ({ ...structuredClone(old), note: "" }),
 ])("an upgrade that leaves them alone is allowed (%#)", (upgrade) => {
-  expect(problemsOf(upgrade)).toEqual([]);
+  expect(upgradedBy(upgrade)).toBeUndefined();
 });
 
 test("a change that no sample shows fails when the object is read", () => {
@@ -98,9 +107,7 @@ test.each<[z.ZodRawShape, z.ZodRawShape, string[]]>([
   [{}, { tags: z.array(z.int()) }, ["tags"]],
   [{}, { status: z.enum(["open", "paid", "void"]), amount: z.number().nullable(), note: z.int() }, []],
   [{ due: z.int().optional() }, { due: z.int().nullable(), number: z.string().max(20) }, []],
-])("a schema that has no place for stored values of an indexed field is refused (%#)", (before, after, refused) => {
-  const { problems } = compareContracts(contractOf(1, before), contractOf(2, after));
-  expect(problems.map(({ message }) => message)).toEqual(
-    refused.map((field) => expect.stringContaining(`"${field}" is indexed`)),
-  );
+])("an indexed field whose schema has no place for stored values counts as changed (%#)", (before, after, changed) => {
+  const [old, next] = [contractOf(1, before), contractOf(2, after)].map(({ objects }) => objects.invoice);
+  expect([...changedFields(old as ObjectContract, next as ObjectContract)]).toEqual(changed);
 });

@@ -1,14 +1,15 @@
 /**
- * Indexes and references see objects as they are stored, so an upgrade must leave their fields alone. This tries each upgrade
- * function on sample objects. It cannot prove that a function is harmless, so `valueNow` also checks every real object.
+ * Tries each upgrade function on sample objects, to find the indexed fields that it changes: a deployment indexes those again.
+ * References see objects as they are stored, so an upgrade must leave their fields alone. Samples cannot prove that a function
+ * is harmless, so `valueNow` also checks every real object.
  */
-import { canonicalJson } from "@redoubt/shared";
+import { canonicalJson, fail, ok, type Result } from "@redoubt/shared";
 import type { ContractProblem } from "../contract/compile-contract.ts";
 import type { ContractJson, JsonSchema, ObjectContract } from "../contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
 import type { PathStep } from "../contract/template.ts";
 import { stepOf } from "../contract/upgrades.ts";
-import { changedIndexedField, fieldValue, indexedFields } from "./indexes/index-entries.ts";
+import { differsIn, indexedFields } from "./indexes/index-entries.ts";
 import { fieldsOf, valuesAt } from "./paths.ts";
 import { planOf } from "./plan.ts";
 
@@ -30,23 +31,41 @@ interface Samples {
   readonly numbers: readonly number[];
 }
 
-/** `source` is the application's code. Its literals are tried as values, because an upgrade may single one out. */
-export function upgradeIndexProblems(contract: ContractJson, upgrades: unknown, source: string): ContractProblem[] {
+/**
+ * The contract with its `upgradedFields`.
+ * @param source the application's code. Its literals are tried as values, because an upgrade may single one out.
+ */
+export function checkUpgrades(
+  contract: ContractJson,
+  upgrades: unknown,
+  source: string,
+): Result<ContractJson, readonly ContractProblem[]> {
   const problems: ContractProblem[] = [];
-  for (const type of Object.values(contract.objects))
+  const objects = { ...contract.objects };
+  for (const type of Object.values(contract.objects)) {
+    const upgradedFields = { ...type.upgradedFields };
+    const references = referencesOf(contract, type);
     for (let version = 2; version <= type.version; version++) {
       const step = stepOf(upgrades, type.type, version);
-      const references = referencesOf(contract, type);
       if (!step || indexedFields(type).length + references.length === 0) continue;
-      const change = findChange(type, references, step, samplesIn(`${String(step)}\n${source}`));
-      if (change !== undefined)
+      const { fields, reference } = findChanges(type, references, step, samplesIn(`${String(step)}\n${source}`));
+      if (fields.length > 0) upgradedFields[version] ??= fields;
+      if (reference !== undefined)
         problems.push({
           where: `object ${type.type}`,
           field: "upgrades",
-          message: `the upgrade to version ${version} changes ${change}. Leave that field as it is, or declare a new object type and copy the objects into it`,
+          message: `the upgrade to version ${version} changes "${reference}", which an access list reads from the stored object as a reference. Leave that field as it is, or declare a new object type and copy the objects into it`,
         });
     }
-  return problems;
+    if (Object.keys(upgradedFields).length > 0) objects[type.type] = { ...type, upgradedFields };
+  }
+  return problems.length > 0 ? fail(problems) : ok({ ...contract, objects });
+}
+
+/** Only the problems that {@link checkUpgrades} finds. */
+export function upgradeIndexProblems(contract: ContractJson, upgrades: unknown, source: string): ContractProblem[] {
+  const checked = checkUpgrades(contract, upgrades, source);
+  return checked.ok ? [] : [...checked.error];
 }
 
 function samplesIn(source: string): Samples {
@@ -72,44 +91,33 @@ function referencesOf(contract: ContractJson, type: ObjectContract): (readonly P
   });
 }
 
-function findChange(
+function findChanges(
   type: ObjectContract,
   references: readonly (readonly PathStep[])[],
   step: (value: unknown) => unknown,
   samples: Samples,
-): string | undefined {
+): { readonly fields: string[]; readonly reference?: string } {
+  const indexed = indexedFields(type);
+  const unchanged = new Set(indexed);
   for (let run = 0; run < Math.max(samples.texts.length, samples.numbers.length); run++)
     for (const stride of [0, 1]) {
       let fields = 0;
       const before = sampleOf(type.schema, samples, () => run + stride * fields++, 0);
       for (const removed of [undefined, ANYTHING, samples.texts[run]]) {
         const after = attempt(step, withRemovedFields(JSON.parse(JSON.stringify(before)), removed));
-        const change = after === undefined ? undefined : describeChange(type, references, before, after);
-        if (change !== undefined) return change;
+        if (after === undefined) continue;
+        const reference = references.find((path) => changesReference(path, before, after));
+        if (reference) return { fields: [], reference: reference.map(({ name }) => name).join(".") };
+        for (const field of unchanged) if (differsIn(field, before, after)) unchanged.delete(field);
       }
     }
-  return undefined;
+  return { fields: indexed.filter((field) => !unchanged.has(field)) };
 }
 
-function describeChange(
-  type: ObjectContract,
-  references: readonly (readonly PathStep[])[],
-  before: unknown,
-  after: unknown,
-): string | undefined {
-  const shown = (value: unknown): string => JSON.stringify(value ?? null).slice(0, 60);
-  const field = changedIndexedField(type, before, after);
-  if (field !== undefined)
-    return `"${field}" (${shown(fieldValue(before, field))} becomes ${shown(fieldValue(after, field))}), which is indexed or unique, and stored objects are not indexed again`;
-  // A new reference that the upgrade leaves empty matches nothing, as it does in a stored object.
-  const reference = references.find((path) => {
-    const [old, now] = [before, after].map((value) => (valuesAt(value, path) ?? []).filter((each) => each !== null));
-    return now?.length !== 0 && canonicalJson(old) !== canonicalJson(now);
-  });
-  return (
-    reference &&
-    `"${reference.map(({ name }) => name).join(".")}", which an access list reads from the stored object as a reference`
-  );
+/** A new reference that the upgrade leaves empty matches nothing, as it does in a stored object. */
+function changesReference(path: readonly PathStep[], before: unknown, after: unknown): boolean {
+  const [old, now] = [before, after].map((value) => (valuesAt(value, path) ?? []).filter((each) => each !== null));
+  return now?.length !== 0 && canonicalJson(old) !== canonicalJson(now);
 }
 
 /** Undefined when the sample is nothing that the function could have been given. */

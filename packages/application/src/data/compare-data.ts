@@ -1,27 +1,27 @@
-/** What a later version of an application may not change about where and how objects are indexed. */
-import { canonicalJson } from "@redoubt/shared";
+/** What a later version of an application changes about where and how objects are stored and indexed. */
 import type { ContractJson, JsonSchema, ObjectContract, OperationContract } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
 import { indexedFields } from "./indexes/index-entries.ts";
 
-export function compareIndexes(
+/** The indexed fields in which a stored object may have other values for one version than for the other. */
+export function changedFields(one: ObjectContract, other: ObjectContract): ReadonlySet<string> {
+  if (one.version === other.version) return new Set();
+  const [older, newer] = one.version < other.version ? [one, other] : [other, one];
+  const upgraded = Object.entries(newer.upgradedFields ?? {}).filter(([version]) => Number(version) > older.version);
+  const narrowed = indexedFields(older).filter((field) =>
+    losesValues(valuesOf(older.schema, field), valuesOf(newer.schema, field)),
+  );
+  return new Set([...upgraded.flatMap(([, fields]) => fields), ...narrowed]);
+}
+
+export function compareStorage(
   before: ObjectContract,
   after: ObjectContract,
   problem: (field: string, message: string) => void,
 ): void {
-  const remedy = "stored objects are not indexed again, so declare a new object type and copy the objects into it";
-  if (before.linked !== after.linked)
-    problem("linked", `linked cannot be turned on or off for an existing type: ${remedy}`);
-  else
-    for (const field of ["indexes", "unique"] as const)
-      if (canonicalJson(before[field]) !== canonicalJson(after[field])) problem(field, `must not change: ${remedy}`);
-  for (const field of indexedFields(before)) {
-    const lost = lostValue(valuesOf(before.schema, field), valuesOf(after.schema, field));
-    if (lost !== undefined)
-      problem("schema", `"${field}" is indexed or unique, so it must still allow ${lost}: ${remedy}`);
-  }
-  if (before.anyKey && !after.anyKey) problem("anyKey", "cannot be removed: objects with escaped keys may exist");
+  if (before.anyKey && !after.anyKey && !after.linked)
+    problem("anyKey", "cannot be removed: objects with escaped keys may exist");
   if (before.deletable && !after.deletable)
     problem(
       "deletable",
@@ -51,18 +51,16 @@ function valuesOf(object: JsonSchema, field: string): IndexedValues {
 const literalsOf = (schema: JsonSchema): unknown[] | undefined =>
   "const" in schema ? [schema.const] : (schema.enum as unknown[] | undefined);
 
-/** A kind of stored value that an upgrade would have to replace. Bounds and patterns may narrow, since no value need break them. */
-function lostValue(before: IndexedValues, after: IndexedValues): string | undefined {
-  if (before.mayBeNull && !after.mayBeNull) return "null or no value";
+/** Whether an upgrade has to replace some kind of stored value. Bounds and patterns may narrow, since no value need break them. */
+function losesValues(before: IndexedValues, after: IndexedValues): boolean {
+  if (before.mayBeNull && !after.mayBeNull) return true;
   const types = typesOf({ anyOf: after.schemas });
   const isKept = (type: string): boolean =>
     type === "null" || types.has(type) || (type === "integer" && types.has("number"));
-  const type = [...typesOf({ anyOf: before.schemas })].find((each) => !isKept(each));
-  if (type !== undefined) return `values of the type ${type}`;
   const isAllowed = (value: unknown): boolean =>
     after.schemas.some((each) => literalsOf(each)?.includes(value) ?? true);
-  const literal = before.schemas.flatMap((each) => literalsOf(each) ?? []).find((value) => !isAllowed(value));
-  return literal === undefined ? undefined : JSON.stringify(literal);
+  const literals = before.schemas.flatMap((each) => literalsOf(each) ?? []);
+  return ![...typesOf({ anyOf: before.schemas })].every(isKept) || !literals.every(isAllowed);
 }
 
 /** All its objects are in the linked object cluster, so that is its home whatever it accesses. */

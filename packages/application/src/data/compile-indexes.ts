@@ -10,7 +10,7 @@ import type { ObjectDefinition } from "../contract/define-contract.ts";
 import { alternativesOf, typesOf } from "../contract/http-contract.ts";
 import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema/schema-path.ts";
 import { hasSeveralSpellings } from "./indexes/collation.ts";
-import { orderPath } from "./indexes/index-entries.ts";
+import { indexedFields, orderPath } from "./indexes/index-entries.ts";
 import { deriveIndexWrites } from "./indexes/index-writes.ts";
 import { isReserved } from "./names.ts";
 
@@ -43,10 +43,10 @@ export function compileIndexes(
   object: ObjectDefinition,
   schema: JsonSchema | undefined,
   report: Report,
-): Pick<ObjectContract, "indexes" | "unique" | "linked" | "anyKey"> {
+): Pick<ObjectContract, "indexes" | "unique" | "upgradedFields" | "linked" | "anyKey"> {
   const indexes: Record<string, IndexContract> = {};
-  for (const [name, { by = [], order = [] }] of Object.entries(object.indexes ?? {})) {
-    indexes[name] = { by, order };
+  for (const [name, { by = [], order = [], sum = [] }] of Object.entries(object.indexes ?? {})) {
+    indexes[name] = { by, order, ...(sum.length > 0 && { sum }) };
     const reportIndex = (message: string): void => report("indexes", `${name}: ${message}`);
     if (!INDEX_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
     const fields = [...by, ...order.map(orderPath)];
@@ -54,9 +54,10 @@ export function compileIndexes(
       checkFields(schema, fields, by, reportIndex);
       checkEquality(schema, by, reportIndex);
       checkOrder(schema, order.map(orderPath), reportIndex);
+      checkSums(schema, sum, reportIndex);
     }
     for (const { field } of object.confidential ?? [])
-      if (fields.includes(field))
+      if (fields.includes(field) || sum.includes(field))
         reportIndex(`"${field}" is confidential, but index pages store their values in clear text`);
   }
   const unique = object.unique ?? [];
@@ -74,6 +75,7 @@ export function compileIndexes(
   return {
     ...(indexCount > 0 ? { indexes } : {}),
     ...(unique.length > 0 ? { unique } : {}),
+    ...(object.reindex ? { upgradedFields: { [object.version ?? 1]: indexedFields({ indexes, unique }) } } : {}),
     ...(linked ? { linked } : {}),
     ...(object.anyKey ? { anyKey: true } : {}),
   };
@@ -97,6 +99,16 @@ function checkFields(
       if (items && ++arrays > 1) report("at most one field may be an array");
       if (!isScalarSchema(items ?? found.value.schema)) report(`"${field}" must be a string, a number or a boolean`);
     }
+  }
+}
+
+/** Adding and subtracting fractions would let a sum drift from its rows. */
+function checkSums(schema: JsonSchema, fields: readonly string[], report: (message: string) => void): void {
+  checkFields(schema, fields, [], report);
+  for (const field of fields) {
+    const found = objectField(schema, field);
+    if (found.ok && [...typesOf(found.value.schema)].some((type) => type !== "integer" && type !== "null"))
+      report(`"${field}" must be an integer to be summed, such as z.int(); store amounts in their smallest unit`);
   }
 }
 

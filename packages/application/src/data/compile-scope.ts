@@ -3,7 +3,8 @@
  * every request is reported here, with the entry and the remedy.
  */
 import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
-import type { AccessTemplate, JsonSchema, ObjectContract } from "../contract/contract-json.ts";
+import type { AccessTemplate, JsonSchema, ObjectContract, QueryOrder } from "../contract/contract-json.ts";
+import { alternativesOf } from "../contract/http-contract.ts";
 import type { AccessDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
@@ -21,7 +22,21 @@ const COMMON_KEYS = ["as", "when", "unless"] as const;
 const KEYS_BY_KIND = {
   object: ["mode", "complete"],
   find: ["where", "mode", "complete"],
-  query: ["where", "order", "limit", "offset", "after", "min", "max", "count", "mode", "complete"],
+  query: [
+    "where",
+    "order",
+    "sort",
+    "orders",
+    "limit",
+    "offset",
+    "after",
+    "min",
+    "max",
+    "count",
+    "sum",
+    "mode",
+    "complete",
+  ],
   distinct: ["field", "limit"],
 } as const;
 type Kind = keyof typeof KEYS_BY_KIND;
@@ -139,44 +154,74 @@ class EntryCompiler {
     const fields = Object.keys(where);
     if (!type.unique?.some((each) => each.length === fields.length && each.every((field) => fields.includes(field))))
       this.#report(`find needs unique: [${JSON.stringify(fields)}] on the object type ${type.type}`);
-    for (const [field, source] of this.#filters(where, type)) {
-      this.#needs.push(...source.needs);
-      if (source.isMany) this.#report(`where.${field}: find takes one value; use query for several`);
-    }
+    const sources = this.#filters(where, type).map(([, source]) => source);
+    for (const { needs } of sources) this.#needs.push(...needs);
+    const lists = sources.filter(({ isMany }) => isMany).length;
+    if (lists > 1) this.#report("where: find takes a list of values for only one field");
     this.#requireExisting(mode);
-    return [{ find: { where } }, type.schema];
+    return [{ find: { where } }, lists > 0 ? listOf(type.schema) : type.schema];
   }
 
   query(entry: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
-    const { where = {}, limit, offset, after, min, max, count } = entry;
+    const { where = {}, limit, offset, after, min, max, count, sort, sum } = entry;
     const filters = this.#filters(where, type);
-    const order = entry.order ?? findIndex(type, Object.keys(where), undefined)?.[1].order;
-    let combinations: string[][] = [[]];
-    for (const [field, { needs }] of filters.slice(0, 8))
-      combinations = combinations.flatMap((fields) =>
-        needs.some((each) => each !== entry.when) ? [fields, [...fields, field]] : [[...fields, field]],
-      );
-    if (filters.length === Object.keys(where).length)
-      for (const by of combinations.filter((fields) => !findIndex(type, fields, order)))
-        this.#report(`the query needs an index ${JSON.stringify({ by, order })} on the object type ${type.type}`);
+    const inOrder = (order: readonly string[] | undefined) => this.#inOrder(entry, type, filters, order);
+    const choices = Object.entries(entry.orders ?? {}).map(([name, order]) => [name, inOrder(order)] as const);
+    const order =
+      choices[0]?.[1] ?? inOrder(entry.order ?? findIndex(type, Object.keys(where), undefined, sum)?.[1].order);
+    this.#checkSort(entry);
     this.#paging("limit", limit, LIMITS.queryRowsMax);
     this.#paging("offset", offset, LIMITS.queryOffsetMax);
     this.#fromInput("after", after);
+    if (sum && (min !== undefined || max !== undefined))
+      this.#report("sum totals whole groups, so it cannot be combined with min or max");
+    this.#requireExisting(entry.mode);
+    const orders = entry.orders && Object.fromEntries(choices);
+    return [
+      { query: { where, ...order, sort, orders, limit, offset, after, min, max, count, sum } },
+      listOf(type.schema),
+    ];
+  }
+
+  /** Checks that the query can run in this order, whichever of its optional filters are present. */
+  #inOrder(
+    { where = {}, when, min, max, sum }: AccessDefinition,
+    type: ObjectContract,
+    filters: readonly [field: string, Source][],
+    order: readonly string[] | undefined,
+  ): QueryOrder {
+    let combinations: string[][] = [[]];
+    for (const [field, { needs }] of filters.slice(0, 8))
+      combinations = combinations.flatMap((fields) =>
+        needs.some((each) => each !== when) ? [fields, [...fields, field]] : [[...fields, field]],
+      );
+    if (filters.length === Object.keys(where).length)
+      for (const by of combinations.filter((fields) => !findIndex(type, fields, order, sum)))
+        this.#report(`the query needs an index ${JSON.stringify({ by, order, sum })} on the object type ${type.type}`);
     const [first] = order ?? [];
     for (const [key, bound] of Object.entries({ min, max })) {
       if (bound === undefined) continue;
       if (first === undefined) this.#report(`${key} needs an index with an order`);
       else if (this.#compared(key, bound, orderPath(first), type)?.isMany) this.#report(`${key} takes one value`);
     }
-    this.#requireExisting(entry.mode);
     const collations = (order ?? []).map((field) => {
       const found = objectField(type.schema, orderPath(field));
       return found.ok ? collationOf(found.value.schema) : "plain";
     });
-    return [
-      { query: { where, order: order ?? [], collations, limit, offset, after, min, max, count } },
-      listOf(type.schema),
-    ];
+    return { order: order ?? [], collations };
+  }
+
+  #checkSort({ sort, orders, order }: AccessDefinition): void {
+    if (sort === undefined && orders === undefined) return;
+    const names = Object.keys(orders ?? {});
+    if (sort === undefined || names.length === 0 || order)
+      this.#report('sort and orders go together, instead of order: sort: "{sort}", orders: { newest: ["-createdAt"] }');
+    const source = this.#fromInput("sort", sort);
+    const values = (source ? alternativesOf(source.schema) : [])
+      .filter(({ type }) => type !== "null")
+      .flatMap((each) => (each.enum as unknown[] | undefined) ?? [each.const]);
+    if (names.length > 0 && values.some((value) => typeof value !== "string" || !names.includes(value)))
+      this.#report(`sort: ${sort} must allow only the names in orders, as z.enum(${JSON.stringify(names)}) does`);
   }
 
   distinct({ field = "", limit }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {

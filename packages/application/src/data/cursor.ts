@@ -2,6 +2,7 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { IndexContract } from "../contract/contract-json.ts";
 import { type Entry, fieldValue, isDescending, orderPath, scalarOf } from "./indexes/index-entries.ts";
+import { indexedRow, type RowSource } from "./indexes/stored-names.ts";
 import type { ObjectReader } from "./object-reader.ts";
 
 const LENGTH_MAX = 16_384;
@@ -40,16 +41,16 @@ export const shortened = (position: Entry): Entry =>
  */
 export function restoredCursor(
   reader: ObjectReader,
-  { type, index }: { readonly type: string; readonly index: IndexContract },
+  source: RowSource & { readonly index: IndexContract },
   position: Entry,
 ): Entry | undefined {
   const isCut = (value: unknown): value is string => typeof value === "string" && value.length === textMaxIn(position);
   if (!position.slice(0, -1).some(isCut)) return position;
   const key = String(position.at(-1));
-  const row = STORED_KEY.test(key) ? reader.get(`${type}/${key}`) : null;
+  const row = STORED_KEY.test(key) ? indexedRow(reader, source, key) : null;
   if (row === undefined) return undefined;
   return position.map((value, column) => {
-    const field = index.order[column];
+    const field = source.index.order[column];
     if (field === undefined || !isCut(value)) return value;
     const whole = fieldValue(row, orderPath(field));
     if (typeof whole === "string" && whole.startsWith(value)) return whole;

@@ -9,10 +9,20 @@ type Row<Contract extends ContractDefinition, Type> =
 
 type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : Value;
 
+type SumsOf<Entry> = Entry extends { readonly sum: readonly (infer Field extends string)[] }
+  ? { readonly sums: Readonly<Record<Field, number>> }
+  : unknown;
+
+type ListsIn<Entry> = Entry extends { readonly where: infer Where }
+  ? Extract<Where[keyof Where], `{${string}[]${string}}`>
+  : never;
+
 type ResultOf<Contract extends ContractDefinition, Entry> = Entry extends { readonly query: infer Type }
-  ? QueryRows<Row<Contract, Type>, Entry extends { readonly count: true } ? number : undefined>
+  ? QueryRows<Row<Contract, Type>, Entry extends { readonly count: true } ? number : undefined> & SumsOf<Entry>
   : Entry extends { readonly find: infer Type }
-    ? Row<Contract, Type> | null
+    ? [ListsIn<Entry>] extends [never]
+      ? Row<Contract, Type> | null
+      : Row<Contract, Type>[]
     : Entry extends { readonly distinct: infer Type; readonly field: infer Field }
       ? (Field extends keyof Row<Contract, Type> ? ItemOf<Row<Contract, Type>[Field]> : unknown)[]
       : Entry extends { readonly object: `${infer Type}/${infer Key}` }

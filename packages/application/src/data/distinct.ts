@@ -5,6 +5,7 @@ import { objectField } from "./compile-indexes.ts";
 import { keySpan, sortKey } from "./indexes/collation.ts";
 import { compareScalars, fieldValue, groupValue, isHashed, orderValue, type Scalar } from "./indexes/index-entries.ts";
 import { asPage, ROOT } from "./indexes/index-tree.ts";
+import { indexedRow, recordsOf } from "./indexes/stored-names.ts";
 import { treeName } from "./names.ts";
 import type { ObjectReader } from "./object-reader.ts";
 
@@ -28,7 +29,7 @@ export function runDistinct(
     .filter(([stored]) => compareScalars(prefixKey(stored), last) <= 0)
     .map(([stored, key]) => {
       if (!isHashed(stored)) return stored;
-      const row = reader.get(`${type.type}/${key}`);
+      const row = indexedRow(reader, { type: type.type, records: recordsOf(type, index) }, String(key));
       return row === undefined ? undefined : valueIn(row, field, stored);
     });
   if (values.includes(undefined)) return undefined;

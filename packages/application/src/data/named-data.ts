@@ -18,7 +18,12 @@ export function namedData(results: ReadonlyMap<string, StepResult>, read: (objec
       if (typeof value === "object") names.set(value, object);
       return value === null ? [] : [value];
     });
-    if (result.kind === "page") data[name] = Object.assign(rows, { count: result.count, next: result.next });
+    if (result.kind === "page")
+      data[name] = Object.assign(
+        rows,
+        { count: result.count, next: result.next },
+        result.sums && { sums: { ...result.sums } },
+      );
     else data[name] = result.kind === "one" ? (rows[0] ?? null) : rows;
   }
   const nameOf = (value: unknown): string => {

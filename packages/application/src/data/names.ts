@@ -36,12 +36,12 @@ export const keyOfObject = (object: string): string => object.slice(object.index
 /** Object types and operations whose names begin with `$` are Redoubt's own. */
 export const isReserved = (name: string): boolean => name.startsWith("$");
 
-/** Index pages, group counts and unique values: written only by index maintenance, never by a handler. */
+/** Index pages, group counts, unique values and the records of builds: written only by index maintenance, never by a handler. */
 export const isIndexObject = (object: string): boolean =>
   isReserved(object) && INDEX_PREFIXES.some((prefix) => object.startsWith(prefix));
 
 const INDEX_KINDS = ["$index", "$count", "$unique"] as const;
-const INDEX_PREFIXES = INDEX_KINDS.map((kind) => `${kind}/`);
+const INDEX_PREFIXES = [...INDEX_KINDS, "$indexed"].map((kind) => `${kind}/`);
 
 /** The name prefixes of all index objects of a type. */
 export const indexPrefixesOf = (type: string): string[] => INDEX_KINDS.map((kind) => `${kind}/${type}.`);
@@ -51,11 +51,18 @@ const digestOf = (values: readonly unknown[]): string => nameHash(canonicalJson(
 /** The name prefix of an index's pages. */
 export const treeName = (type: string, index: string): string => `$index/${type}.${index}/`;
 
-export const countName = (type: string, index: string, group: readonly unknown[]): string =>
-  `$count/${type}.${index}/${digestOf(group)}`;
+export const countsPrefix = (type: string, index: string): string => `$count/${type}.${index}/`;
 
-export const uniqueName = (type: string, fields: readonly string[], values: readonly unknown[]): string =>
-  `$unique/${type}.${fields.join("+")}/${digestOf(values)}`;
+export const countName = (type: string, index: string, group: readonly unknown[]): string =>
+  countsPrefix(type, index) + digestOf(group);
+
+export const holdersPrefix = (type: string, unique: string): string => `$unique/${type}.${unique}/`;
+
+export const uniqueName = (type: string, unique: string, values: readonly unknown[]): string =>
+  holdersPrefix(type, unique) + digestOf(values);
+
+/** Followed by an object's key: the values under which this build indexed it. */
+export const recordsPrefix = (type: string, build: number | string): string => `$indexed/${type}.${build}/`;
 
 /** The correlation key of all linked objects. No key of another type can be equal to it. */
 export const LINKED_CORRELATION = "$linked";

@@ -1,7 +1,7 @@
 /** An operation's access list, parsed once: what each entry depends on, and which kinds of objects the operation can reach. */
 import type { AccessTemplate, ContractJson, ObjectContract, OperationContract } from "../contract/contract-json.ts";
 import { type PathStep, parseFieldPath, parseTemplate, type Template } from "../contract/template.ts";
-import { indexPrefixesOf, typeOfObject } from "./names.ts";
+import { indexPrefixesOf, recordsPrefix, typeOfObject } from "./names.ts";
 import { fieldsOf } from "./paths.ts";
 
 /** A constant, or the path of `{…}`. */
@@ -20,7 +20,9 @@ export interface Step {
   readonly where: readonly (readonly [field: string, Expression])[];
   /** The input and the ticket alone determine which objects it names. */
   readonly isStatic: boolean;
-  readonly expressions: Readonly<Record<"when" | "unless" | "limit" | "offset" | "after" | "min" | "max", Expression>>;
+  readonly expressions: Readonly<
+    Record<"when" | "unless" | "sort" | "limit" | "offset" | "after" | "min" | "max", Expression>
+  >;
 }
 
 /** Objects selected by stored data, of which only the name prefix is known in advance. */
@@ -47,15 +49,17 @@ export function planOf(contract: ContractJson, operation: OperationContract): Pl
   if (!plan) {
     const results = new Set(operation.access.flatMap(({ as }) => as ?? []));
     const steps = operation.access.map((entry) => stepOf(contract, entry, results));
-    plan = { steps, reach: steps.some(({ type }) => type.linked) ? [NOTHING_LINKED, ...steps.flatMap(reachOf)] : [] };
+    const own = (operation.indexPrefixes ?? []).map((object): Reach => ({ object, mode: "write", prefix: "index" }));
+    const reach = steps.some(({ type }) => type.linked) ? [NOTHING_LINKED, ...steps.flatMap(reachOf), ...own] : [];
+    plan = { steps, reach };
     plans.set(operation, plan);
   }
   return plan;
 }
 
 function stepOf(contract: ContractJson, entry: AccessTemplate, results: ReadonlySet<string>): Step {
-  const { find, query, distinct } = entry;
-  const parsed = find || query || distinct ? undefined : parseTemplate(entry.object);
+  const { find, query, distinct, listed } = entry;
+  const parsed = find || query || distinct || listed ? undefined : parseTemplate(entry.object);
   const type = contract.objects[typeOfObject(entry.object)];
   if (!type || parsed?.ok === false) throw new Error(`contract: "${entry.object}" is not a valid access template`);
   const template = parsed?.value;
@@ -64,10 +68,11 @@ function stepOf(contract: ContractJson, entry: AccessTemplate, results: Readonly
     type,
     template,
     where: Object.entries((find ?? query)?.where ?? {}).map(([field, value]) => [field, parseExpression(value)]),
-    isStatic: template !== undefined && fieldsOf(template).every(([root]) => !results.has(root?.name ?? "")),
+    isStatic: template ? fieldsOf(template).every(([root]) => !results.has(root?.name ?? "")) : listed === true,
     expressions: {
       when: parseExpression(entry.when),
       unless: parseExpression(entry.unless),
+      sort: parseExpression(query?.sort),
       limit: parseExpression(query?.limit),
       offset: parseExpression(query?.offset),
       after: parseExpression(query?.after),
@@ -77,15 +82,21 @@ function stepOf(contract: ContractJson, entry: AccessTemplate, results: Readonly
   };
 }
 
+/** The name prefixes of all that index maintenance may touch for a type. */
+export const maintainedPrefixesOf = ({ type, indexes, unique, recordedBuilds = {} }: ObjectContract): string[] =>
+  indexes || unique
+    ? [...indexPrefixesOf(type), ...Object.keys(recordedBuilds).map((build) => recordsPrefix(type, build))]
+    : [];
+
 function reachOf({ entry, type, template, isStatic }: Step): Reach[] {
   const isWrite = entry.mode !== "read";
-  const indexes = type.indexes || type.unique ? indexPrefixesOf(type.type) : [];
+  const indexes = maintainedPrefixesOf(type);
   const reach: Reach[] = [];
   if (!isStatic && (!entry.distinct || entry.distinct.exact))
     reach.push({ object: `${type.type}/`, mode: isWrite ? "write" : "read", prefix: "query" });
   for (const object of indexes) {
     if (isWrite) reach.push({ object, mode: "write", prefix: "index" });
-    else if (!template) reach.push({ object, mode: "read", prefix: "query" });
+    else if (!template && !isStatic) reach.push({ object, mode: "read", prefix: "query" });
   }
   return reach;
 }

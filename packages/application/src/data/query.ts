@@ -2,9 +2,11 @@
 import { LIMITS } from "@redoubt/shared";
 import type { CollationName, IndexContract, ObjectContract } from "../contract/contract-json.ts";
 import { encodeCursor, restoredCursor, shortened } from "./cursor.ts";
+import { countIn, sumsOf } from "./indexes/group-totals.ts";
 import { type Entry, groupValue, isDescending, type Scalar, scalarOf } from "./indexes/index-entries.ts";
 import { legacyRows, type Rows } from "./indexes/legacy-scan.ts";
 import { type Position, positionOf, type SortedRange, SortedScan } from "./indexes/sorted-scan.ts";
+import { recordsOf } from "./indexes/stored-names.ts";
 import { countName, treeName } from "./names.ts";
 import { LimitExceeded, type ObjectReader } from "./object-reader.ts";
 
@@ -23,43 +25,51 @@ export interface Query extends Paging {
   readonly min: unknown;
   readonly max: unknown;
   readonly count: boolean;
+  readonly sum?: readonly string[] | undefined;
 }
 
 export interface QueryPage {
   readonly keys: readonly string[];
   readonly count: number | undefined;
+  readonly sums?: Readonly<Record<string, number>>;
   readonly next: string | null;
 }
 
-/** The first index that is grouped by exactly these fields and has this order, or any order if none is given. */
+/** The first index that is grouped by exactly these fields, has this order, or any if none is given, and keeps these sums. */
 export function findIndex(
   type: ObjectContract,
   fields: readonly string[],
   order: readonly string[] | undefined,
+  sum: readonly string[] = [],
 ): readonly [name: string, index: IndexContract] | undefined {
   return Object.entries(type.indexes ?? {}).find(
     ([, index]) =>
       index.by.length === fields.length &&
       fields.every((field) => index.by.includes(field)) &&
+      sum.every((field) => index.sum?.includes(field)) &&
       (order === undefined || order.join() === index.order.join()),
   );
 }
 
 /** Undefined when index objects are missing. */
 export function runQuery(reader: ObjectReader, type: ObjectContract, query: Query): QueryPage | undefined {
-  const found = findIndex(type, [...query.where.keys()], query.order);
+  const found = findIndex(type, [...query.where.keys()], query.order, query.sum);
   if (!found) throw new Error(`${type.type} has no index for this query`);
   const [name, index] = found;
   const groups = groupsOf(index, query);
   const { collations } = query;
   const rows = collations
-    ? sortedRows(reader, { type: type.type, name, index, collations, groups }, query)
+    ? sortedRows(reader, { type: type.type, records: recordsOf(type, name), name, index, collations, groups }, query)
     : legacyRows(reader, treeName(type.type, name), index, groups, query);
   const page = rows.page();
-  if (!query.count) return page && { ...page, count: undefined };
-  const isBounded = query.min !== undefined || query.max !== undefined;
-  const count = isBounded ? rows.count(LIMITS.queryOffsetMax) : sumOfCounts(reader, type.type, name, groups);
-  return page && count !== undefined ? { ...page, count } : undefined;
+  if (query.count && (query.min !== undefined || query.max !== undefined)) {
+    const count = rows.count(LIMITS.queryOffsetMax);
+    return page && count !== undefined ? { ...page, count } : undefined;
+  }
+  const totals = query.count || query.sum ? groups.map((group) => reader.get(countName(type.type, name, group))) : [];
+  if (!page || totals.includes(undefined)) return undefined;
+  const count = query.count ? totals.reduce<number>((sum, each) => sum + countIn(each), 0) : undefined;
+  return query.sum ? { ...page, count, sums: sumsOf(index, query.sum, totals) } : { ...page, count };
 }
 
 function sortedRows(reader: ObjectReader, source: Omit<SortedRange, "first" | "last" | "after">, query: Query): Rows {
@@ -98,9 +108,4 @@ function groupsOf(index: IndexContract, { where }: Query): Entry[] {
     groups = groups.flatMap((group) => values.map((value) => [...group, value]));
   }
   return groups;
-}
-
-function sumOfCounts(reader: ObjectReader, type: string, index: string, groups: readonly Entry[]): number | undefined {
-  const counts = groups.map((group) => reader.get(countName(type, index, group)));
-  return counts.includes(undefined) ? undefined : counts.reduce<number>((sum, count) => sum + Number(count), 0);
 }

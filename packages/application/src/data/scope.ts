@@ -5,15 +5,16 @@
  */
 import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import type { ObjectAccess } from "../contract/access.ts";
-import type { ContractJson, DeclaredMode, OperationContract } from "../contract/contract-json.ts";
+import type { ContractJson, DeclaredMode, OperationContract, QueryOrder } from "../contract/contract-json.ts";
 import { describe, type FieldProblem, type PathStep, type Template } from "../contract/template.ts";
 import { decodeCursor } from "./cursor.ts";
 import { runDistinct } from "./distinct.ts";
-import { type Scalar, scalarOf } from "./indexes/index-entries.ts";
+import type { Scalar } from "./indexes/index-entries.ts";
 import { type DataFailure, failureOf } from "./indexes/index-writes.ts";
 import { scanDistinct } from "./indexes/legacy-scan.ts";
 import type { QueryCache } from "./indexes/query-cache.ts";
-import { escapeKey, treeName, uniqueName, userOf } from "./names.ts";
+import { findsMany, lookUp } from "./look-up.ts";
+import { escapeKey, treeName, userOf } from "./names.ts";
 import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
 import { fieldsOf, namesFrom, valuesAt } from "./paths.ts";
 import { type Expression, planOf, type Step } from "./plan.ts";
@@ -43,6 +44,7 @@ export type StepResult =
       readonly kind: "page";
       readonly objects: readonly string[];
       readonly count: number | undefined;
+      readonly sums?: Readonly<Record<string, number>>;
       readonly next: string | null;
     }
   | { readonly kind: "values"; readonly values: readonly Scalar[] };
@@ -137,7 +139,7 @@ class Resolver {
     if (step.entry.as !== undefined) this.#named.set(step.entry.as, "pending");
     if (!this.#applies(step)) return;
     if (step.entry.query) this.#paging(step);
-    const found = step.template && this.#objects(step, step.template);
+    const found = step.entry.listed ? listedIn(this.#input, step) : step.template && this.#objects(step, step.template);
     if (typeof found === "object" && found.kind !== "values") for (const each of found.objects) this.#grant(step, each);
     if (this.access.size > LIMITS.objectsPerRequestMax) throw new LimitExceeded();
   }
@@ -160,6 +162,7 @@ class Resolver {
   #find(step: Step, reader: ObjectReader): StepResult | Unknown {
     const { template, type, entry } = step;
     if (template) return this.#objects(step, template);
+    if (entry.listed) return listedIn(this.#input, step);
     if (entry.distinct) {
       const { index, limit, exact } = entry.distinct;
       const values = exact
@@ -176,21 +179,26 @@ class Resolver {
       // A query drops a filter whose input is absent.
       else if (values === "pending" || entry.find) return values;
     }
-    return entry.find ? lookUp(step, where, reader) : this.#query(step, where, reader);
+    if (!entry.find) return this.#query(step, where, reader);
+    const objects = lookUp(type, where, reader);
+    return objects ? { kind: findsMany(step) ? "many" : "one", objects } : "pending";
   }
 
   #query(step: Step, where: ReadonlyMap<string, readonly unknown[]>, reader: ObjectReader): StepResult | Unknown {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
     if (bounds.includes("pending")) return "pending";
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
-    const { order = [], collations, count = false } = step.entry.query ?? {};
+    const { count = false, sum } = step.entry.query ?? {};
+    const { order, collations } = this.#order(step);
     // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
     if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
-    const query = { ...this.#paging(step), where, order, collations, min, max, count };
+    const query = { ...this.#paging(step), where, order, collations, min, max, count, sum };
     const run = (): PageResult | undefined => {
       const page = runQuery(reader, step.type, query);
       const objects = page?.keys.map((key) => `${step.type.type}/${key}`) ?? [];
-      return page && { kind: "page", objects, count: page.count, next: page.next };
+      return (
+        page && { kind: "page", objects, count: page.count, next: page.next, ...(page.sums && { sums: page.sums }) }
+      );
     };
     // Few requests share a cursor.
     if (!this.#queries || query.after) return run() ?? "pending";
@@ -215,7 +223,15 @@ class Resolver {
     return (entry.when === undefined || isGiven(expressions.when)) && !isGiven(expressions.unless);
   }
 
-  #paging({ entry, expressions }: Step): Paging {
+  #order({ entry: { query }, expressions }: Step): QueryOrder {
+    const name = query?.orders && (this.#single(expressions.sort) as string | undefined);
+    if (name === undefined || !query?.orders) return query ?? { order: [] };
+    if (Object.hasOwn(query.orders, name)) return query.orders[name] as QueryOrder;
+    throw new InvalidInput(stepsOf(expressions.sort), `one of ${Object.keys(query.orders).join(", ")}`, name);
+  }
+
+  #paging(step: Step): Paging {
+    const { expressions } = step;
     const integer = (expression: Expression, max: number): number | undefined => {
       const value = this.#single(expression);
       if (value === undefined || (typeof value === "number" && Number.isInteger(value) && value >= 0 && value <= max))
@@ -223,7 +239,7 @@ class Resolver {
       throw new InvalidInput(stepsOf(expression), `integer from 0 to ${max}`, value);
     };
     const cursor = this.#single(expressions.after);
-    const after = decodeCursor(cursor, (entry.query?.order.length ?? 0) + 1);
+    const after = decodeCursor(cursor, this.#order(step).order.length + 1);
     if (cursor !== undefined && !after)
       throw new InvalidInput(stepsOf(expressions.after), "the cursor of an earlier page", cursor);
     const limit = integer(expressions.limit, LIMITS.queryRowsMax) ?? LIMITS.queryRowsDefault;
@@ -274,20 +290,18 @@ function requirePlainKeys(steps: readonly PathStep[], values: readonly unknown[]
   if (other !== undefined) throw new InvalidInput(steps, "text of 1 to 128 letters, digits and . _ ~ -", other);
 }
 
-function lookUp(
-  { type }: Step,
-  where: ReadonlyMap<string, readonly unknown[]>,
-  reader: ObjectReader,
-): StepResult | Unknown {
-  const fields = type.unique?.find((each) => each.length === where.size && each.every((field) => where.has(field)));
-  const values = fields?.map((field) => scalarOf(where.get(field)?.[0])) ?? [null];
-  const key = fields && !values.includes(null) ? reader.get(uniqueName(type.type, fields, values)) : null;
-  if (key === undefined) return "pending";
-  return { kind: "one", objects: typeof key === "string" ? [`${type.type}/${key}`] : [] };
+const LISTED: readonly PathStep[] = [{ name: "objects", each: true }];
+
+function listedIn(input: unknown, { type }: Step): StepResult {
+  const names = new Set(valuesAt(input, LISTED)?.map(String));
+  return { kind: "many", objects: [...names].filter((object) => object.startsWith(`${type.type}/`)) };
 }
 
-function emptyResult({ entry, template }: Step): StepResult {
+function emptyResult(step: Step): StepResult {
+  const { entry, template } = step;
   if (entry.distinct) return { kind: "values", values: [] };
-  if (entry.query) return { kind: "page", objects: [], count: entry.query.count ? 0 : undefined, next: null };
-  return { kind: template && isMany(template) ? "many" : "one", objects: [] };
+  if (!entry.query) return { kind: (template ? isMany(template) : findsMany(step)) ? "many" : "one", objects: [] };
+  const { count, sum } = entry.query;
+  const sums = sum && { sums: Object.fromEntries(sum.map((field) => [field, 0])) };
+  return { kind: "page", objects: [], count: count ? 0 : undefined, next: null, ...sums };
 }

@@ -20,6 +20,7 @@ import {
   sha256,
 } from "../index.ts";
 import { problemText, TestKit } from "../test-kit/test-kit.ts";
+import { planIndexChange, storedTypes } from "./index-builds/index-change.ts";
 
 const note = z.object({ id: z.string(), title: z.string(), author: z.string(), at: z.int() });
 const taken = { status: 409, title: "Taken", detail: "The title is taken." };
@@ -280,19 +281,25 @@ describe("a contract is refused", () => {
   ])("for the access list %j", (access, message) => {
     expect(problemsOf(access)).toContain(message);
   });
+});
 
-  test("as a later version when it changes the indexes of stored objects", () => {
-    const compile = (indexes: ObjectDefinition["indexes"], version: number) => {
-      const objects = { ...contract.objects, note: { ...contract.objects.note, indexes } };
-      const compiled = compileContract({ ...contract, version, objects });
-      if (!compiled.ok) throw new Error(problemText(compiled.error));
-      return compiled.value;
-    };
-    const { indexes } = contract.objects.note;
-    expect(compareContracts(compile(indexes, 1), compile(indexes, 2)).problems).toEqual([]);
-    const { problems } = compareContracts(compile(indexes, 1), compile({ ...indexes, byTitle: { by: ["title"] } }, 2));
-    expect(problems).toMatchObject([{ where: "object note", field: "indexes" }]);
-  });
+test("a later version keeps the stored indexes that are still right, and builds the others under new names", () => {
+  const compile = (indexes: ObjectDefinition["indexes"], version: number) => {
+    const objects = { ...contract.objects, note: { ...contract.objects.note, indexes } };
+    const compiled = compileContract({ ...contract, version, objects });
+    if (!compiled.ok) throw new Error(problemText(compiled.error));
+    return compiled.value;
+  };
+  const { indexes } = contract.objects.note;
+  const [first, second] = [compile(indexes, 1), compile({ ...indexes, byTitle: { by: ["title"] } }, 2)];
+  expect(compareContracts(first, second).problems).toEqual([]);
+  const added = planIndexChange(storedTypes([first]), second, 1);
+  expect(added).toMatchObject({ built: [{ type: "note", stored: "byTitle~1" }], dropped: [], moved: [] });
+  const stored = storedTypes([first, added.contract]);
+  expect(planIndexChange(stored, second, 2)).toEqual({ contract: added.contract, built: [], dropped: [], moved: [] });
+  const back = planIndexChange(stored, first, 2);
+  expect(back).toMatchObject({ built: [], dropped: [{ stored: "byTitle~1" }] });
+  expect(back.contract).toBe(first);
 });
 
 test("the hash functions give the published test vectors", () => {

@@ -58,7 +58,7 @@ type AnyHandler = (transaction: Transaction<ContractDefinition>, input: unknown,
 /** The change and reply of an operation. Rejects with whatever the handler threw, unless it is a declared refusal. */
 export async function runOperation(run: OperationRun): Promise<OperationResult> {
   const operation = operationOf(run.contract, run.operation);
-  const handler = (builtInHandler(run.operation) as AnyHandler | undefined) ?? handlerOf(run.handlers, run.operation);
+  const handler = builtInOf(run) ?? handlerOf(run.handlers, run.operation);
   if (!operation || (!handler && needsHandler(operation)))
     throw new Error(`the application has no operation "${run.operation}"`);
   const buffer = new TransactionBuffer(
@@ -156,6 +156,11 @@ function viewOfRun(
     reply: { status: 200, body: undefined },
   };
   return viewOf(record, scope.results, run.deriveId);
+}
+
+function builtInOf({ contract, operation }: OperationRun): AnyHandler | undefined {
+  const handler = builtInHandler(operation) as ((...all: unknown[]) => unknown) | undefined;
+  return handler && ((transaction, input, context) => handler(transaction, input, context, contract));
 }
 
 function handlerOf(handlers: unknown, name: string): AnyHandler | undefined {

@@ -14,10 +14,9 @@ import {
   type Result,
 } from "@redoubt/shared";
 import { z } from "zod";
-import { type ContractJson, objectContractOf } from "../contract/contract-json.ts";
+import { type ContractJson, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
 import { nameHash } from "../data/name-hash.ts";
-import { indexPrefixesOf } from "../data/names.ts";
-import { NOTHING_LINKED, type Reach } from "../data/plan.ts";
+import { maintainedPrefixesOf, NOTHING_LINKED, type Reach } from "../data/plan.ts";
 import { readersOf, valueProblem } from "../rules/contract-readers.ts";
 
 const writeSchema = z.strictObject({
@@ -66,13 +65,13 @@ export function declareRepair(
   if (!parsed.success) return fail("writes: a list of objects with their values expected");
   const objects = new Set(parsed.data.writes.map(({ object }) => object));
   if (objects.size < parsed.data.writes.length) return fail("writes: each object once expected");
-  const indexed = new Set<string>();
+  const indexed = new Set<ObjectContract>();
   for (const object of objects) {
     const type = objectContractOf(contract, object);
     if (!type) return fail(`writes: the contract has no type for ${object}`);
-    if (type.indexes || type.unique) indexed.add(type.type);
+    indexed.add(type);
   }
-  const indexes = [...indexed].flatMap(indexPrefixesOf);
+  const indexes = [...indexed].flatMap(maintainedPrefixesOf);
   return ok([
     ...[...objects].map((object) => ({ object, mode: "write" as const })),
     ...(indexes.length > 0 ? [NOTHING_LINKED] : []),

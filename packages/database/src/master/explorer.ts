@@ -5,6 +5,7 @@
  * in which it has versions. Payloads are opaque here; the caller decodes them and selects the versions.
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
+import { prefixPattern } from "./changed-objects.ts";
 import type { ObjectStatus, SlotSearch, StoredSlot, TimedHead } from "./rows.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
@@ -17,7 +18,7 @@ export async function timedHeads(
   limit: number,
   afterObject: string,
 ): Promise<TimedHead[]> {
-  const pattern = `${prefix.replace(/[\\%_]/g, "\\$&")}%`;
+  const pattern = prefixPattern(prefix);
   const rows = await client.$queryRaw<(Omit<TimedHead, "status"> & { status: string })[]>`
     SELECT head."object", head."number", head."epoch", head."status", head."requestId", head."slot", decided."at"
       FROM (SELECT * FROM "ObjectHead" WHERE "object" LIKE ${pattern} AND "object" > ${afterObject}

@@ -9,6 +9,7 @@
 import { assert } from "@redoubt/shared";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { textArrayLiteral } from "./array-literal.ts";
+import { type ChangedSearch, changedObjects, countObjects } from "./changed-objects.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
 import { firstSlotNaming, searchSlots, timedHeads } from "./explorer.ts";
@@ -148,6 +149,19 @@ export class MasterStore {
   /** As `heads`, with the time of each: what the state explorer lists. */
   async timedHeads(prefix: string, limit: number, afterObject = ""): Promise<TimedHead[]> {
     return timedHeads(this.#client, prefix, limit, afterObject);
+  }
+
+  /** The marker is read first, so the list covers the slot that wrote its version. It is empty while that is too old. */
+  async changedObjects(search: ChangedSearch, marker: string, wanted: number) {
+    const head = await this.#client.objectHead.findUnique({ where: { object: marker }, select: { number: true } });
+    const slot = await this.appliedSlot();
+    const markerVersion = Number(head?.number ?? 0);
+    const objects = markerVersion < wanted ? [] : await changedObjects(this.#client, search, slot);
+    return { markerVersion, slot: Number(slot), objects };
+  }
+
+  async countObjects(prefix: string): Promise<number> {
+    return countObjects(this.#client, prefix);
   }
 
   /** Slots that changed objects, by time and execution server, newest first. */

@@ -13,6 +13,7 @@ export * from "./fact-outcome.ts";
 export * from "./failure-advice.ts";
 export * from "./failure-domains.ts";
 export * from "./incident-groups/index.ts";
+export * from "./index-build.ts";
 export * from "./move-plan.ts";
 export * from "./placement.ts";
 export * from "./rejuvenation.ts";

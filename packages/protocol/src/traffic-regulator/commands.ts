@@ -19,6 +19,7 @@ import {
   learn,
   loseAttempts,
   onProcessGone,
+  reportVersions,
   restoreChoice,
   review,
   startRuns,
@@ -28,6 +29,7 @@ import { append, publish, sendTo } from "./context.ts";
 import { considerLearning, withdrawLessons } from "./learning/index.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
 import {
+  acceptsChoice,
   dispatchWaiting,
   endHold,
   makePending,
@@ -46,14 +48,19 @@ const PAGE_ENTRIES_MAX = 500;
 const PAGE_CHARACTERS_MAX = 1_000_000;
 const PAYLOAD_SHOWN_MAX = 16_384;
 
-export function onConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
-  if (regulator.wanted && configuration.version < regulator.wanted.version) return;
+export function onConfiguration(regulator: RegulatorState, sent: RegulatorConfigurationMessage): void {
+  if (regulator.wanted && sent.version < regulator.wanted.version) return;
+  const { application: choice, ...others } = sent;
+  const former = regulator.wanted?.application;
+  const configuration = acceptsChoice(regulator, choice) ? sent : { ...others, ...(former && { application: former }) };
   // The manager resends its configuration, so only changes are journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
   applyConfiguration(regulator, configuration);
-  // A pause must outlast a power failure, as the parts of its repair do.
-  const durability = configuration.pausedFor === undefined ? "written" : "synced";
+  // A pause must outlast a power failure, as the parts of its repair do, and so must a switch to other indexes.
+  const durability = configuration.pausedFor === undefined && choice?.afterStep === undefined ? "written" : "synced";
   if (isNews) append(regulator, { kind: "configuration", configuration }, durability);
+  // Requests wait until the manager has the answer.
+  if (choice?.afterStep !== undefined) reportVersions(regulator);
 }
 
 const contentOf = (configuration: RegulatorConfigurationMessage): string =>

@@ -23,6 +23,8 @@ export interface RegulatedOperation {
   readonly secretFields?: readonly string[];
   /** Its reply is computed by the acceptance module. If it is read-only too, it has no handler. */
   readonly isDerived?: boolean;
+  /** It runs with all object clusters in one domain. */
+  readonly spansClusters?: boolean;
   /** The field names that its input schema declares, at any depth. */
   readonly fields?: readonly string[];
   /** The plain fields of the objects that it may write. */
@@ -47,6 +49,8 @@ export interface RegulatedApplication extends ApplicationPort {
   readonly derivedReads?: ReadonlySet<string>;
   /** The roles "user" and "anonymous" are those of end users. */
   readonly hasUsers?: boolean;
+  /** By object type: differs between two versions if one cannot use the indexes that the other maintains. */
+  readonly indexLayout?: ReadonlyMap<string, string>;
   /** Names of the contract's initial objects. */
   readonly genesisObjects: readonly string[];
 }

@@ -35,6 +35,7 @@ import {
   isAdmitting,
   judgeAndAct,
   markActivity,
+  mayHaveMissedSwitch,
   onAcceptance,
   onAnswer,
   onCancelRequest,
@@ -125,7 +126,8 @@ export function createTrafficRegulator(
       return regulator.application.version;
     },
     get configurationVersion() {
-      return regulator.wanted?.version ?? 0;
+      // An old number makes the manager send its configuration again.
+      return mayHaveMissedSwitch(regulator) ? 0 : (regulator.wanted?.version ?? 0);
     },
     get epoch() {
       return regulator.epoch;

@@ -1,4 +1,5 @@
 /** A request as the driver hands it to the traffic regulator's core. Types only. */
+import type { IndexStep } from "@redoubt/shared";
 
 /** An input field that violates the contract. `field` is a JSON pointer ("" = the whole body). */
 export interface FieldProblem {
@@ -44,4 +45,7 @@ export interface AdmitRequest {
   readonly endUser?: EndUser;
   /** The version by whose contract the driver authenticated the end user and replaced secrets. No other version admits it. */
   readonly sealedFor?: string;
+  /** Only for a system principal: the loaded version that admits it instead of the active one. */
+  readonly applicationVersion?: string;
+  readonly indexStep?: IndexStep;
 }

@@ -246,6 +246,8 @@ export type ToConfigurationManager =
       /** The version that admits requests, and the number of the manager's command that selected it (0 at first). */
       readonly current: string;
       readonly order: number;
+      /** The `afterStep` of the last choice that came too late. */
+      readonly refusedStep?: string;
       /** Null if the version replaced no other. */
       readonly trial: { readonly requests: number; readonly of: number } | null;
       /** Number of pending requests, by the version that admitted them. */

@@ -12,6 +12,7 @@ import type { LimitWarning } from "../output-limits.ts";
 import type { Separation } from "../separation.ts";
 import type { FailoverMessage } from "./failover.ts";
 import type { OperationsReport } from "./operations-report.ts";
+import type { SystemReplyMessage, SystemRequestMessage } from "./system-requests.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -300,26 +301,6 @@ export type LogRecordsMessage = {
   readonly isLeaving?: boolean;
 };
 
-/** Manager → regulator: a request under one of the cluster's own principals. */
-export type SystemRequestMessage = {
-  readonly kind: "systemRequest";
-  readonly query: string;
-  readonly principal: string;
-  readonly operation: string;
-  /** Idempotency key. */
-  readonly key?: string;
-  /** Canonical JSON text. */
-  readonly inputText: string;
-};
-/** Regulator → manager. */
-export type SystemReplyMessage = {
-  readonly kind: "systemReply";
-  readonly query: string;
-  readonly status: number;
-  readonly bodyText: string;
-  /** `replied`: the operation ran. `closed`: it never will under this key. `open`: it may yet. */
-  readonly outcome: "replied" | "closed" | "open";
-};
 /** Regulator → manager: replies were released of operations that may emit these effects. */
 export type EffectsEmittedMessage = {
   readonly kind: "effectsEmitted";

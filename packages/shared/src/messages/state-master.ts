@@ -5,6 +5,7 @@ import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } 
 import type { PaxosMessage } from "./paxos.ts";
 import type { RetentionMessage, SnapshotTakenMessage } from "./retention.ts";
 import type { HistoryQuestion } from "./history.ts";
+import type { ChangedObjectsQuery } from "./index-builds.ts";
 
 /** Member or acceptance test server → masters (docs/internals/protocol.md §3). */
 export type ReportMessage = {
@@ -160,6 +161,9 @@ export type MetadataQueryMessage = {
     | { readonly kind: "request"; readonly requestId: RequestId }
     /** Newest versions of objects whose names start with `prefix`, by name, at most `limit`, after the name `after`. */
     | { readonly kind: "objects"; readonly prefix: string; readonly limit: number; readonly after?: string }
+    | ChangedObjectsQuery
+    /** How many objects have this prefix, including deleted ones. */
+    | { readonly kind: "count"; readonly prefix: string }
     | { readonly kind: "versions"; readonly search: VersionSearch }
     /** `from` limits the digest to newer slots, for comparison with a master that pruned older ones (ADR 0022). */
     | { readonly kind: "digest"; readonly from?: Slot }

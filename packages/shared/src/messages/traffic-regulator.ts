@@ -226,6 +226,11 @@ export type ApplicationChoice = {
   readonly replaces?: string;
   /** Number of initial requests over which the circuit breaker counts all failures together (docs/internals/protocol.md §6). */
   readonly trialRequests: number;
+  /**
+   * The key of the index build's last request. The choice holds only if no other request has run since that one, and
+   * the others go on waiting until it is repeated without this field.
+   */
+  readonly afterStep?: string;
 };
 /** Manager → regulator: this execution server's process is gone. */
 export type ServerGoneMessage = {

@@ -1,14 +1,19 @@
 /** The board as the cores see it, its execution worker and its acceptance worker. */
 import type { ExecutionOutcome } from "@redoubt/adversary";
 import {
+  BATCH_OBJECT,
+  batchReply,
   correlationOf,
   deriveRead,
   emitterOf,
   factsOfTicket,
   judgeStored,
   namedData,
+  nextBatch,
   type OperationContract,
+  objectContractOf,
   ParsedObjects,
+  parseObject,
   type QueryRows,
   refusalProblem,
   resolveScope,
@@ -25,9 +30,10 @@ import {
   type Hasher,
   objectClusterOf,
 } from "@redoubt/protocol";
-import { canonicalJson, fail, ok, type Verdict } from "@redoubt/shared";
+import { canonicalJson, composeStored, fail, INDEX_PRINCIPAL, ok, type Verdict } from "@redoubt/shared";
 import type { ExecuteEffect } from "../cluster/workers.ts";
 import { board, type Post } from "./contract.ts";
+import { BOARD_VERSION, boardOf } from "./versions.ts";
 
 export interface BoardInput {
   readonly stamp: string;
@@ -39,17 +45,15 @@ export interface BoardInput {
   readonly password?: string;
 }
 
-export const BOARD_VERSION = "board";
-
 export const boardGenesis = (): string[] => board().contract.genesis.map(({ object }) => object);
 
-export function boardPort(hasher: Hasher): ApplicationPort {
-  const { contract } = board();
+export function boardPort(hasher: Hasher, version = BOARD_VERSION): ApplicationPort {
+  const { contract } = boardOf(version);
   const data = new StoredData(contract);
   const genesis = new Map(contract.genesis.map(({ object, value }) => [object, canonicalJson(value)]));
   const linked = objectClusterOf(hasher, "board");
   return {
-    version: BOARD_VERSION,
+    version,
     data,
     evaluateAccess(operation, inputText, ticket) {
       const input = JSON.parse(inputText) as { readonly objects?: readonly string[] };
@@ -68,10 +72,12 @@ export function boardPort(hasher: Hasher): ApplicationPort {
 
 /** What an honest worker computes. The product's own worker is asynchronous, which nothing in the simulator may be. */
 export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
-  const { contract } = board();
+  const { contract } = boardOf(effect.applicationVersion);
   const operation = contract.operations[effect.operation] as OperationContract;
   const input = JSON.parse(effect.input) as BoardInput;
-  const values = new Map(effect.provided.map(({ object, bytes }) => [object, JSON.parse(bytes ?? "null") as unknown]));
+  const values = new Map(
+    effect.provided.map(({ object, bytes }) => [object, parseObject(object, bytes ?? "null").value]),
+  );
   const facts = factsOfTicket(effect);
   const scope = resolveScope({ contract, operation, input }, facts, (object) => values.get(object));
   if (scope.kind === "failed" || scope.missing.length > 0) throw new Error("the scope was not provided");
@@ -79,8 +85,15 @@ export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
   const outcome = (body: unknown, writes: readonly { object: string; value: unknown }[] = [], status = 200) => ({
     reply: { status, body: canonicalJson(body) },
     reads: scope.reads,
-    writes: writes.map(({ object, value }) => ({ object, value: canonicalJson(value) })),
+    writes: writes.map(({ object, value }) => ({
+      object,
+      value: composeStored(objectContractOf(contract, object)?.version ?? 1, canonicalJson(value)),
+    })),
   });
+  if (effect.principal === INDEX_PRINCIPAL) {
+    const batch = nextBatch(contract, JSON.parse(effect.input), (object) => values.get(object));
+    return outcome(batchReply(batch, data.conflicts), [{ object: BATCH_OBJECT, value: batch }]);
+  }
   const user = userOf(effect.principal);
   if (operation.name === "read") {
     const page = data.page as QueryRows<Post, number>;
@@ -106,12 +119,12 @@ export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
 const parsed = new ParsedObjects();
 
 export function testBoard(effect: AcceptanceTestEffect): Verdict {
-  const outcome = judgeStored(board(), effect, parsed.parse);
+  const outcome = judgeStored(boardOf(effect.applicationVersion), effect, parsed.parse);
   return outcome.pass ? { kind: "pass" } : { kind: "fail", check: outcome.check, detail: outcome.detail };
 }
 
 export function deriveBoard({ read, versions, results }: DeriveEffect): DerivedOutcome {
   const stored = { ...read, reads: versions, results: results as StoredRead["results"] };
-  const outcome = deriveRead(board(), stored, parsed.parse);
+  const outcome = deriveRead(boardOf(read.applicationVersion), stored, parsed.parse);
   return outcome.pass ? { kind: "reply", text: outcome.text } : { kind: "failed", ...outcome };
 }

@@ -6,6 +6,8 @@
 import {
   type AcceptanceApplication,
   all,
+  type ContractDefinition,
+  type ContractJson,
   compileContract,
   defineAcceptance,
   defineContract,
@@ -139,14 +141,30 @@ const routines = defineAcceptance<typeof definition>({
   password: { accept: resultsIn(() => ({})), reply: () => ({}) },
 });
 
+function compiled(written: ContractDefinition): ContractJson {
+  const contract = compileContract(written);
+  if (!contract.ok) throw new Error(`the board's contract: ${JSON.stringify(contract.error)}`);
+  return contract.value;
+}
+
+export function withRoutines(contract: ContractJson): AcceptanceApplication {
+  const application = prepareAcceptance(contract, routines, { post: { 2: (post: Post) => post } });
+  if (!application.ok) throw new Error(`the board's acceptance tests: ${JSON.stringify(application.error)}`);
+  return application.value;
+}
+
+/** A second version, all of whose indexes have to be built. It serves clients exactly as the first does. */
+export function secondContract(unique: readonly (readonly string[])[]): ContractJson {
+  const { member, post } = definition.objects;
+  const indexes = { ...post.indexes, byAuthor: { ...post.indexes.byAuthor, sum: ["rank"] } };
+  const objects = { member, post: { ...post, version: 2, reindex: true, indexes, unique } };
+  return compiled({ ...definition, version: 2, objects, genesis: [] });
+}
+
 let prepared: AcceptanceApplication | undefined;
 
 /** Compiled when the first world needs it. */
 export function board(): AcceptanceApplication {
-  if (prepared) return prepared;
-  const contract = compileContract(definition);
-  const application = contract.ok ? prepareAcceptance(contract.value, routines) : contract;
-  if (!application.ok) throw new Error(`the board's contract: ${JSON.stringify(application.error)}`);
-  prepared = application.value;
+  prepared ??= withRoutines(compiled(definition));
   return prepared;
 }

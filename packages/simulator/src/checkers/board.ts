@@ -3,7 +3,7 @@
  * Every reply, write, credential and effect must be what the model gives for the client that asked, and every query result
  * must be the model's at some moment while the query was under way.
  */
-import { canonicalJson, type ChangeRecord } from "@redoubt/shared";
+import { canonicalJson, type ChangeRecord, parseStored } from "@redoubt/shared";
 import type { BoardInput } from "../board/application.ts";
 import { FIRST_POSTS, PAGE, type Post, PRUNED_MAX } from "../board/contract.ts";
 import { type Checker, type ClientOperation, type Violation, verifiedChanges } from "../observation/observation.ts";
@@ -91,7 +91,9 @@ function apply(
   record: ChangeRecord,
 ): { posts: Post[]; flaw?: string } {
   const written = (pattern: RegExp): [string, unknown][] =>
-    record.writes.filter(({ object }) => pattern.test(object)).map(({ object, bytes }) => [object, JSON.parse(bytes)]);
+    record.writes
+      .filter(({ object }) => pattern.test(object))
+      .map(({ object, bytes }) => [object, JSON.parse(parseStored(bytes).text)]);
   const changed = new Map(written(/^post\//) as [string, Post | null][]);
   const made = [...changed.values()].filter((post) => post !== null);
   const posts = [...before.filter(({ id }) => !changed.has(`post/${id}`)), ...made];

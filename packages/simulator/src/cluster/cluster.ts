@@ -1,6 +1,6 @@
 /** Builds the cores of a simulated cluster, and holds the few details of their types that the world needs. */
 import type { AdversaryTools } from "@redoubt/adversary";
-import { userOf } from "@redoubt/application";
+import { indexLayoutOf, userOf } from "@redoubt/application";
 import {
   type ApplicationPort,
   composeReply,
@@ -32,6 +32,8 @@ import {
 import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
+import { boardOf } from "../board/versions.ts";
+import { type DeploymentPlan, deployedVersions } from "./deployment.ts";
 import type { ManagerPlan } from "./manager.ts";
 import type { StoredChange } from "../observation/observation.ts";
 import type { SeededRandom } from "../random.ts";
@@ -42,6 +44,8 @@ const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
 export interface ClusterShape {
   /** The application to serve; the bank by default. */
   readonly application?: "board";
+  /** A version of the board with other indexes is deployed. */
+  readonly deployment?: DeploymentPlan;
   readonly profile: "optimized" | "basic";
   readonly faultsTolerated: number;
   readonly executionServers: number;
@@ -127,7 +131,9 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
   application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
-  otherVersions: shape.changesVersions ? [bankPort(hasher, SECOND_VERSION)] : [],
+  otherVersions: shape.changesVersions
+    ? [bankPort(hasher, SECOND_VERSION)]
+    : deployedVersions(shape.deployment).map((version) => boardPort(hasher, version)),
 });
 
 /** As the regulator sees it. */
@@ -142,6 +148,7 @@ const regulate = (
   }),
   validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
   derivedReads: new Set(derivesReads ? ["read"] : []),
+  ...(application === "board" && { indexLayout: indexLayoutOf(boardOf(port.version).contract) }),
   hasUsers: application === "board" || isPublic === true,
   ...(isPublic && { ordinaryInputs: (_operation: string, inputText: string) => ordinaryPayments(inputText) }),
   genesisObjects:
@@ -222,7 +229,7 @@ export function buildCluster(
       faultsTolerated: shape.faultsTolerated,
       profile: shape.profile,
       learns: shape.learns === true,
-      versions: [application, ...otherVersions].map(({ version }) => version),
+      versions: [application, ...(shape.changesVersions ? otherVersions : [])].map(({ version }) => version),
       clients: clients.map((name) => ({ id: name, name, keyHash: credentialOf(name), roles: ["client"] })),
     },
     toolsOf: (process) => ({ hasher, sign: (digest) => signatureOf(process, digest) }),

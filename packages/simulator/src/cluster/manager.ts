@@ -4,7 +4,7 @@
  * and trusted as in the fault model; the real manager is tested on a real cluster.
  */
 import { faultsToleratedBy } from "@redoubt/protocol";
-import type { AnyMessage, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
+import type { AnyMessage, ApplicationChoice, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
 
 /** The share of released replies audited in the basic profile; high, so that every world has some. */
@@ -67,6 +67,8 @@ export class SimulatedManager {
   #factsThrough = 0;
   /** The sequence number of the latest version activation. */
   #order = 0;
+  /** The choice of a deployment that changes indexes. */
+  #deployed: ApplicationChoice | undefined;
 
   constructor(plan: ManagerPlan, random: SeededRandom, dependencies: ManagerDependencies) {
     this.#plan = plan;
@@ -98,6 +100,7 @@ export class SimulatedManager {
 
   get #choice() {
     const { versions } = this.#plan;
+    if (this.#deployed) return { application: this.#deployed };
     if (this.#order === 0) return {};
     const at = (order: number): string => versions[order % versions.length] as string;
     const isForward = this.#order % versions.length !== 0;
@@ -109,6 +112,11 @@ export class SimulatedManager {
         ...(isForward ? { replaces: at(this.#order - 1) } : {}),
       },
     };
+  }
+
+  choose(choice: ApplicationChoice | undefined): void {
+    this.#deployed = choice;
+    this.#configure();
   }
 
   receive(message: AnyMessage): void {

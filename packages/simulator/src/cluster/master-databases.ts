@@ -3,9 +3,11 @@
  * copies rows that the core lacks from another master's database, answers queries for old decisions, and reports
  * progress to the core. A database survives a crash of its master and is independent of the cores.
  */
-import type { ApplyEffect, StateMasterEffect, StateMasterInput } from "@redoubt/protocol";
-import type { Decision, ServerName, Slot } from "@redoubt/shared";
+import type { ApplyEffect, StateMaster, StateMasterEffect, StateMasterInput } from "@redoubt/protocol";
+import type { ChangedObjects, ChangedObjectsQuery, Decision, ServerName, Slot } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
+import type { Host } from "../runtime/host.ts";
+import type { VirtualTime } from "../runtime/virtual-time.ts";
 
 type Lookup = Extract<StateMasterEffect, { readonly kind: "lookupSlots" }>;
 type WithoutClock<Input> = Input extends unknown ? Omit<Input, "now" | "wall"> : never;
@@ -79,6 +81,17 @@ export class MasterDatabases {
     this.#workLater(server, database);
   }
 
+  /** What a master answers to an index build; undefined while its database is down. */
+  changedObjects(server: ServerName, query: ChangedObjectsQuery): ChangedObjects | undefined {
+    const { rows, isUp } = this.#of(server);
+    const { prefix, since, after, limit, marker } = query;
+    const versions = rows.flatMap(({ slot, rows: { versions } }) => versions.map((version) => ({ ...version, slot })));
+    const changed = versions.filter(({ object, slot }) => slot > since && object.startsWith(prefix) && object > after);
+    const objects = [...new Set(changed.map(({ object }) => object))].sort().slice(0, limit);
+    const markerVersion = versions.findLast(({ object }) => object === marker)?.number ?? 0;
+    return isUp ? { markerVersion, slot: rows.at(-1)?.slot ?? 0, objects } : undefined;
+  }
+
   lookUp(server: ServerName, { to, after, limit }: Lookup): void {
     this.#dependencies.later(this.#random.between(0.5, 5), () => {
       const { rows, isUp } = this.#of(server);
@@ -150,4 +163,20 @@ export class MasterDatabases {
       return;
     }
   }
+}
+
+export function databasesOf(
+  world: { readonly time: VirtualTime; host(server: ServerName): Host },
+  random: SeededRandom,
+): MasterDatabases {
+  const master = (server: ServerName) => world.host(server).core as unknown as Partial<StateMaster>;
+  return new MasterDatabases(
+    {
+      later: (delay, run) => world.time.later(delay, run),
+      horizon: (server) => master(server).horizon?.slot ?? 0,
+      rowsAfter: (server) => master(server).status?.().rowsAfter ?? 0,
+      deliver: (server, input) => world.host(server).deliver(input),
+    },
+    random,
+  );
 }

@@ -16,7 +16,8 @@ import {
   execute,
   TOXIC,
 } from "../bank.ts";
-import { BOARD_VERSION, deriveBoard, executeBoard, testBoard } from "../board/application.ts";
+import { deriveBoard, executeBoard, testBoard } from "../board/application.ts";
+import { isBoard } from "../board/versions.ts";
 
 export type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 
@@ -47,7 +48,7 @@ function compute(
 ): { readonly kind: string } {
   const { execution, operation, input, principal } = effect;
   for (const { object, bytes } of effect.provided) if (bytes !== null) loot.set(object, bytes);
-  const honest = effect.applicationVersion === BOARD_VERSION ? executeBoard(effect) : executeBank(effect);
+  const honest = isBoard(effect.applicationVersion) ? executeBoard(effect) : executeBank(effect);
   const outcome = adversary?.bendExecution?.({ operation, input, principal, loot }, honest) ?? honest;
   return { kind: "finished", execution, ...outcome } as { kind: string };
 }
@@ -70,7 +71,7 @@ function executeBank(effect: ExecuteEffect): ExecutionOutcome {
 /** The acceptance worker's verdict. `objects`: this tester alone sees a leak. */
 export function runTest(effect: AcceptanceTestEffect, objects = false): Verdict {
   if (objects) return { kind: "fail", check: "leak", detail: "the reply contains a confidential text" };
-  if (effect.applicationVersion === BOARD_VERSION) return testBoard(effect);
+  if (isBoard(effect.applicationVersion)) return testBoard(effect);
   const denied = effect.accesses.find(({ granted }) => !granted);
   if (denied) return { kind: "fail", check: "access-log", detail: `asked for ${denied.object}` };
   try {
@@ -103,7 +104,7 @@ export function runDerive(effect: DeriveEffect): {
   readonly outcome: DerivedOutcome;
 } {
   const { name, read, versions } = effect;
-  if (read.applicationVersion === BOARD_VERSION) return { kind: "derived", name, outcome: deriveBoard(effect) };
+  if (isBoard(read.applicationVersion)) return { kind: "derived", name, outcome: deriveBoard(effect) };
   const provided = new Map(versions.map(({ object, bytes }) => [object, parse(bytes)]));
   const { reply } = execute(read.operation, JSON.parse(read.input) as BankInput, provided, read.applicationVersion);
   return { kind: "derived", name, outcome: { kind: "reply", text: canonical(reply) } };

@@ -16,6 +16,7 @@ import {
   verifiedRequests,
 } from "@redoubt/shared";
 import type { BankInput } from "../bank.ts";
+import type { DeploymentRecord } from "../cluster/deployment.ts";
 import type { FailureRecord } from "./failure-watch.ts";
 import type { LearningRecord } from "./learning-watch.ts";
 
@@ -130,6 +131,8 @@ export interface Observation {
   readonly learning?: LearningRecord;
   /** In worlds whose bank is public. */
   readonly failures?: FailureRecord;
+  /** In worlds that change the board's indexes. */
+  readonly deployment?: DeploymentRecord;
   readonly accusations?: readonly Accusation[];
   readonly sanctions?: readonly Sanction[];
   /** Earlier states of replicas' disks; the last one of each replica is its disk at the end. */

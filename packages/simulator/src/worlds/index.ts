@@ -22,6 +22,7 @@ import { elections } from "./outages/elections.ts";
 import { FAILURE_WORLDS } from "./attacks/failures.ts";
 import { forged, withForgedRepairs } from "./attacks/forgers.ts";
 import { held } from "./attacks/held.ts";
+import { INDEX_BUILD_WORLDS } from "./index-builds.ts";
 import { overtaken } from "./outages/overtaking.ts";
 import { plotted } from "./attacks/plot.ts";
 import { POISONING_WORLDS } from "./attacks/poisoning.ts";
@@ -64,6 +65,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "forged-repairs": withForgedRepairs,
   forgers: forged,
   held,
+  ...INDEX_BUILD_WORLDS,
   "joined-survivors": joinedSurvivors,
   "late-batches": lateBatches,
   overtaking: overtaken,

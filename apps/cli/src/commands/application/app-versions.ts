@@ -11,6 +11,7 @@ import { CommandFailure } from "../../failure.ts";
 import { whileFollowing } from "../../long-actions.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
 import { currentConnection } from "../../remote/options.ts";
+import { describeBuild, untilActive } from "./app-builds.ts";
 import { lineOf, pack, packed, type Problem } from "./app-bundle.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
@@ -18,6 +19,7 @@ export const TRIAL_REQUESTS = 1_000;
 
 interface DeployOptions extends CommonOptions {
   readonly trial: number;
+  readonly detach: boolean;
   readonly reason: string;
 }
 
@@ -45,11 +47,14 @@ export function registerAppVersions(app: Command): void {
         wholeNumber(0),
         TRIAL_REQUESTS,
       )
+      .option("--detach", "do not wait for new indexes to be built; app versions shows their progress", false)
       .option("--reason <text>", "reason to record in the audit log", "deployed from the command line")
       .description("deploy a new version without downtime; requests in flight finish on the version they started with"),
   ).action(deploy);
   withCommonOptions(
-    app.command("versions").description("list all deployed versions, their trial progress and the circuit breakers"),
+    app
+      .command("versions")
+      .description("list all deployed versions, their trial progress, index builds and the circuit breakers"),
   ).action(versions);
   withCommonOptions(
     app
@@ -99,10 +104,15 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
     await administration.applications.upload.mutate({ hash, content });
     await printRollbackHint(administration, hash);
     const request = { hash, trialRequests: options.trial, reason: options.reason };
-    return whileFollowing(administration, ["deployment"], administration.applications.deploy.mutate(request));
+    const deploying = administration.applications.deploy.mutate(request);
+    const started = await whileFollowing(administration, ["deployment"], deploying);
+    return options.detach ? started : untilActive(administration, started);
   });
   if (options.json) printJson(deployed);
-  else print(`version ${deployed.version} (${shortened(deployed.hash)}) is now active`);
+  else {
+    const state = deployed.state === "building" ? "becomes active when its indexes are built" : "is now active";
+    print(`version ${deployed.version} (${shortened(deployed.hash)}) ${state}`);
+  }
 }
 
 async function printRollbackHint(administration: Administration, hash: string): Promise<void> {
@@ -139,6 +149,8 @@ async function versions(options: CommonOptions): Promise<void> {
       ]),
     );
   }
+  if (status.build && (status.build.state !== "done" || status.build.isCleaning))
+    print(`\n${describeBuild(status.build)}`);
   if (status.candidate)
     print(`\ncandidate for replays: version ${status.candidate.version} (${shortened(status.candidate.hash)})`);
   if (status.rollback) print(`\nredoubt app rollback: ${status.rollback.sentence}`);
@@ -149,7 +161,8 @@ async function rollback(options: RollbackOptions): Promise<void> {
     const { applications } = administration;
     const { to, reason } = options;
     const target = to === undefined ? {} : { to: fullVersionHash(to, (await applications.status.query()).versions) };
-    return whileFollowing(administration, ["deployment"], applications.rollback.mutate({ ...target, reason }));
+    const returning = applications.rollback.mutate({ ...target, reason });
+    return untilActive(administration, await whileFollowing(administration, ["deployment"], returning));
   });
   if (options.json) printJson(restored);
   else print(`version ${restored.version} (${shortened(restored.hash)}) is active again`);

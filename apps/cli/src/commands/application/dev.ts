@@ -9,6 +9,7 @@ import { administer } from "../../administration.ts";
 import { ApplicationLog } from "../../application-log.ts";
 import { note } from "../../output.ts";
 import { watchSources } from "../../watch-sources.ts";
+import { untilActive } from "./app-builds.ts";
 import { bundle, lineOf, type Problem } from "./app-bundle.ts";
 import { TRIAL_REQUESTS } from "./app-versions.ts";
 import { wholeNumber } from "../shared-options.ts";
@@ -68,16 +69,20 @@ function printApplicationLog(data: string, interrupted: AbortSignal): void {
 
 /** Returns the message to print. */
 async function serveNow(folder: string, data: string): Promise<string> {
-  return administer(data, async ({ applications }) => {
-    const { versions } = await applications.status.query();
+  return administer(data, async (administration) => {
+    const { applications } = administration;
+    const { versions, build } = await applications.status.query();
+    // An earlier run left it, for sources that may have changed since.
+    if (build?.state === "building") await applications.cancelBuild.mutate({ reason: "redoubt dev" }).catch(() => null);
     // Each deployed version needs a higher number than the previous one; the contract's own number is for releases.
     const version = Math.max(...versions.map((each) => each.version)) + 1;
     const made = await bundle(folder, join(resolve(data), "applications"), version);
     if (!made.ok) return refused(made.problems);
-    const { problems } = await applications.check.query({ hash: made.hash });
+    const { problems } = await applications.check.query({ hash: made.hash, breaking: true });
     if (problems.length > 0)
       return `${refused(problems)}\nto start again with empty data, stop this command and remove ${data}`;
-    await applications.deploy.mutate({ hash: made.hash, trialRequests: TRIAL_REQUESTS, reason: "redoubt dev" });
+    const request = { hash: made.hash, trialRequests: TRIAL_REQUESTS, breaking: true, reason: "redoubt dev" };
+    await untilActive(administration, await applications.deploy.mutate(request));
     return `change deployed (version ${version})`;
   });
 }

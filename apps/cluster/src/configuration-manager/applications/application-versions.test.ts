@@ -19,7 +19,10 @@ beforeAll(async () => {
   first = await bundles.probe({});
   second = await bundles.probe({ version: 2 });
   versions = new ApplicationVersions({
-    cluster: { application: first.hash, createdAt: 0 },
+    cluster: { application: first.hash, createdAt: 0, development: false },
+    log: { warn: () => undefined },
+    state: { askAny: async () => undefined },
+    request: async () => undefined,
     folder: dirname(first.directory),
     memory,
     database: { answering: async () => undefined as never },
@@ -27,6 +30,7 @@ beforeAll(async () => {
     registry: { node: () => undefined, nodes: [], servers: [] },
     // A regulator that activates the configured version immediately.
     regulator: {
+      readLog: () => Promise.reject(new Error("no log")),
       configure() {
         const { choice } = memory.value.applications ?? {};
         if (choice)

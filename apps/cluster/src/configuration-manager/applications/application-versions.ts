@@ -3,79 +3,66 @@
  *
  * A deploy or rollback takes these steps in order: the router writes the audit entry, every running server gets the
  * bundle, the database is updated, and the regulator is sent the new version. After a crash between any two steps,
- * either the old or the new version is active, and servers know both.
+ * either the old or the new version is active, and servers know both. A version with other indexes takes over through
+ * index-builds.ts instead.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { compareContracts } from "@redoubt/application";
+import { type ContractJson, hasWork } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
-import { z } from "zod";
-import { loadApplication, type LoadedApplication } from "../../applications/load-application.ts";
+import type { LoadedApplication } from "../../applications/load-application.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
-import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import type { MemoryFile } from "../storage/memory.ts";
+import { BundleStore, planTakeover, type Takeover } from "./bundle-store.ts";
 import {
   type ApplicationStatusMessage,
   describeBreakers,
-  describeObjects,
-  describeOperations,
+  describeContract,
   describeRollback,
   otherBundles,
 } from "./describe.ts";
-import { deploymentOf, loadedBy, POLL_MS, untilLoaded } from "./loading.ts";
-import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, RollbackOffer } from "./types.ts";
+import { type IndexBuildParts, IndexBuilds } from "./index-builds.ts";
+import { buildAction, deploymentOf, loadedBy, notLoadedOn, POLL_MS, untilLoaded } from "./loading.ts";
+import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild, RollbackOffer } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
+import { candidateProblems, checkVersion, incompatible, notActivated } from "./version-check.ts";
+import { publishedVersions, type RecordedVersion, type VersionState, versionStateSchema } from "./version-state.ts";
 
 const SETTING = "applications";
 const ADMIT_LIMIT_MS = 15_000;
 /** An operation counts as in use for this long after its last request. */
 const IN_USE_MS = 24 * 3_600_000;
-const HASH = /^[0-9a-f]{64}$/;
+/** A call waits this long for a change of indexes. After that, it is answered while the change goes on. */
+const BUILD_WAIT_MS = 2_000;
+/** Longer than one request of a build may take. */
+const CANCEL_WAIT_MS = 20_000;
 
-const recordedSchema = z.object({
-  hash: z.string().regex(HASH),
-  deployedAt: z.number(),
-  deployedBy: z.string(),
-});
-const choiceSchema = z.object({
-  order: z.int(),
-  current: z.string().regex(HASH),
-  replaces: z.string().regex(HASH).optional(),
-  trialRequests: z.int(),
-});
-const stateSchema = z.object({
-  choice: choiceSchema,
-  versions: z.array(recordedSchema),
-  candidate: z.string().regex(HASH).optional(),
-});
+type Action = "deployed" | "rolled-back";
 
-type RecordedVersion = z.infer<typeof recordedSchema>;
-type State = z.infer<typeof stateSchema>;
-
-export interface ApplicationVersionsParts {
-  readonly cluster: Pick<ClusterFile, "application" | "createdAt">;
+export interface ApplicationVersionsParts extends IndexBuildParts {
+  readonly cluster: Pick<ClusterFile, "application" | "createdAt" | "development">;
   readonly folder: string;
   readonly memory: Pick<MemoryFile, "value" | "write">;
-  readonly database: Pick<ManagerDatabase, "answering">;
   readonly membership: Pick<Membership, "version" | "applicationsChanged">;
   readonly registry: Pick<Registry, "node" | "nodes" | "servers">;
-  readonly regulator: Pick<RegulatorLink, "configure">;
+  readonly regulator: Pick<RegulatorLink, "configure" | "readLog">;
   readonly feed: Pick<ManagerFeed, "record">;
 }
 
 export class ApplicationVersions {
   readonly #parts: ApplicationVersionsParts;
-  #state: State;
+  #state: VersionState;
   #loading: string | undefined;
   #loadingCandidate: string | undefined;
-  readonly #contracts = new Map<string, LoadedApplication["contract"]>();
+  readonly #bundles: BundleStore;
+  readonly #builds: IndexBuilds;
   #isBusy = false;
   /** The order number of the last version that this manager made active. */
   #chosenOrder = 0;
@@ -90,16 +77,34 @@ export class ApplicationVersions {
       choice: memory.value.applications?.choice ?? { order: 0, current: cluster.application, trialRequests: 0 },
       versions: [{ hash: cluster.application, deployedAt: cluster.createdAt, deployedBy: "first start" }],
     };
+    this.#bundles = new BundleStore(parts.folder);
+    this.#builds = new IndexBuilds(parts, {
+      order: () => this.#state.choice.order,
+      status: () => this.#status,
+      notLoadedOn: (hash) => notLoadedOn(parts, hash),
+      publish: () => this.#publish(),
+      commit: async ({ choice, source, by, action }) => {
+        const previous = this.current;
+        await this.#record(choice, source, by);
+        this.#recordChange(action, by, previous);
+      },
+    });
   }
 
   /** The database holds the administrators' choice, so it survives the loss of this manager's file. */
   open({ settings }: Pick<ManagerOpening, "settings">): void {
-    const stored = stateSchema.safeParse(settings.get(SETTING));
-    if (!stored.success) return;
-    const { candidate, ...deployed } = stored.data;
-    // A backup does not include the candidate's bundle.
-    this.#state = candidate !== undefined && existsSync(join(this.#parts.folder, candidate)) ? stored.data : deployed;
-    this.#publish();
+    const stored = versionStateSchema.safeParse(settings.get(SETTING));
+    if (stored.success) {
+      const { candidate, ...deployed } = stored.data;
+      // A backup does not include the candidate's bundle.
+      this.#state = candidate !== undefined && existsSync(join(this.#parts.folder, candidate)) ? stored.data : deployed;
+    }
+    this.#builds.open({ settings });
+    if (stored.success || this.#builds.describe()) this.#publish();
+  }
+
+  close(): void {
+    this.#builds.close();
   }
 
   /** Content address of the version that admits requests. */
@@ -118,30 +123,26 @@ export class ApplicationVersions {
   }
 
   /** The contracts of all deployed versions and of the candidate. */
-  get contracts(): LoadedApplication["contract"][] {
+  get contracts(): ContractJson[] {
     const { deployed, candidate } = this;
     return [...deployed, ...(candidate === undefined ? [] : [candidate])].map((hash) => this.contractOf(hash));
   }
 
   get actions(): RunningAction[] {
+    const build = this.#builds.describe();
+    if (build?.state === "building") return [buildAction(build)];
     const loading = this.#loading ?? this.#loadingCandidate;
     if (loading !== undefined) return [deploymentOf(this.#parts, loading, false)];
     return (this.#status?.order ?? 0) < this.#chosenOrder ? [deploymentOf(this.#parts, this.current, true)] : [];
   }
 
-  contractOf(hash: string): LoadedApplication["contract"] {
-    const contract = this.#contracts.get(hash) ?? this.bundle(hash).contract;
-    this.#contracts.set(hash, contract);
-    return contract;
+  contractOf(hash: string): ContractJson {
+    return this.#bundles.contractOf(hash);
   }
 
   /** Loads the bundle with this content address from this node. Throws unless it is intact. */
   bundle(hash: string): LoadedApplication {
-    try {
-      return loadApplication(join(this.#parts.folder, hash));
-    } catch {
-      throw new AdministrationError("not-found", `hash: there is no intact bundle ${hash} on this node.`, "hash");
-    }
+    return this.#bundles.bundle(hash);
   }
 
   take(status: ApplicationStatusMessage): void {
@@ -163,6 +164,8 @@ export class ApplicationVersions {
   async overview(): Promise<ApplicationsStatus> {
     const { current, replaces } = this.#state.choice;
     const { candidate } = this;
+    const build = this.#builds.describe();
+    const sources = this.#state.versions.flatMap(({ source }) => source ?? []);
     return {
       asOf: new Date().toISOString(),
       current,
@@ -170,7 +173,8 @@ export class ApplicationVersions {
       candidate: candidate === undefined ? null : { hash: candidate, version: this.contractOf(candidate).version },
       breakers: describeBreakers(this.#status),
       rollback: replaces === undefined ? null : this.#offer(replaces),
-      bundles: await otherBundles(this.#parts.folder, new Set([current])),
+      bundles: await otherBundles(this.#parts.folder, new Set([current, ...sources])),
+      ...(build && { build }),
     };
   }
 
@@ -178,48 +182,48 @@ export class ApplicationVersions {
     return storeUpload(this.#parts.folder, hash, content);
   }
 
-  /** Compares a bundle on the manager's node with the current version. */
-  async check(hash: string): Promise<ApplicationCheck> {
-    const { current } = this.#state.choice;
-    const next = this.bundle(hash).contract;
-    const before = this.bundle(current).contract;
-    const { problems, notes, rollback } = compareContracts(before, next, {
+  /** @param breaking in development, allows changes that would break clients */
+  async check(hash: string, breaking = false): Promise<ApplicationCheck> {
+    return checkVersion(this.#bundles, this.current, this.#takeover(hash), {
       isInUse: (operation) => Date.now() - (this.#status?.lastUsed[operation] ?? 0) < IN_USE_MS,
+      hasNoClients: breaking && this.#parts.cluster.development,
     });
-    return {
-      hash,
-      version: next.version,
-      comparedWith: current,
-      problems: [...problems],
-      notes: [...notes],
-      rollback: { possible: rollback.isPossible, sentence: rollback.sentence },
-    };
   }
 
-  /** Requests are admitted under this bundle when it resolves. Refuses an incompatible contract. */
+  #takeover(hash: string): Takeover {
+    const source = this.#bundles.sourceOf(hash);
+    const served = this.deployed.map((each) => this.contractOf(each));
+    return planTakeover(served, source.hash, source.contract, this.#builds.nextNumber);
+  }
+
+  /** Requests are admitted under this bundle when it resolves, unless its state is `building`. */
   async deploy(
-    { hash, trialRequests }: { readonly hash: string; readonly trialRequests: number },
+    { hash, trialRequests, breaking }: { hash: string; trialRequests: number; breaking?: boolean | undefined },
     actor: Actor,
   ): Promise<ApplicationVersion> {
-    const { problems } = await this.check(hash);
+    const { problems } = await this.check(hash, breaking);
     if (problems.length > 0) throw incompatible("The contract is incompatible", problems);
-    const { current } = this.#state.choice;
-    return this.#choose({ current: hash, replaces: current, trialRequests }, actor, "deployed");
+    return this.#choose(hash, { replaces: this.current, trialRequests }, actor, "deployed");
   }
 
-  /**
-   * Has every server load the bundle for replays, in place of the previous candidate. Its operations may differ from the
-   * current ones in any way, but it must fit the stored objects. Returns what would stand in the way of deploying it.
-   */
+  async cancelBuild({ name }: Actor): Promise<IndexBuild> {
+    this.#builds.cancel(name);
+    await this.#builds.untilEnded(CANCEL_WAIT_MS);
+    const build = this.#builds.describe() as IndexBuild;
+    if (build.state === "done") throw new AdministrationError("conflict", "The version was activated just before.");
+    if (build.state === "building")
+      throw new AdministrationError("unavailable", `It has not stopped yet: ${build.detail}.`);
+    return build;
+  }
+
+  /** Has every server load the bundle for replays, in place of the previous candidate. Returns its check. */
   async loadCandidate(hash: string, actor: Actor): Promise<ApplicationCheck> {
-    if (this.deployed.includes(hash))
+    if (this.#state.versions.some((version) => version.hash === hash || version.source === hash))
       throw new AdministrationError("conflict", "This version has been deployed, so it is loaded already.", "hash");
-    const check = await this.check(hash);
-    const fatal = check.problems.filter(
-      ({ where, field }) => where.startsWith("object ") || (where === "contract" && field === "name"),
-    );
+    const [check, takeover] = [await this.check(hash), this.#takeover(hash)];
+    const fatal = candidateProblems(check, takeover);
     if (fatal.length > 0) throw incompatible("The contract does not fit the stored objects", fatal);
-    await this.#setCandidate(hash, actor);
+    await this.#setCandidate(await this.#bundles.serving(takeover), actor);
     return check;
   }
 
@@ -228,15 +232,22 @@ export class ApplicationVersions {
     await this.#setCandidate(undefined, actor);
   }
 
-  async #setCandidate(candidate: string | undefined, actor: Actor): Promise<void> {
-    if (this.#isBusy) throw busy();
+  #beginChange(): void {
+    if (this.#builds.running)
+      throw new AdministrationError("conflict", "A deployment is building indexes; wait, or run redoubt app cancel.");
+    if (this.#isBusy)
+      throw new AdministrationError("conflict", "Another version is being deployed or loaded at this moment.");
     this.#isBusy = true;
+  }
+
+  async #setCandidate(candidate: string | undefined, actor: Actor): Promise<void> {
+    this.#beginChange();
     try {
       this.#loadingCandidate = candidate;
       this.#publish();
       if (candidate !== undefined) await untilLoaded(this.#parts, candidate);
       const { choice, versions } = this.#state;
-      const state: State = { choice, versions, ...(candidate === undefined ? {} : { candidate }) };
+      const state: VersionState = { choice, versions, ...(candidate === undefined ? {} : { candidate }) };
       await this.#parts.database.answering((store) => store.settings.set(SETTING, state, actor.name, new Date()));
       this.#state = state;
     } finally {
@@ -246,34 +257,33 @@ export class ApplicationVersions {
     }
   }
 
-  /** Switches to the previous or the named version in one step. Resolves when that version admits requests. */
+  /** Switches to the previous or the named version in one step. Resolves as {@link deploy} does. */
   async rollBack(to: string | undefined, actor: Actor): Promise<ApplicationVersion> {
     const { choice, versions } = this.#state;
     const target = to ?? choice.replaces;
     if (target === undefined) throw new AdministrationError("refused", "There is no previous version to roll back to.");
     if (!versions.some(({ hash }) => hash === target))
       throw new AdministrationError("not-found", "to: this version was never deployed; deploy it.", "to");
-    if (target === choice.current) throw new AdministrationError("conflict", "This version is already serving.", "to");
+    if (this.#bundles.sourceOf(target).hash === this.#bundles.sourceOf(choice.current).hash)
+      throw new AdministrationError("conflict", "This version is already serving.", "to");
     const { possible, sentence } = this.#offer(target);
     if (!possible) throw new AdministrationError("refused", sentence, "to");
-    return this.#choose({ current: target, trialRequests: 0 }, actor, "rolled-back");
+    return this.#choose(target, { trialRequests: 0 }, actor, "rolled-back");
   }
 
   #offer(to: string): RollbackOffer {
-    return describeRollback(to, this.bundle(to).contract, this.bundle(this.#state.choice.current).contract);
+    const sourceOf = (hash: string): ContractJson => this.#bundles.sourceOf(hash).contract;
+    return describeRollback(to, sourceOf(to), sourceOf(this.current), this.#takeover(to));
   }
 
   #describe({ hash, deployedAt, deployedBy }: RecordedVersion): ApplicationVersion {
-    const { contract } = this.bundle(hash);
     const { choice } = this.#state;
     const { loaded, missing } = loadedBy(this.#parts, hash);
     const isCurrent = hash === choice.current;
     const trial = isCurrent && this.#status?.order === choice.order ? this.#status.trial : null;
     return {
       hash,
-      name: contract.name,
-      title: contract.title,
-      version: contract.version,
+      ...describeContract(this.#bundles.load(hash)),
       state: isCurrent
         ? "current"
         : hash === this.#loading
@@ -284,37 +294,40 @@ export class ApplicationVersions {
       deployedAt: new Date(deployedAt).toISOString(),
       deployedBy,
       trial: trial && trial.requests < trial.of ? trial : null,
-      operations: describeOperations(contract),
-      objects: describeObjects(contract),
       servers: { loaded: loaded.length, of: loaded.length + missing.length },
     };
   }
 
   async #choose(
-    next: Omit<State["choice"], "order">,
-    actor: Actor,
-    action: "deployed" | "rolled-back",
+    hash: string,
+    terms: Pick<VersionState["choice"], "replaces" | "trialRequests">,
+    { name: by }: Actor,
+    action: Action,
   ): Promise<ApplicationVersion> {
-    if (this.#isBusy) throw busy();
-    this.#isBusy = true;
-    const { current: hash } = next;
+    this.#beginChange();
     try {
-      this.#loading = hash;
-      this.#publish();
-      await untilLoaded(this.#parts, hash);
-      const order = this.#state.choice.order + 1;
-      const recorded = { hash, deployedAt: Date.now(), deployedBy: actor.name };
-      const versions = [...this.#state.versions.filter((version) => version.hash !== hash), recorded];
-      const state: State = { choice: { ...next, order }, versions };
-      await this.#parts.database.answering((store) => store.settings.set(SETTING, state, actor.name, new Date()));
-      const previous = this.#state.choice.current;
-      this.#state = state;
-      this.#chosenOrder = order;
-      this.#loading = undefined;
-      this.#publish();
-      await this.#isAdmitting(hash, order);
-      this.#recordChange(action, actor.name, previous);
-      return this.#describe(recorded);
+      const takeover = this.#takeover(hash);
+      const { source, change } = takeover;
+      const [previous, current] = [this.current, await this.#bundles.serving(takeover)];
+      const choice = { ...terms, current, order: this.#state.choice.order + 1 };
+      if (hasWork(change)) {
+        const builder = await this.#bundles.builder(takeover, previous);
+        const { version } = change.contract;
+        await this.#builds.start({ ...builder, action, by, choice, source, version, startedAt: Date.now() });
+        await this.#builds.untilEnded(BUILD_WAIT_MS);
+        const build = this.#builds.describe() as IndexBuild;
+        if (build.state === "failed" || build.state === "cancelled") throw notActivated(build);
+      } else {
+        this.#loading = current;
+        this.#publish();
+        await untilLoaded(this.#parts, current);
+        await this.#record(choice, source, by);
+        await this.#isAdmitting(current, choice.order);
+        this.#recordChange(action, by, previous);
+      }
+      const recorded = this.#state.versions.at(-1);
+      if (recorded?.hash === current) return this.#describe(recorded);
+      return { ...this.#describe({ hash: current, deployedAt: Date.now(), deployedBy: by }), state: "building" };
     } finally {
       this.#isBusy = false;
       if (this.#loading !== undefined) {
@@ -324,26 +337,27 @@ export class ApplicationVersions {
     }
   }
 
+  async #record(choice: VersionState["choice"], source: string, by: string): Promise<void> {
+    const { current: hash } = choice;
+    const recorded = { hash, ...(source !== hash && { source }), deployedAt: Date.now(), deployedBy: by };
+    const state = { choice, versions: [...this.#state.versions.filter((version) => version.hash !== hash), recorded] };
+    await this.#parts.database.answering((store) => store.settings.set(SETTING, state, by, new Date()));
+    this.#state = state;
+    this.#chosenOrder = choice.order;
+    this.#loading = undefined;
+    this.#publish();
+  }
+
   /** Publishes to servers through the directory, to node disks through the membership, and to the regulator. */
   #publish(): void {
     const { memory, membership, regulator } = this.#parts;
-    const { choice, versions } = this.#state;
-    const inProgress = Object.keys(this.#status?.inProgress ?? {}).filter((hash) => HASH.test(hash));
-    const loading = this.#loading === undefined ? [] : [this.#loading];
-    const known = new Set([...versions.map(({ hash }) => hash), ...loading]);
-    const ready = new Set([
-      choice.current,
-      ...(choice.replaces === undefined ? [] : [choice.replaces]),
-      ...loading,
-      ...inProgress.filter((hash) => known.has(hash)),
-    ]);
-    const candidate = this.#loadingCandidate ?? this.#state.candidate;
-    const published = {
-      known: [...known],
-      ready: [...ready],
-      ...(candidate === undefined ? {} : { candidate }),
-      ...(choice.order > 0 ? { choice } : {}),
-    };
+    const published = publishedVersions(this.#state, {
+      inProgress: Object.keys(this.#status?.inProgress ?? {}),
+      loading: this.#loading,
+      candidate: this.#loadingCandidate ?? this.#state.candidate,
+      builds: this.#builds.bundles,
+      proposed: this.#builds.proposed,
+    });
     if (JSON.stringify(published) === JSON.stringify(memory.value.applications)) return;
     memory.value.applications = published;
     memory.write();
@@ -363,9 +377,9 @@ export class ApplicationVersions {
     }
   }
 
-  #recordChange(action: "deployed" | "rolled-back" | "trial-passed", by: string, previous?: string): void {
+  #recordChange(action: Action | "trial-passed", by: string, previous?: string): void {
     const { current, replaces } = this.#state.choice;
-    const { version } = this.bundle(current).contract;
+    const { version } = this.contractOf(current);
     const cause =
       action === "trial-passed"
         ? "its trial has ended: the circuit breaker now counts only failures of the last minute"
@@ -381,12 +395,4 @@ export class ApplicationVersions {
       cause,
     });
   }
-}
-
-const busy = (): AdministrationError =>
-  new AdministrationError("conflict", "Another version is being deployed or loaded at this moment.");
-
-function incompatible(title: string, problems: ApplicationCheck["problems"]): AdministrationError {
-  const lines = problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`);
-  return new AdministrationError("refused", `${title}:\n${lines.join("\n")}`, "hash");
 }

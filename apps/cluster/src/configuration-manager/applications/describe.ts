@@ -2,19 +2,34 @@
 import { existsSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { compareContracts, type ContractJson, type OperationContract } from "@redoubt/application";
+import {
+  type ContractComparison,
+  compareContracts,
+  type ContractJson,
+  hasWork,
+  type OperationContract,
+} from "@redoubt/application";
 import { BREAKER_PRINCIPALS } from "@redoubt/protocol";
 import type { ToConfigurationManager } from "@redoubt/shared";
 import { tryOr } from "../../adapters/try-or.ts";
 import { loadApplication, type LoadedApplication } from "../../applications/load-application.ts";
-import type { ApplicationBundle, ApplicationObject, BreakerState, OperationStrength, RollbackOffer } from "./types.ts";
+import { type Takeover, titleOf } from "./bundle-store.ts";
+import type {
+  ApplicationBundle,
+  ApplicationCheck,
+  ApplicationObject,
+  ApplicationVersion,
+  BreakerState,
+  OperationStrength,
+  RollbackOffer,
+} from "./types.ts";
 
 export type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
 /** Older bundles contain no strength counts. */
 const UNCOUNTED = { combinators: {}, refusals: 0 };
 
-export const describeOperations = (contract: ContractJson): OperationStrength[] =>
+const describeOperations = (contract: ContractJson): OperationStrength[] =>
   Object.values(contract.operations).map((operation) => describeOperation(contract, operation));
 
 function describeOperation({ strength }: ContractJson, operation: OperationContract): OperationStrength {
@@ -34,7 +49,17 @@ function describeOperation({ strength }: ContractJson, operation: OperationContr
   };
 }
 
-export const describeObjects = (contract: ContractJson): ApplicationObject[] =>
+export const describeContract = (
+  contract: ContractJson,
+): Pick<ApplicationVersion, "name" | "title" | "version" | "operations" | "objects"> => ({
+  name: contract.name,
+  title: contract.title,
+  version: contract.version,
+  operations: describeOperations(contract),
+  objects: describeObjects(contract),
+});
+
+const describeObjects = (contract: ContractJson): ApplicationObject[] =>
   Object.values(contract.objects).map(({ type, title, version, confidential }) => ({
     type,
     title,
@@ -56,24 +81,42 @@ export const describeBreakers = (status: ApplicationStatusMessage | undefined): 
   }));
 
 /** A rollback is possible only if the target can read what the current version has written. */
-export function describeRollback(to: string, target: ContractJson, current: ContractJson): RollbackOffer {
-  const { rollback } = compareContracts(target, current);
-  const serving = `Version ${target.version} admits requests again at once; what version ${current.version} admitted finishes on it.`;
+export function describeRollback(
+  to: string,
+  target: ContractJson,
+  current: ContractJson,
+  back: Takeover,
+): RollbackOffer {
+  const { possible, sentence } = withIndexes(compareContracts(target, current).rollback, back);
+  const serving = hasWork(back.change)
+    ? `Version ${target.version} admits requests again once its indexes are in place.`
+    : `Version ${target.version} admits requests again at once; what version ${current.version} admitted finishes on it.`;
   return {
     to,
     version: target.version,
-    possible: rollback.isPossible,
-    sentence: `${rollback.isPossible ? serving : "It cannot be rolled back."} ${rollback.sentence}`.trim(),
+    possible,
+    sentence: `${possible ? serving : "It cannot be rolled back."} ${sentence}`.trim(),
   };
 }
 
-/** The other bundles on this node, newest first. Skips folders that are not intact bundles. */
+/** Adds what the indexes mean for a rollback to what the schemas do. */
+export function withIndexes(
+  { isPossible, sentence }: ContractComparison["rollback"],
+  { change, obstacle }: Takeover,
+): ApplicationCheck["rollback"] {
+  const rebuilt =
+    change.built.length > 0 ? `A rollback first builds ${change.built.map(titleOf).join(" and ")} again.` : "";
+  if (!isPossible) return { possible: false, sentence };
+  return { possible: obstacle === undefined, sentence: `${sentence} ${obstacle ?? rebuilt}`.trim() };
+}
+
+/** The other bundles on this node, newest first. Skips derived bundles, and folders that are not intact bundles. */
 export async function otherBundles(folder: string, known: ReadonlySet<string>): Promise<ApplicationBundle[]> {
   const hashes = (await readdir(folder)).filter((name) => /^[0-9a-f]{64}$/.test(name) && !known.has(name));
   const bundles = hashes.flatMap((hash) => {
     const directory = join(folder, hash);
     const application = intactBundle(directory);
-    if (!application) return [];
+    if (!application || application.contract.source !== undefined) return [];
     const { name, title, version } = application.contract;
     const bundledAt = statSync(join(directory, "manifest.json")).mtime.toISOString();
     return [{ hash, name, title, version, bundledAt }];

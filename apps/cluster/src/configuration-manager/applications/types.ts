@@ -1,7 +1,7 @@
 /** API types for application versions: the active version, acceptance test strength and circuit breaker state. */
 
-/** `loading`: its bundle is being distributed. `retired`: neither current nor the rollback target. */
-export type ApplicationVersionState = "loading" | "current" | "previous" | "retired";
+/** `loading`: its bundle is being distributed. `building`: it waits for its indexes. `retired`: neither current nor the rollback target. */
+export type ApplicationVersionState = "loading" | "building" | "current" | "previous" | "retired";
 
 /** How thoroughly an operation's change and reply are tested, as measured at bundle time. */
 export interface OperationStrength {
@@ -86,6 +86,36 @@ export interface ApplicationBundle extends Pick<ApplicationVersion, "hash" | "na
   bundledAt: string;
 }
 
+/** Two objects with the same values in these unique fields. */
+export interface IndexDuplicate {
+  fields: string[];
+  objects: [string, string];
+}
+
+/** A deployment or rollback that changes indexes. */
+export interface IndexBuild {
+  /** The version that it activates. */
+  hash: string;
+  version: number;
+  /** `done`: the version has been activated. After `failed` or `cancelled`, the active version is unchanged. */
+  state: "building" | "done" | "failed" | "cancelled";
+  /** Its current step, or how it ended. */
+  detail: string;
+  /** Such as `index byStatus of invoice` or `unique number of invoice`. */
+  builds: string[];
+  drops: string[];
+  /** Objects in the first pass over the stored data, including deleted ones. `total` is null until they are counted. */
+  done: number;
+  total: number | null;
+  /** At most 100. */
+  duplicates: IndexDuplicate[];
+  startedAt: string;
+  startedBy: string;
+  endedAt: string | null;
+  /** Index objects that are no longer needed are still being deleted. */
+  isCleaning: boolean;
+}
+
 export interface ApplicationsStatus {
   asOf: string;
   /** Hash of the version under which requests are admitted now. */
@@ -97,6 +127,8 @@ export interface ApplicationsStatus {
   breakers: BreakerState[];
   rollback: RollbackOffer | null;
   bundles: ApplicationBundle[];
+  /** The running change of indexes, or else the last one. Absent if there has been none. */
+  build?: IndexBuild;
 }
 
 /** One problem, located by operation or object and field. */

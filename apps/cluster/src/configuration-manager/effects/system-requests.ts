@@ -8,7 +8,7 @@ import { Questions } from "../links/questions.ts";
 /** The regulator answers 504 after ten seconds by itself. */
 const TIMEOUT_MS = 12_000;
 
-export type SystemRequest = Pick<SystemRequestMessage, "principal" | "operation" | "key"> & { readonly input: unknown };
+export type SystemRequest = Omit<SystemRequestMessage, "kind" | "query" | "inputText"> & { readonly input: unknown };
 export type SystemReply = Pick<SystemReplyMessage, "status" | "bodyText" | "outcome">;
 
 /** Runs a built-in operation. Rejects with an `unavailable` error unless its verified reply came. */

@@ -374,9 +374,10 @@ export class RegulatorLink {
   }
 
   get #application(): Pick<RegulatorConfigurationMessage, "application"> {
-    const choice = this.#memory.value.applications?.choice;
-    if (!choice) return {};
-    const { order, current, replaces, trialRequests } = choice;
-    return { application: { order, current, trialRequests, ...(replaces === undefined ? {} : { replaces }) } };
+    const { proposed, choice } = this.#memory.value.applications ?? {};
+    const sent = proposed ?? choice;
+    if (!sent) return {};
+    const { replaces, ...others } = sent;
+    return { application: { ...others, ...(replaces === undefined ? {} : { replaces }) } };
   }
 }

@@ -18,6 +18,13 @@ import { drillLeftSchema } from "./drill-record.ts";
 import { moveJobSchema } from "./stored-moves.ts";
 import { storedNodesShape } from "./stored-nodes.ts";
 
+const versionChoice = z.object({
+  order: z.number().int(),
+  current: z.string(),
+  replaces: z.string().optional(),
+  trialRequests: z.number().int(),
+});
+
 const component = z.enum(SERVER_COMPONENTS);
 
 /** What each server with a journal last reported, by server. Backups are checked against it. */
@@ -70,14 +77,9 @@ const memorySchema = z.object({
       known: z.array(z.string()),
       ready: z.array(z.string()),
       candidate: z.string().optional(),
-      choice: z
-        .object({
-          order: z.number().int(),
-          current: z.string(),
-          replaces: z.string().optional(),
-          trialRequests: z.number().int(),
-        })
-        .optional(),
+      choice: versionChoice.optional(),
+      /** Sent to the regulator instead of `choice`, until that has accepted or refused it. */
+      proposed: versionChoice.extend({ afterStep: z.string() }).optional(),
     })
     .optional(),
   /** Files that agents follow; absent: none. */

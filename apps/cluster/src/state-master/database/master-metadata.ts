@@ -61,6 +61,7 @@ export class MasterMetadata {
   #weight = 0;
   #busy = false;
   #closed = false;
+  #hurry = new AbortController();
   /** The last slot known to be in Postgres; undefined until queried. */
   #appliedSlot: number | undefined;
   readonly #clusters = new Map<number, ObjectClusterRow>();
@@ -101,6 +102,11 @@ export class MasterMetadata {
     }
     if (dropped > 0) this.#queue.splice(0, dropped);
     this.#poll();
+  }
+
+  /** Writes the next batch without waiting for more. */
+  hurry(): void {
+    this.#hurry.abort();
   }
 
   /** An answer of a peer to `askForRows`. */
@@ -174,13 +180,17 @@ export class MasterMetadata {
     if (applied < missing) return this.#copy(store, applied, missing);
     if (this.#queue.length === 0) return false;
     if (this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
-      await pause(BATCH_DELAY_MS, undefined, { ref: false });
-      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2)
-        await pause(BUSY_BATCH_DELAY_MS, undefined, { ref: false });
+      await this.#delay(BATCH_DELAY_MS);
+      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await this.#delay(BUSY_BATCH_DELAY_MS);
     }
+    if (this.#hurry.signal.aborted) this.#hurry = new AbortController();
     await this.#write(store, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
     return this.#queue.length > 0;
+  }
+
+  #delay(ms: number): Promise<void> {
+    return pause(ms, undefined, { ref: false, signal: this.#hurry.signal }).catch(() => undefined);
   }
 
   #nextBatch(): ApplyEffect[] {

@@ -40,6 +40,16 @@ async function answer(
   if (about.kind === "versionsAt") return versionsAt({ core, store }, about);
   if (!store) return { error: "this master's database is unavailable" };
   if (about.kind === "objects") return objectHeads(store, about);
+  if (about.kind === "changed") {
+    const page = await store.changedObjects(
+      { ...about, since: BigInt(about.since) },
+      about.marker,
+      about.markerVersion,
+    );
+    if (page.markerVersion < about.markerVersion) metadata.hurry();
+    return page;
+  }
+  if (about.kind === "count") return { count: await store.countObjects(about.prefix) };
   const kept = keptBy(await store.retention());
   if (about.kind === "object") return { ...(await objectHistory(store, about)), kept };
   if (about.kind === "request") return { steps: await requestHistory(store, about.requestId), kept };

@@ -12,6 +12,7 @@ import { Unavailable } from "@/ui/unavailable";
 import { LongActions } from "../shell/long-actions";
 import { Breakers } from "./breakers";
 import { Bundles } from "./bundles";
+import { IndexBuild } from "./index-build";
 import { ObjectsTable } from "./objects-table";
 import { OperationsTable } from "./operations-table";
 import { Rollback } from "./rollback";
@@ -50,6 +51,7 @@ function Versions({ status }: { status: ApplicationsStatus }) {
   return (
     <div className="flex flex-col gap-6">
       <Breakers breakers={status.breakers.filter(({ state }) => state === "open")} versions={status.versions} />
+      <IndexBuild status={status} />
       <Section id="versions" title="Versions" aside="newest first">
         <VersionsTable
           versions={status.versions}

@@ -12,6 +12,7 @@ import type { Tone } from "@/ui/tone";
 
 const stateTones: Record<ApplicationVersion["state"], Tone> = {
   loading: "accent",
+  building: "accent",
   current: "good",
   previous: "idle",
   retired: "idle",
@@ -19,6 +20,7 @@ const stateTones: Record<ApplicationVersion["state"], Tone> = {
 
 const stateTitles: Record<ApplicationVersion["state"], string> = {
   loading: "loading",
+  building: "building indexes",
   current: "serves",
   previous: "previous",
   retired: "retired",

@@ -66,21 +66,22 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
   return groups.map((group) => [...group, ...order, key]);
 }
 
-/** The fields of all indexes and unique entries of a type. */
-export const indexedFields = ({ indexes = {}, unique = [] }: ObjectContract): string[] => [
-  ...new Set([
-    ...unique.flat(),
-    ...Object.values(indexes).flatMap(({ by, order }) => [...by, ...order.map(orderPath)]),
-  ]),
+export const fieldsOfIndex = ({ by, order, sum = [] }: IndexContract): string[] => [
+  ...by,
+  ...order.map(orderPath),
+  ...sum,
 ];
 
-/** The first indexed field in which two values of an object differ. An index ignores the order of an array's items. */
-export function changedIndexedField(type: ObjectContract, before: unknown, after: unknown): string | undefined {
-  return indexedFields(type).find((field) => {
-    const itemsIn = (value: unknown): Set<Scalar> => new Set([fieldValue(value, field)].flat().map(scalarOf));
-    const [old, now] = [itemsIn(before), itemsIn(after)];
-    return old.size !== now.size || [...old].some((item) => !now.has(item));
-  });
+/** The fields of all indexes and unique entries of a type. */
+export const indexedFields = ({ indexes = {}, unique = [] }: Pick<ObjectContract, "indexes" | "unique">): string[] => [
+  ...new Set([...unique.flat(), ...Object.values(indexes).flatMap(fieldsOfIndex)]),
+];
+
+/** Whether two values of an object differ in a field. An index ignores the order of an array's items. */
+export function differsIn(field: string, before: unknown, after: unknown): boolean {
+  const itemsIn = (value: unknown): Set<Scalar> => new Set([fieldValue(value, field)].flat().map(scalarOf));
+  const [old, now] = [itemsIn(before), itemsIn(after)];
+  return old.size !== now.size || [...old].some((item) => !now.has(item));
 }
 
 const RANKS: Readonly<Record<string, number>> = { object: 0, boolean: 1, number: 2, string: 3 };

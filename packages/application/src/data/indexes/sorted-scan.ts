@@ -22,12 +22,12 @@ import {
 } from "./index-entries.ts";
 import { asPage, ROOT } from "./index-tree.ts";
 import { INNER_SIZE_MAX, LEAF_SIZE_MAX } from "./page-layout.ts";
+import { indexedRow, type RowSource } from "./stored-names.ts";
 
 /** Sort keys of the order fields and then the object's key, or the first few of these. */
 export type Position = readonly Scalar[];
 
-export interface SortedRange {
-  readonly type: string;
+export interface SortedRange extends RowSource {
   readonly name: string;
   readonly index: IndexContract;
   /** One for each order field. */
@@ -104,7 +104,7 @@ export class SortedScan {
   valuesOf({ kind, values }: RowItem): Entry | undefined {
     if (kind === "row") return values;
     const key = String(values.at(-1));
-    const row = this.#reader.get(`${this.#range.type}/${key}`);
+    const row = indexedRow(this.#reader, this.#range, key);
     if (row === undefined) return undefined;
     return [...this.#range.index.order.map((field) => scalarOf(fieldValue(row, orderPath(field)))), key];
   }

@@ -16,7 +16,9 @@ import { append, respond } from "../context.ts";
 import { isLaneFull, screenLearned } from "../learning/index.ts";
 import { findAccess } from "../leases/index.ts";
 import {
+  admitsIndexStep,
   answerBelowQuorum,
+  hasPauseBacklog,
   heldResponse,
   holdTerms,
   isAdmitting,
@@ -40,7 +42,7 @@ import { screenExact } from "./exact-signatures.ts";
 import { refuseForLane, refuseLearned } from "./learned.ts";
 import { BACKLOG_MS } from "./load-shedding.ts";
 import { screenRules } from "./rules/screen-rules.ts";
-import { type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
+import { admittingVersion, type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
 /** Concurrent retries that may wait for the same request; more get 429 `too-many-requests`. @limit Rate limits */
@@ -86,10 +88,15 @@ function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { 
 function admitScreened(regulator: AdmissionContext, request: AdmitRequest, client: Client, address: string): void {
   const { dependencies, logs } = regulator;
   const { exchange, operation, inputText } = request;
+  const application = admittingVersion(regulator, request) ?? regulator.application;
   const key = request.key ?? `made-${dependencies.makeKey()}`;
   const inputDigest = digestInput(dependencies.hasher, inputText);
   const requestId = computeRequestId(dependencies.hasher, client.id, key, operation, inputDigest);
   if (answerKnown(regulator, exchange, requestId)) return;
+  if (request.indexStep && !admitsIndexStep(regulator, key, request.indexStep)) {
+    respond(regulator, exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
+    return;
+  }
   const use = request.key === undefined ? undefined : logs.evictedKeys.useOf({ clientId: client.id, key, requestId });
   if (use === "other-request" || isKeyReused(logs.idOfKey(client.id, key), requestId)) {
     refuse(regulator, request, { problem: "key-reused", counted: "key-reused", clientId: client.id });
@@ -102,7 +109,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     key,
     address,
     operation,
-    applicationVersion: regulator.application.version,
+    applicationVersion: application.version,
     inputText,
     inputDigest,
     admittedAt: Math.trunc(regulator.step.wall),
@@ -143,8 +150,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
       : (screenCapacity(regulator, client.id, address) ??
         (use === "unused" ? screenNewKey(regulator, record) : undefined));
   const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
-  const access =
-    refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
+  const access = refusal ?? (used ? overQuota(regulator) : findAccess(application, operation, inputText, client.id));
   if ("problem" in access) {
     refuse(regulator, request, { ...access, clientId: client.id });
     return;
@@ -167,15 +173,13 @@ const screenRepair = (regulator: AdmissionContext): Refusal | undefined =>
     ? { problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 }
     : undefined;
 
-function screenCapacity(
-  { logs, settings, attribution, admission, leases, traffic, step }: AdmissionContext,
-  principal: string,
-  address: string,
-): Refusal | undefined {
+function screenCapacity(regulator: AdmissionContext, principal: string, address: string): Refusal | undefined {
+  const { logs, settings, attribution, admission, leases, traffic, step } = regulator;
   const ownPending = isEndUser(principal) ? undefined : logs.pendingOf(principal);
   const isExcess = admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending);
   const isBacklog = leases.servers.hasFailedSince(step.now - BACKLOG_MS);
-  if (isExcess && !isBacklog) return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
+  if (isExcess && !isBacklog && !hasPauseBacklog(regulator))
+    return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
   // The requests that waited through a failover are late too, but callers with a record must not pay for the attack.
   const isExempt = isBacklog && hasRecord(attribution, principal, step.wall);
   const capacity = isExempt ? Infinity : attribution.lateness.admissionControl.capacity;

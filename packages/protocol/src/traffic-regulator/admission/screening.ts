@@ -6,7 +6,7 @@ import {
   anonymousAddressOf,
   type Digest,
   isAllowedToCall,
-  isOutboxOperation,
+  isManagerOperation,
   isSystemPrincipal,
   LIMITS,
   REPAIR_OPERATION,
@@ -52,12 +52,18 @@ export type Screened =
 
 const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
 
+/** Undefined if the request names a version that is not loaded. */
+export const admittingVersion = (
+  { application, applications }: AdmissionContext,
+  { applicationVersion, clientId }: AdmitRequest,
+): RegulatedApplication | undefined =>
+  applicationVersion !== undefined && isSystemPrincipal(clientId) ? applications.of(applicationVersion) : application;
+
 /** Checks the sender's identity, blocks and permissions, and the request's syntax. */
-export function screenSender(
-  { step, application, attribution, admission }: AdmissionContext,
-  request: AdmitRequest,
-): Screened {
-  if (!isSealedFor(application, request))
+export function screenSender(regulator: AdmissionContext, request: AdmitRequest): Screened {
+  const { step, attribution, admission } = regulator;
+  const application = admittingVersion(regulator, request);
+  if (!application || !isSealedFor(application, request))
     return refused({ problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 });
   if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
   const address = normaliseAddress(request.address);
@@ -98,7 +104,8 @@ export function screenOperation(
   client: Client,
 ): Refusal | undefined {
   const operation = request.operation === GENESIS_OPERATION ? undefined : application.operationOf(request.operation);
-  if (!operation || isOutboxOperation(request.operation)) return { problem: "unknown-operation", counted: "operation" };
+  if (!operation || isManagerOperation(request.operation))
+    return { problem: "unknown-operation", counted: "operation" };
   if (isAllowedToCall(operation.allow, client, application.hasUsers === true)) return undefined;
   return anonymousAddressOf(client.id) === undefined ? { problem: "forbidden", counted: "role" } : SIGN_IN;
 }

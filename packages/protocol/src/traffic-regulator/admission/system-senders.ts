@@ -1,5 +1,5 @@
-/** Screening of the requests that the cluster makes itself to deliver effects and write repairs. Blocks and roles do not apply to them. */
-import { type Digest, isOutboxOperation, OUTBOX_PRINCIPAL, REPAIR_OPERATION, REPAIR_PRINCIPAL } from "@redoubt/shared";
+/** Screening of the requests that the cluster makes itself. Blocks and roles do not apply to them. */
+import { type Digest, OWN_OPERATIONS, REPAIR_OPERATION, REPAIR_PRINCIPAL } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import type { RegulatedApplication } from "../types.ts";
 
@@ -7,7 +7,8 @@ import type { RegulatedApplication } from "../types.ts";
 export function systemClient(application: RegulatedApplication, principal: string, operation: string) {
   const client = { id: principal, name: principal, keyHash: "" as Digest, roles: [] };
   if (principal === REPAIR_PRINCIPAL) return operation === REPAIR_OPERATION ? client : undefined;
-  const isOwn = principal === OUTBOX_PRINCIPAL ? isOutboxOperation(operation) : !operation.startsWith("$");
+  const prefix = OWN_OPERATIONS.get(principal);
+  const isOwn = prefix === undefined ? !operation.startsWith("$") : operation.startsWith(prefix);
   if (!isOwn || operation === GENESIS_OPERATION || !application.operationOf(operation)) return undefined;
   return client;
 }

@@ -22,6 +22,7 @@ export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./circuit-breaker/breaker.t
 export { errorResponse, faultResponse } from "./circuit-breaker/canary.ts";
 export { failureResponse } from "./circuit-breaker/handler-failures.ts";
 export { answerWithheld, needsShadowRunFirst, reviewBreaker } from "./circuit-breaker/open-circuit.ts";
+export { takeOver } from "./circuit-breaker/take-over.ts";
 export {
   applicationOf,
   applyVersionChoice,

@@ -1,6 +1,6 @@
 /** Decides which attacks are learned from, and turns what the learner found into signatures. */
 import {
-  isOutboxOperation,
+  isManagerOperation,
   isSystemPrincipal,
   type LearnedSignature,
   type LearningReport,
@@ -50,7 +50,7 @@ export function considerLearning(regulator: LearningContext, entry: QuarantinedR
   const switches = regulator.wanted?.switches;
   if (!switches || switches.isExactOnly || signature !== undefined || reason === "rule" || isSystemPrincipal(clientId))
     return;
-  if (isOutboxOperation(operation) || reports.get(requestId)?.state === "queued") return;
+  if (isManagerOperation(operation) || reports.get(requestId)?.state === "queued") return;
   if (signatures.learnedFrom(requestId).length > 0) return;
   const note = entry.lane === undefined ? blockerOf(regulator, entry) : followUpBlockerOf(regulator, entry);
   // A flood of failures in the lane must not displace the reports of attacks.

@@ -2,7 +2,7 @@
  * Routes a request: evaluates its version's access templates on the input to find its object clusters and its home
  * cluster.
  */
-import type { ObjectClusterNumber } from "@redoubt/shared";
+import { OBJECT_CLUSTERS, type ObjectClusterNumber } from "@redoubt/shared";
 import type { Refusal } from "../problems.ts";
 import type { RegulatedApplication } from "../types.ts";
 
@@ -28,6 +28,8 @@ export function findAccess(
       return { problem: "malformed-request", counted: "access", detail: `no object ${object}` };
     clusters.add(cluster);
   }
+  if (application.operationOf(operation)?.spansClusters)
+    for (let cluster = 0; cluster < OBJECT_CLUSTERS; cluster++) clusters.add(cluster);
   const ascending = [...clusters].sort((left, right) => left - right);
   const [lowest] = ascending;
   if (lowest === undefined)

@@ -5,7 +5,14 @@
  */
 
 import type { DispatchOrder, ServerName } from "@redoubt/shared";
-import { applicationOf, BATCHED_MAX, enterShadowing, needsShadowRunFirst, testersOf } from "../attribution/index.ts";
+import {
+  applicationOf,
+  BATCHED_MAX,
+  enterShadowing,
+  needsShadowRunFirst,
+  takeOver,
+  testersOf,
+} from "../attribution/index.ts";
 import { publish } from "../context.ts";
 import { routeOf } from "../learning/index.ts";
 import {
@@ -20,6 +27,7 @@ import {
   verdictsNeeded,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
+import { isHeldByPause, isOutdated, mayHaveMissedSwitch } from "./index-switch.ts";
 import { isPaused } from "./pause.ts";
 import { tryDerivedRead } from "./reads/queue.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -37,6 +45,7 @@ const DEADLINE_GRACE_MS = 50;
 const DEADLINE_GRACE_SHARE = 0.05;
 /** This many answers to later requests cannot be a coincidence. */
 const OVERTAKEN_BY = 16;
+const OUTDATED = "cancelled by a version that has other indexes and does not accept this request";
 
 export function enterWaiting(regulator: LifecycleContext, request: PendingRequest): void {
   request.current = undefined;
@@ -50,6 +59,12 @@ export function enterWaiting(regulator: LifecycleContext, request: PendingReques
 /** True when it left the queue. */
 export function tryDispatch(regulator: LifecycleContext, request: PendingRequest): boolean {
   if (isPaused(regulator, request) || isBehindEarlierRelease(regulator, request)) return false;
+  if (isHeldByPause(regulator, request) || mayHaveMissedSwitch(regulator)) return false;
+  if (isOutdated(regulator, request) && !takeOver(regulator, request)) {
+    request.cancellation = { cause: "request-cancelled", detail: OUTDATED };
+    regulator.attribution.callbacks.advance(request, "malformed");
+    return true;
+  }
   const domain = domainOf(regulator, request);
   if (!domain) {
     joinDomains(regulator, request);

@@ -22,6 +22,7 @@ export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
 export { quarantineAtAdmission, quarantineResponse } from "./quarantining.ts";
 export { schedule } from "./timeouts/timers.ts";
 export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
+export { acceptsChoice, admitsIndexStep, hasPauseBacklog, mayHaveMissedSwitch } from "./index-switch.ts";
 export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
 export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";

@@ -18,6 +18,13 @@ import { Deadlines } from "./timeouts/deadlines.ts";
 import { QuorumWatch } from "./timeouts/quorum.ts";
 import { FIRST_RETRY_MS } from "./timeouts/timers.ts";
 
+/** See index-switch.ts. */
+export interface IndexPause {
+  readonly until: number;
+  /** The key of the build's last request, if it was admitted. */
+  readonly lastStep: string | undefined;
+}
+
 export interface LifecycleState {
   readonly genesis: GenesisProgress;
   readonly quota: KeyQuota;
@@ -35,6 +42,11 @@ export interface LifecycleState {
   /** To be judged again before the step ends. */
   readonly toJudge: Set<PendingRequest>;
   readonly outcomeQuestions: Set<RequestId>;
+  pause: IndexPause | undefined;
+  /** When a pause was last asked for. */
+  pausedAt: number;
+  /** This process has received a configuration. */
+  hasHeardManager: boolean;
   /** When members were last asked to expedite their reports to the masters. */
   expeditedAt: number;
   maintenanceAt: number;
@@ -66,6 +78,9 @@ export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
   waiting: new Set(),
   toJudge: new Set(),
   outcomeQuestions: new Set(),
+  pause: undefined,
+  hasHeardManager: false,
+  pausedAt: Number.NEGATIVE_INFINITY,
   expeditedAt: Number.NEGATIVE_INFINITY,
   maintenanceAt: 0,
   lastActivityAt: 0,

@@ -197,7 +197,7 @@ export type Completion =
   | { readonly kind: "shed" };
 
 export interface PendingRequest {
-  /** Replaced only when another version takes over a withheld request. */
+  /** Replaced only when another version takes over the request. */
   record: AdmittedRecord;
   readonly requestId: RequestId;
   /** Set for the regulator's own requests: genesis, or a rerun requested by an administrator. */
@@ -207,9 +207,9 @@ export interface PendingRequest {
   isForReadBatch: boolean;
   /** Rounds in which members did not agree on this derived read. */
   readRounds: number;
-  /** Ascending. */
-  readonly clusters: readonly ObjectClusterNumber[];
-  readonly home: ObjectClusterNumber;
+  /** Ascending. Both change only with the version. */
+  clusters: readonly ObjectClusterNumber[];
+  home: ObjectClusterNumber;
   readonly deadlineMs: number;
   /** Monotonic; negative after a restart means "before it". */
   readonly arrivedAt: number;

@@ -2,6 +2,7 @@
  * I2, I3, I4, I10 from outside: an answered request has exactly one outcome, the answer is that outcome, and a rejected
  * one has no effect.
  */
+import { INDEX_PRINCIPAL } from "@redoubt/shared";
 import {
   type Checker,
   type ClientOperation,
@@ -20,7 +21,8 @@ export const checkRequests: Checker = (observation) => {
   }
   const asked = new Set<string | undefined>(observation.operations.map(({ requestId }) => requestId));
   for (const { requestId, record } of verifiedChanges(observation)) {
-    if (!asked.has(requestId) && record?.ticket.body.operation !== "genesis")
+    const isOwn = record?.ticket.body.operation === "genesis" || record?.ticket.body.principal === INDEX_PRINCIPAL;
+    if (!asked.has(requestId) && !isOwn)
       violations.push({ invariant: "I2", detail: `request ${requestId} is verified, but no client sent it` });
   }
   for (const requestId of closedRequests(observation)) {

@@ -6,7 +6,7 @@
  */
 import { isEndUser, isUserPrincipal } from "@redoubt/shared";
 import { append, respond } from "../../context.ts";
-import { findAccess, isSameRoute } from "../../leases/index.ts";
+import { isSameRoute } from "../../leases/index.ts";
 import { type ApplicationFault, note, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { CircuitName } from "../../types.ts";
@@ -14,6 +14,7 @@ import { exonerate, revokeSanctions } from "../sanctions/exoneration.ts";
 import { clearSuspicion } from "../sanctions/suspects.ts";
 import type { AttributionContext } from "../state.ts";
 import { errorResponse, faultResponse, isInCanaryPeriod, isUnproven } from "./canary.ts";
+import { accessUnder, takeOver } from "./take-over.ts";
 
 /** Withheld requests that are kept for a retry; further ones are closed without blame. @limit Circuit breaker */
 const WITHHELD_MAX = 1_000;
@@ -163,21 +164,9 @@ export function retireVersion(regulator: AttributionContext, applicationVersion:
 }
 
 function passOn(regulator: AttributionContext, request: PendingRequest): void {
-  const { application } = regulator;
-  const { record, requestId } = request;
-  const { operation, inputText } = record;
-  const isKnown = application.operationOf(operation) !== undefined;
-  const isValid = isKnown && application.validate(operation, inputText).length === 0;
-  const access = isValid ? findAccess(application, operation, inputText, record.clientId) : undefined;
-  const isSame = access && !("problem" in access) && isSameRoute(request, access);
-  if (!isSame || application.isReadOnly(operation) !== request.readOnly) {
-    giveUp(regulator, request);
-    return;
-  }
-  append(regulator, { kind: "passedOn", requestId, applicationVersion: application.version });
-  request.onTrial = regulator.attribution.versions.isInCanaryPeriod;
-  request.record = { ...record, applicationVersion: application.version };
-  serve(regulator, request);
+  const access = accessUnder(regulator.application, request);
+  if (access && isSameRoute(request, access) && takeOver(regulator, request)) serve(regulator, request);
+  else giveUp(regulator, request);
 }
 
 function serve(regulator: AttributionContext, request: PendingRequest): void {

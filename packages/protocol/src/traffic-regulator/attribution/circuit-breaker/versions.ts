@@ -9,6 +9,7 @@ import type { AdmittedRecord, RegulatedApplication, RegulatorRecord } from "../.
 import type { AttributionContext } from "../state.ts";
 import { CanaryCounts } from "./canary.ts";
 import { retireVersion } from "./open-circuit.ts";
+import { accessUnder, moveToVersion } from "./take-over.ts";
 
 type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
@@ -22,6 +23,8 @@ export class VersionProgress {
   choice: ApplicationChoice | undefined;
   /** Number of requests admitted under the choice made by command `order`. */
   counted = { order: 0, admitted: 0 };
+  /** The last choice whose pause had ended. */
+  refusedStep: string | undefined;
   statusAt = 0;
   statusText = "";
   /** When each operation was admitted last, milliseconds since 1970. */
@@ -113,17 +116,20 @@ export function noteRecovered({ attribution: { versions } }: AttributionContext,
 }
 
 export function restoreVersions(
-  { logs, attribution: { versions, breaker } }: AttributionContext,
+  regulator: AttributionContext,
   record: Extract<RegulatorRecord, { kind: "passedOn" | "trial" | "breaker" }>,
 ): void {
+  const { versions, breaker } = regulator.attribution;
   if (record.kind === "breaker") breaker.restore(record.circuit);
   else if (record.kind === "trial") {
     const { order, admitted } = record;
     const known = order === versions.counted.order ? versions.counted.admitted : 0;
     versions.counted = { order, admitted: Math.max(known, admitted) };
   } else {
-    const request = logs.pending(record.requestId);
-    if (request) request.record = { ...request.record, applicationVersion: record.applicationVersion };
+    const request = regulator.logs.pending(record.requestId);
+    const application = regulator.applications.of(record.applicationVersion);
+    const access = request && application && accessUnder(application, request);
+    if (request) moveToVersion(request, record.applicationVersion, access ?? request);
   }
 }
 
@@ -150,6 +156,7 @@ function statusOf(regulator: AttributionContext): ApplicationStatusMessage {
     kind: "applicationStatus",
     current: application.version,
     order: choice?.order ?? 0,
+    ...(versions.refusedStep !== undefined && { refusedStep: versions.refusedStep }),
     trial: choice?.replaces === undefined ? null : { requests: counted.admitted, of: choice.trialRequests },
     inProgress,
     lastUsed: Object.fromEntries(versions.lastUsed),

@@ -6,7 +6,7 @@ import {
   anonymousAddressOf,
   DRILL_OPERATION,
   isEndUser,
-  isOutboxOperation,
+  isManagerOperation,
   isSystemPrincipal,
   pausedName,
 } from "@redoubt/shared";
@@ -118,7 +118,7 @@ function blockSender(regulator: AttributionContext, entry: QuarantinedRecord): v
 
 /** Requests from end users or the outbox yield no signature, which would refuse the input for everyone. Nor does a drill. */
 export const earnsSignature = ({ clientId, operation }: QuarantinedRecord): boolean =>
-  !isEndUser(clientId) && !isOutboxOperation(operation) && operation !== DRILL_OPERATION;
+  !isEndUser(clientId) && !isManagerOperation(operation) && operation !== DRILL_OPERATION;
 
 export function signatureFor(regulator: AttributionContext, entry: QuarantinedRecord): MalformedSignature {
   const { operation, inputDigest, requestId } = entry;

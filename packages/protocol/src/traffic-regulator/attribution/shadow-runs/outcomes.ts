@@ -2,7 +2,7 @@
  * Handles a request whose shadow runs failed, and reports the result of attribution to the manager (docs/internals/protocol.md
  * §6).
  */
-import { type Attribution, isEndUser } from "@redoubt/shared";
+import { type Attribution, INDEX_PRINCIPAL, isEndUser } from "@redoubt/shared";
 import { type Blame, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import type { ShadowJudgement } from "../attribution.ts";
 import { confirmedFailureOf, keepsThrowing } from "../circuit-breaker/handler-failures.ts";
@@ -67,6 +67,11 @@ function blameMalformed(
   // The shadow run's finding says more about the request than a crash or timeout of the first attempt.
   else if (!blame.direct || blame.detector !== "acceptance-test")
     request.blame = { ...blame, check, detail: `${blame.detail}; ${judgement.detail}`.slice(0, 2_000) };
+  // Its deployment fails. Kept for a retry, it could run after a later one.
+  if (record.clientId === INDEX_PRINCIPAL) {
+    request.blamed = false;
+    return "closed";
+  }
   regulator.attribution.guards.failed(record, regulator.step.wall, blame !== undefined);
   if (!isWithheld(regulator, request, { operation: record.operation, check, detail })) return "reproduced";
   request.blamed = false;

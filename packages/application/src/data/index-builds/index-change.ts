@@ -1,0 +1,121 @@
+/**
+ * Compares a version's indexes with those that are stored. It keeps every one that is still right under its stored name, and
+ * gives the others new names, under which a build fills them while the active version goes on using its own.
+ */
+import { canonicalJson } from "@redoubt/shared";
+import type { ContractJson, ObjectContract, OperationContract } from "../../contract/contract-json.ts";
+import { changedFields } from "../compare-data.ts";
+import { buildOf, type IndexPart, partsOf, storedAs } from "../indexes/stored-names.ts";
+
+export interface ChangedPart extends IndexPart {
+  readonly type: string;
+}
+
+export interface IndexChange {
+  /** The contract with the stored names; the given one itself if they are all as it declares them. */
+  readonly contract: ContractJson;
+  readonly built: readonly ChangedPart[];
+  readonly dropped: readonly ChangedPart[];
+  /** Types whose objects move to the linked object cluster. */
+  readonly moved: readonly string[];
+}
+
+export const hasWork = ({ built, dropped, moved }: IndexChange): boolean =>
+  built.length + dropped.length + moved.length > 0;
+
+/** Each type as the version that served it last has it. `served` is oldest first. */
+export const storedTypes = (served: readonly ContractJson[]): ReadonlyMap<string, ObjectContract> =>
+  new Map(served.flatMap(({ objects }) => Object.entries(objects)));
+
+/** @param target as it was bundled */
+export function planIndexChange(
+  stored: ReadonlyMap<string, ObjectContract>,
+  target: ContractJson,
+  build: number,
+): IndexChange {
+  const [built, dropped, moved]: [ChangedPart[], ChangedPart[], string[]] = [[], [], []];
+  const objects: Record<string, ObjectContract> = {};
+  for (const declared of Object.values(target.objects)) {
+    const { type } = declared;
+    const old = stored.get(type);
+    const next = old ? withStoredNames(old, declared, build) : declared;
+    objects[type] = next;
+    if (!old) continue;
+    built.push(...lackedBy(old, next));
+    dropped.push(...lackedBy(next, old));
+    if (next.linked && !old.linked) moved.push(type);
+  }
+  if (canonicalJson(objects) === canonicalJson(target.objects)) return { contract: target, built, dropped, moved };
+  const operations = Object.values(target.operations).map((each) => [each.name, withIndexNames(each, target, objects)]);
+  return { contract: { ...target, objects, operations: Object.fromEntries(operations) }, built, dropped, moved };
+}
+
+function lackedBy(one: ObjectContract, other: ObjectContract): ChangedPart[] {
+  const has = (part: IndexPart): boolean =>
+    partsOf(one).some(({ kind, stored }) => kind === part.kind && stored === part.stored);
+  return partsOf(other).flatMap((part) => (has(part) ? [] : [{ ...part, type: other.type }]));
+}
+
+function withStoredNames(old: ObjectContract, declared: ObjectContract, build: number): ObjectContract {
+  const changed = changedFields(old, declared);
+  const usable = partsOf(old).filter(
+    ({ stored, fields }) =>
+      !fields.some((field) => changed.has(field)) && (old.recordedBuilds?.[buildOf(stored)] ?? 0) <= declared.version,
+  );
+  const definitionOf = ({ indexes }: ObjectContract, { kind, stored, fields }: IndexPart): string =>
+    canonicalJson(kind === "index" ? indexes?.[stored] : fields);
+  const parts = partsOf(declared).map((part) => {
+    const at = usable.findIndex((each) => definitionOf(old, each) === definitionOf(declared, part));
+    const [kept] = at < 0 ? [] : usable.splice(at, 1);
+    return { ...part, name: part.stored, stored: kept?.stored ?? storedAs(part.stored, build) };
+  });
+  const indexes = parts.flatMap(({ kind, name, stored }) =>
+    kind === "index" ? [[stored, declared.indexes?.[name]]] : [],
+  );
+  const uniqueNames = parts.flatMap(({ kind, name, stored }) =>
+    kind === "unique" && stored !== name ? [[name, stored]] : [],
+  );
+  const recordedBuilds = parts.flatMap(({ stored }) => {
+    const version = buildOf(stored) === build ? declared.version : old.recordedBuilds?.[buildOf(stored)];
+    return version !== undefined && version > 1 ? [[buildOf(stored), version]] : [];
+  });
+  return {
+    ...declared,
+    ...(indexes.length > 0 && { indexes: Object.fromEntries(indexes) }),
+    ...(uniqueNames.length > 0 && { uniqueNames: Object.fromEntries(uniqueNames) }),
+    ...(recordedBuilds.length > 0 && { recordedBuilds: Object.fromEntries(recordedBuilds) }),
+    // Objects never move back.
+    ...(old.linked && { linked: true }),
+  };
+}
+
+/** `distinct` is the only entry that names its index. */
+function withIndexNames(
+  operation: OperationContract,
+  declared: ContractJson,
+  objects: ContractJson["objects"],
+): OperationContract {
+  const access = operation.access.map((entry) => {
+    if (!entry.distinct) return entry;
+    const type = entry.object.split("/")[0] ?? "";
+    const position = Object.keys(declared.objects[type]?.indexes ?? {}).indexOf(entry.distinct.index);
+    return {
+      ...entry,
+      distinct: { ...entry.distinct, index: Object.keys(objects[type]?.indexes ?? {})[position] ?? "" },
+    };
+  });
+  return { ...operation, access };
+}
+
+/** Whether only workers that know of builds can serve this contract. */
+export const usesBuilds = ({ objects }: ContractJson): boolean =>
+  Object.values(objects).some(({ uniqueNames, recordedBuilds }) => uniqueNames ?? recordedBuilds);
+
+/** By type: equal in two versions only if each can use the indexes that the other maintains. */
+export const indexLayoutOf = ({ objects }: ContractJson): ReadonlyMap<string, string> =>
+  new Map(
+    Object.values(objects).map((type) => {
+      const parts = partsOf(type).map(({ kind, stored }) => `${kind} ${stored}`);
+      return [type.type, [type.linked === true, ...parts.sort()].join()];
+    }),
+  );

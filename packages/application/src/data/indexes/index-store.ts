@@ -1,0 +1,105 @@
+/** The index objects as maintenance sees them, with its own writes, and the update of one index for one object. */
+import { jsonEqual } from "../../acceptance/json-values.ts";
+import type { IndexContract } from "../../contract/contract-json.ts";
+import { countName, keyOfObject, treeName } from "../names.ts";
+import { LimitExceeded, type ObjectReader } from "../object-reader.ts";
+import { withRow } from "./group-totals.ts";
+import { type Entry, entriesOf, fieldValue, indexComparator, orderPath } from "./index-entries.ts";
+import { IndexTree, type PageStore } from "./index-tree.ts";
+import type { PageLayout } from "./page-layout.ts";
+
+/** Stored values; null: the object does not exist. */
+export interface ObjectChange {
+  readonly object: string;
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+/** Thrown within a step when an object is missing. It is not an Error, because no stack is needed. */
+const MISSING = Symbol("missing");
+
+export class IndexStore implements PageStore {
+  readonly layout: PageLayout;
+  readonly #reader: ObjectReader;
+  readonly #written = new Map<string, unknown>();
+  readonly #counters = new Map<string, string>();
+
+  constructor(reader: ObjectReader, layout: PageLayout) {
+    this.layout = layout;
+    this.#reader = reader;
+  }
+
+  get(object: string): unknown {
+    const value = this.#written.has(object) ? this.#written.get(object) : this.#reader.get(object);
+    if (value === undefined) throw MISSING;
+    return value;
+  }
+
+  /** The value before any of these writes; undefined when it is missing. */
+  before(object: string): unknown {
+    return this.#reader.get(object);
+  }
+
+  set(object: string, value: unknown): void {
+    // A new version names its parent, so every object that is written is needed too.
+    if (!this.#written.has(object)) this.#reader.get(object);
+    this.#written.set(object, value);
+  }
+
+  /** The name is a hash, and the rows of a large change share a few groups. */
+  counterOf(type: string, index: string, group: Entry): string {
+    const key = JSON.stringify([type, index, group]);
+    const name = this.#counters.get(key) ?? countName(type, index, group);
+    this.#counters.set(key, name);
+    return name;
+  }
+
+  /**
+   * Runs one step. Once an object is missing, later steps only discover other missing ones, and their errors are
+   * ignored.
+   */
+  attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      if (error instanceof LimitExceeded || this.#reader.missing.size === 0) throw error;
+    }
+  }
+
+  writes(): { object: string; value: unknown }[] {
+    return [...this.#written].map(([object, value]) => ({ object, value }));
+  }
+}
+
+/** Most updates change no indexed field. */
+function isUnaffected({ by, order, sum }: IndexContract, { before, after }: ObjectChange): boolean {
+  const isSame = (field: string): boolean => jsonEqual(fieldValue(before, field), fieldValue(after, field));
+  if (before === null || after === null) return false;
+  return by.every(isSame) && order.map(orderPath).every(isSame) && (sum?.every(isSame) ?? true);
+}
+
+export function updateIndex(
+  store: IndexStore,
+  type: string,
+  name: string,
+  index: IndexContract,
+  change: ObjectChange,
+): void {
+  if (isUnaffected(index, change)) return;
+  const key = keyOfObject(change.object);
+  const byText = (value: unknown): Map<string, Entry> =>
+    new Map(entriesOf(index, key, value).map((entry) => [JSON.stringify(entry), entry]));
+  const [before, after] = [byText(change.before), byText(change.after)];
+  const tree = new IndexTree(store, treeName(type, name), indexComparator(index), store.layout);
+  const update = (entry: Entry, isPresent: boolean, isKept: boolean): void => {
+    if (isKept && !index.sum) return;
+    if (!isKept) store.attempt(() => void tree.update(entry, isPresent));
+    store.attempt(() => {
+      const counter = store.counterOf(type, name, entry.slice(0, index.by.length));
+      const row = isPresent ? change.after : change.before;
+      store.set(counter, withRow(index, store.get(counter), row, isPresent ? 1 : -1));
+    });
+  };
+  for (const [text, entry] of before) update(entry, false, after.has(text));
+  for (const [text, entry] of after) update(entry, true, before.has(text));
+}
