@@ -202,6 +202,11 @@ export const furtherParts = [
   { name: "join", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/join.e2e.ts", "join") },
   { name: "moves", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/moves.e2e.ts", "moves") },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },
+  {
+    name: "history",
+    limitMs: 20 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/history/history.e2e.ts", "history"),
+  },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/basic.e2e.mjs", "basic") },
   {
     name: "containment",

@@ -4,10 +4,10 @@
  *   masters ──order, digests──▶ one replica ──batches──▶ checked ──▶ values added ──▶ pages of changes
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { type DecidedBatch, HISTORY_ITEMS_MAX, type Slot } from "@redoubt/shared";
-import type { HistoryHold } from "../retention/types.ts";
+import { type DecidedBatch, HISTORY_ITEMS_MAX, type HistoryOrder, type Slot } from "@redoubt/shared";
 import { AdministrationError } from "../api/actor.ts";
 import type { StateLink } from "../links/state-link.ts";
+import type { HistoryHold } from "../retention/types.ts";
 import { ChangeValues, type PlacedRecord } from "./change-values.ts";
 import { comparePlaces, cursorAfterSlot, cursorOf, type Place, parseCursor } from "./cursor.ts";
 import { DecidedOrder, droppedHistory } from "./decided-order.ts";
@@ -66,7 +66,7 @@ export class HistoryReader implements History {
       const { from, to } = await this.#placesOf(range);
       const values = new ChangeValues(this.#records, range);
       let startedAt = performance.now();
-      for await (const { placed, next } of this.#recordsBetween(from, to)) {
+      for await (const { placed, next } of readAhead(this.#recordsBetween(from, to))) {
         range.signal?.throwIfAborted();
         yield { changes: await values.changesOf(placed), cursor: cursorOf(next.slot, next.index) };
         if (comparePlaces(next, to) < 0 && !range.isUrgent && this.#hasTraffic())
@@ -102,12 +102,19 @@ export class HistoryReader implements History {
     return { from, to: comparePlaces(from, to) > 0 ? from : to };
   }
 
+  async *#orderOf(firstSlot: Slot, lastSlot: Slot): AsyncGenerator<HistoryOrder, void> {
+    for (let slot = firstSlot; slot <= lastSlot; ) {
+      const order = await this.#order.from(slot);
+      yield order;
+      slot = order.through + 1;
+    }
+  }
+
   /** Yields at least once. */
   async *#recordsBetween(from: Place, to: Place): AsyncGenerator<{ placed: PlacedRecord[]; next: Place }, void> {
     const lastSlot = to.index === 0 ? to.slot - 1 : to.slot;
     let next: Place = { slot: from.slot, index: 0 };
-    while (next.slot <= lastSlot) {
-      const { batches, through } = await this.#order.from(next.slot);
+    for await (const { batches, through } of readAhead(this.#orderOf(from.slot, lastSlot))) {
       for (let open = batches.filter(({ slot }) => slot <= lastSlot); open.length > 0; ) {
         const fetched = await this.#records.batches(pageOf(open));
         const placed: PlacedRecord[] = [];
@@ -172,4 +179,15 @@ function pageOf(batches: readonly DecidedBatch[]): DecidedBatch[] {
     changes += batch.changes ?? 1;
   }
   return page;
+}
+
+/** Asks for the next item while the caller works on this one. */
+async function* readAhead<Item>(items: AsyncIterator<Item, void>): AsyncGenerator<Item, void> {
+  for (let item = await items.next(); !item.done; ) {
+    const next = items.next();
+    // The caller may leave before it needs the item.
+    next.catch(() => undefined);
+    yield item.value;
+    item = await next;
+  }
 }
