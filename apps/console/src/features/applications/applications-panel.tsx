@@ -9,6 +9,7 @@ import { inert } from "@/text/inert";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
+import { CheckOffer } from "../history/check-offer";
 import { LongActions } from "../shell/long-actions";
 import { Breakers } from "./breakers";
 import { Bundles } from "./bundles";
@@ -38,6 +39,7 @@ export function ApplicationsPanel() {
         }
       />
       <LongActions kind="deployment" />
+      <CheckOffer />
       {data === undefined ? <Unavailable error={error} what="the application" /> : <Versions status={data} />}
     </>
   );

@@ -67,7 +67,7 @@ function ReplyAndState({ changes }: { changes: Changes }) {
 
 const WHOLE_OBJECT = { field: "", before: null, after: null };
 
-function StateDiff({ objects }: Pick<Changes, "objects">) {
+export function StateDiff({ objects }: Pick<Changes, "objects">) {
   return (
     <Table label="State changes" stacks>
       <Head titles={["Object", "Field", "Before", "After"]} />

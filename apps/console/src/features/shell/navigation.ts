@@ -50,6 +50,7 @@ export const sections = [
       { href: "/applications", title: "Versions" },
       { href: "/requests", title: "Requests" },
       { href: "/state", title: "State" },
+      { href: "/history", title: "History" },
       { href: "/effects", title: "Effects" },
     ],
   },
