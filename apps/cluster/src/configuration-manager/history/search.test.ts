@@ -1,9 +1,10 @@
 import type { ContractJson } from "@redoubt/application";
+import type { ChangeDescription, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import type { Actor } from "../api/actor.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import type { HistoryFilter } from "./filter.ts";
-import { HistorySearch } from "./search.ts";
+import { HistorySearch, type SearchParts } from "./search.ts";
 import { FIRST_AT, StoredHistory } from "./stored-history.test-support.ts";
 
 const contract = {
@@ -30,12 +31,13 @@ history.add([
 history.add([{ principal: "user:ann", writes: { "note/1": { text: "two" } } }, { reply: { status: 409 } }]);
 history.add([{ operation: "$repair", input: { verifier: "a-verifier" }, writes: { "note/1": null } }]);
 
-const search = new HistorySearch({
+const parts: SearchParts = {
   history: history.reader,
   applications,
   state: { verifiedChanges: async () => [] },
   values: { masked: async (_object, text) => ({ text, maskedFields: [] }) },
-});
+};
+const search = new HistorySearch(parts);
 
 describe("a search", () => {
   test.each<[HistoryFilter, string[]]>([
@@ -93,4 +95,20 @@ test("the feed has the application's objects without secrets, for the one who op
   expect((await feeds.read(feed, changes[1]?.cursor ?? "", admin)).changes).toEqual(changes.slice(2));
   await expect(feeds.read(feed, start, { ...admin, name: "bob" })).rejects.toThrow("closed");
   await expect(feeds.open({ types: ["$credential"], unmask: true }, admin)).rejects.toThrow("expected user or note");
+});
+
+test("a request's caller is found by its slot, or by a replica's hint once the masters have compacted the slot", async () => {
+  const [{ requestId } = { requestId: "" }] = (await search.search({ user: "ann", since: at(2) }, undefined, 1))
+    .changes;
+  const hinted = new HistorySearch({
+    ...parts,
+    state: {
+      verifiedChanges: async () => [{ admittedAt: Date.parse(at(2.5)), principal: "a lie" } as ChangeDescription],
+    },
+  });
+  for (const slot of [3, undefined])
+    expect(await hinted.ofRequest(requestId as RequestId, slot)).toMatchObject({
+      principal: "user:ann",
+      position: "3.0",
+    });
 });
