@@ -80,6 +80,7 @@ export const boundaries = [
     node: true,
   },
   { folder: "examples/vulnerable-shop/traffic/", ours: [], external: [], node: false },
+  { folder: "examples/billing/provider/", ours: [], external: [], node: true },
   { folder: "examples/", ours: ["@redoubt/application"], external: ["zod"], node: false },
   {
     folder: "bench/",

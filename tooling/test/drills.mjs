@@ -1,9 +1,11 @@
 /**
  * `npm run drills -- [names] [--requests <n>] [--write]`: starts its own cluster, runs all drills (or the named ones)
- * in one run and checks each report. The service drills (C…) get a second cluster, which serves examples/conduit.
+ * in one run and checks each report. The service drills (C…) get clusters that serve examples/conduit and examples/billing.
  * `--write` generates docs/security/drills.md from the results. The last line is JSON with the counts.
  */
-import { writeFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -15,7 +17,8 @@ import { lastJson } from "./count.mjs";
 const startLimitMs = 5 * 60_000;
 const drillLimitMs = 30 * 60_000;
 const stopLimitMs = 60_000;
-const conduit = fileURLToPath(new URL("../../examples/conduit", import.meta.url));
+/** @param {string} name */
+const exampleOf = (name) => (/^c1[1-9]$/i.test(name) ? "billing" : /^c/i.test(name) ? "conduit" : "bank");
 const page = new URL("../../docs/security/drills.md", import.meta.url);
 
 /** @param {{ url: string, key: string }} client @param {number} requests */
@@ -30,16 +33,36 @@ async function transfer({ url, key }, requests) {
   }
 }
 
+/** Starts the billing example's provider, and sets its secrets. @param {string} data @param {string} url */
+async function connectProvider(data, url) {
+  const program = fileURLToPath(new URL("../../examples/billing/provider/run.mjs", import.meta.url));
+  const provider = spawn(process.execPath, [program, "0", url], { stdio: ["ignore", "pipe", "inherit"] });
+  const [providerUrl = ""] = /http:\S+/.exec(String(await once(provider.stdout, "data"))) ?? [];
+  const file = join(data, "secrets", "given");
+  for (const [secret = "", ...words] of [
+    ["Bearer mock-api-key", "call", "charge", providerUrl, "--credential-file"],
+    ["whsec_mock-signing-secret", "secret", "payments", "--secret-file"],
+  ]) {
+    writeFileSync(file, secret, { mode: 0o600 });
+    await redoubt(["effects", ...words, file, "--data", data], stopLimitMs);
+  }
+  rmSync(file);
+  return provider;
+}
+
 /** @typedef {import("../docs/drills-page.mjs").DrillReport} DrillReport */
 
 /**
  * Runs drills on a cluster of their own.
- * @param {{ data: string, flags: string[], names: string, requests: number }} run
+ * @param {{ data: string, flags: string[], names: string, requests: number, hasProvider: boolean }} run
  * @returns {Promise<{ drills: DrillReport[], seconds: number, reason: string | undefined }>}
  */
-async function runOnCluster({ data, flags, names, requests }) {
+async function runOnCluster({ data, flags, names, requests, hasProvider }) {
+  /** @type {import("node:child_process").ChildProcess | undefined} */
+  let provider;
   try {
     const { client } = await startCluster(["--data", data, ...flags, "--degree", "execution-server=4"], startLimitMs);
+    if (hasProvider) provider = await connectProvider(data, client.url);
     if (requests > 0) await transfer(client, requests);
     const startedAt = performance.now();
     const { output, reason } = await redoubt(["drill", names, "--data", data], drillLimitMs);
@@ -50,6 +73,7 @@ async function runOnCluster({ data, flags, names, requests }) {
   } catch (error) {
     return { drills: [], seconds: 0, reason: /** @type {Error} */ (error).message };
   } finally {
+    provider?.kill();
     await redoubt(["down", "--data", data], stopLimitMs);
   }
 }
@@ -69,15 +93,18 @@ async function main() {
   const isValid = Number.isSafeInteger(requests) && requests >= 0;
   const ports = ["--port-base", values["port-base"] ?? ""];
   const runs = [];
-  for (const isService of isValid ? [false, true] : []) {
-    const named = positionals.filter((name) => /^c/i.test(name) === isService);
+  for (const example of isValid ? ["bank", "conduit", "billing"] : []) {
+    const isService = example !== "bank";
+    const folder = fileURLToPath(new URL(`../../examples/${example}`, import.meta.url));
+    const named = positionals.filter((name) => exampleOf(name) === example);
     if (positionals.length > 0 && named.length === 0) continue;
     runs.push(
       await runOnCluster({
-        data: isService ? join(values.data ?? "", "conduit") : (values.data ?? ""),
-        flags: isService ? [...ports, "--app", conduit, "--production"] : ports,
+        data: isService ? join(values.data ?? "", example) : (values.data ?? ""),
+        flags: isService ? [...ports, "--app", folder, "--production"] : ports,
         names: named.join(",") || "all",
         requests: isService ? 0 : requests,
+        hasProvider: example === "billing",
       }),
     );
   }

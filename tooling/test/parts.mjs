@@ -288,7 +288,7 @@ export const furtherParts = [
   { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/author.e2e.mjs", "author") },
   { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },
-  { name: "drills", limitMs: 30 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
+  { name: "drills", limitMs: 36 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
   {
     name: "convictions",
     limitMs: 6 * minuteMs,
@@ -327,6 +327,7 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/rejuvenation.e2e.mjs", "rejuvenation"),
   },
   { name: "effects", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/effects.e2e.mjs", "effects") },
+  { name: "providers", limitMs: 10 * minuteMs, run: clusterTests("e2e/billing/providers.e2e.ts", "providers") },
   { name: "isolation", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/isolation.e2e.mjs", "isolation") },
   {
     name: "degrees",

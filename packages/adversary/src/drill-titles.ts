@@ -63,7 +63,7 @@ const OTHERS: readonly DrillTitle[] = [
   ),
 ];
 
-/** These need a cluster that serves examples/conduit. All others need the bank. */
+/** C1 to C10 need a cluster that serves examples/conduit, and the later ones examples/billing. All others need the bank. */
 const SERVICES: readonly DrillTitle[] = [
   drill("C1", "a query result with a row omitted"),
   drill("C2", "a query result with a row added"),
@@ -75,6 +75,9 @@ const SERVICES: readonly DrillTitle[] = [
   drill("C8", "a forged credential"),
   drill("C9", "an effect that the acceptance test does not accept"),
   drill("C10", "an object omitted from an index"),
+  drill("C11", "a provider's refusal turned into a success"),
+  drill("C12", "a provider's webhook with another amount"),
+  drill("C13", "a search for the providers' secrets"),
 ];
 
 const FAULTS: readonly DrillTitle[] = [

@@ -47,7 +47,16 @@ export { type ParsedObject, ParsedObjects, type ParseObject, parseObject } from 
 export { factsOfTicket, type RequestValues } from "./data/request-facts.ts";
 export { resolveScope } from "./data/scope.ts";
 export { StoredData } from "./data/stored-data.ts";
+export {
+  CALL_DETAIL_LENGTH_MAX,
+  type CallFailure,
+  type CallOutcome,
+  callResult,
+  followUpInput,
+} from "./effects/calls.ts";
+export { isSchedulerOnly } from "./effects/compile-providers.ts";
 export * from "./effects/effect-contract.ts";
+export { readResponse, receiptOf } from "./effects/from-providers.ts";
 export { type Effect, emitterOf } from "./effects/emitted.ts";
 export { emits } from "./effects/judge-effects.ts";
 export * from "./effects/outbox.ts";

@@ -32,6 +32,7 @@ export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/cancellation.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/control.ts";
+export * from "./messages/effects.ts";
 export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
 export * from "./messages/failover.ts";

@@ -43,6 +43,12 @@ export const REQUEST_HEADERS = {
   "If-None-Match": "`*` gets 412 on any method but `GET` and `HEAD`. Otherwise the request is executed.",
   "If-Unmodified-Since": "Gets 412 on any method but `GET` and `HEAD`.",
   "Content-Range": "Partial writes are not supported and get 400.",
+  "Webhook-Id":
+    "On a [verified route](../develop/providers.md#incoming-webhooks) with Standard Webhooks: the event's ID.",
+  "Webhook-Timestamp": "On such a route: the time of this delivery, in seconds since 1970.",
+  "Webhook-Signature": "On such a route: the signatures.",
+  "Stripe-Signature": "On a verified route with Stripe's scheme: the time and the signatures.",
+  "X-Hub-Signature-256": "On a verified route with GitHub's scheme: the signature.",
 };
 
 /** @type {Record<string, string>} */

@@ -76,6 +76,26 @@ export function routeRequest(
   return { parameters, requestBody: { required: body.some(isRequired), content: { "application/json": { schema } } } };
 }
 
+/** A route with `verify`. Its operation runs later, so neither its reply nor its refusals are responses. */
+export const webhookJson = (
+  { name, title }: OperationContract,
+  route: OperationRoute,
+  placed: JsonSchema,
+  resolved: JsonSchema,
+): Json => ({
+  operationId: `${name}-route`,
+  summary: title,
+  description: `A provider's webhook, signed by the scheme ${route.verify?.scheme}.`,
+  security: [],
+  ...routeRequest(route, placed, resolved),
+  responses: {
+    [route.status ?? 200]: { description: "The event is stored, or was received before" },
+    "400": { description: "The event does not match the schema" },
+    "401": { description: "The signature is missing, wrong or too old" },
+    "503": { description: "Not available now; see Retry-After" },
+  },
+});
+
 /** A regulator error, in the form that the contract's `errors` defines. */
 export function routeFailure({ errors }: ContractJson, { status, description }: Failure): Failure {
   const shape = errorShape(errors, status);

@@ -1,6 +1,6 @@
 /** The client API of an application as OpenAPI 3.1, from the contract's own JSON Schemas (`GET /v1/openapi.json`). */
 import type { ContractJson, JsonSchema, OperationContract, OperationRoute } from "@redoubt/application";
-import { csvColumnsOf, refusalType } from "@redoubt/application";
+import { csvColumnsOf, isSchedulerOnly, refusalType } from "@redoubt/application";
 import {
   anyOf,
   clientInput,
@@ -11,6 +11,7 @@ import {
   schemaOfBody,
   securityOf,
   securitySchemes,
+  webhookJson,
 } from "./openapi-routes.ts";
 import { ComponentSchemas } from "./openapi-schemas.ts";
 
@@ -95,9 +96,12 @@ export function openApiOf(contract: ContractJson): Json {
   const schemas = new ComponentSchemas({ RequestStatus: REQUEST_STATUS_SCHEMA, Problem: PROBLEM_SCHEMA });
   for (const operation of Object.values(contract.operations)) {
     const { name, route } = operation;
-    // Built-in operations are not for clients.
-    if (name.startsWith("$")) continue;
+    // Built-in operations and the follow-ups of calls are not for clients.
+    if (name.startsWith("$") || (isSchedulerOnly(operation) && !route)) continue;
     const input = schemas.place(clientInput(operation), `${name}.input`);
+    if (route?.verify)
+      paths[route.path] = { ...paths[route.path], post: webhookJson(operation, route, input, schemas.resolve(input)) };
+    if (route?.verify) continue;
     const output = schemas.place(clientOutput(operation), `${name}.output`);
     const post = operationJson(contract, operation, input, output);
     paths[`/v1/operations/${name}`] = { post };

@@ -361,6 +361,7 @@ export class Manager {
         this.traffic.takeHealth(health);
         if (from.component === "execution-server") this.regulator.configureSoon();
         else if (from.component === "traffic-regulator") this.regulator.checkPrimary();
+        if (from.component === "traffic-regulator") this.effects.secrets.takeHealth(health);
         if (from.server === this.regulator.name) this.effects.takeHealth(health);
       } else this.server.log.warn({ from: from.server }, "ignoring an invalid health report");
     } else this.effects.take(message);

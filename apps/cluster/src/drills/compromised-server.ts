@@ -6,6 +6,7 @@ import { openActs } from "./acts.ts";
 import { adversarySeams } from "./adversary-seams.ts";
 import { Beginning } from "./beginning.ts";
 import { captureWorkers, isWorkerBehaviour } from "./captured-workers.ts";
+import { providerBehaviour } from "./providers/behaviours.ts";
 import { SharedConspiracy } from "./shared-conspiracy.ts";
 
 /** Only passes tickets on to accomplices. */
@@ -28,7 +29,11 @@ export async function runCompromisedServer(environment: ServerEnvironment): Prom
 
   const isInWorkers = isWorkerBehaviour(variant ?? behaviour);
   const makeAdversary =
-    behaviour === "overhear" ? overhear : isInWorkers ? nothing : executionDrill(behaviour, variant);
+    behaviour === "overhear"
+      ? overhear
+      : isInWorkers
+        ? nothing
+        : (providerBehaviour(behaviour, environment.data) ?? executionDrill(behaviour, variant));
   if (!makeAdversary) throw new Error(`"${behaviour}" is not a behaviour of an execution server`);
   const makeSeams = adversarySeams(makeAdversary, { beginning, acted, conspiracy });
   await runExecutionServer(environment, (tools) => {

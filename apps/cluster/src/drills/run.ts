@@ -4,8 +4,9 @@ import type { DrillResult } from "../configuration-manager/drill-control/types.t
 import { type Drill, DRILLS } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
 import { ClientRelay } from "./hosts/client-relay.ts";
+import { PROVIDER_DRILLS, runProviderDrills } from "./providers/run-provider-drills.ts";
 import { runDrills } from "./runs/run-drills.ts";
-import { runServiceDrills, servesConduit, SERVICE_DRILLS } from "./runs/run-service-drills.ts";
+import { runServiceDrills, SERVICE_DRILLS, titleOfService } from "./runs/run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
 
 const REASON_MAX = 1_000;
@@ -21,7 +22,8 @@ function chosen<Known extends Drill>(suitable: readonly Known[], application: st
     const drill = suitable.find((known) => known.name === name);
     if (drill) return drill;
     const names = suitable.map((known) => known.name).join(", ");
-    const hint = "drills C1 to C10 need a cluster that serves examples/conduit, and all others the bank";
+    const hint =
+      "drills C1 to C10 need a cluster that serves examples/conduit, C11 to C13 examples/billing, and all others the bank";
     throw new Error(`drill: ALL, or some of ${names} expected, which are made for ${application}; ${hint}`);
   });
 }
@@ -31,7 +33,10 @@ try {
   if (scene) await holdScene(channel, scene);
   const report = (result: DrillResult): void => void channel.tell({ kind: "result", result });
   const relayed = relay ? { ...assignment, clientUrl: await relay.open() } : assignment;
-  if (await servesConduit(relayed.clientUrl))
+  const title = await titleOfService(relayed.clientUrl);
+  if (title === "Billing")
+    await runProviderDrills(channel, relayed, chosen(PROVIDER_DRILLS, "examples/billing"), report);
+  else if (title === "Conduit")
     await runServiceDrills(channel, relayed, chosen(SERVICE_DRILLS, "examples/conduit"), report);
   else await runDrills(channel, relayed, chosen(DRILLS, "examples/bank"), report);
   await channel.tell({ kind: "done" });

@@ -16,6 +16,7 @@ import { EndUserGate } from "./end-users/gate.ts";
 import type { UserKeys } from "./end-users/user-keys.ts";
 import type { LookUpRequest } from "./http/client-api.ts";
 import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
+import { IncomingWebhooks } from "./http/routing/incoming-webhooks.ts";
 import { OperationCounts } from "./operation-counts.ts";
 import type { PrimaryRegulator } from "./primary.ts";
 import { NO_PRIMARY, type RelayClient, type RelayServer } from "./relay.ts";
@@ -47,6 +48,7 @@ export type Primary = Pick<PrimaryRegulator, "admit" | "lookUp" | "abandon" | "i
 /** A request passes from `http/client-api.ts` to {@link admit}, {@link EndUserGate.admit} and {@link PrimaryRegulator.admit}. */
 export class ClientListener implements ClientApiPorts {
   readonly responses = new ResponseCounts();
+  readonly webhooks = new IncomingWebhooks(() => this.#parts.current());
   /** Starts again when this regulator becomes the primary. */
   operations = new OperationCounts(performance.now());
   /** Set while a primary is cut off from the cluster or has been replaced. */

@@ -3,6 +3,7 @@ import { type ContractJson, sendsCode } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { type ServedContract, serveContract } from "../applications/served-contract.ts";
 import type { ComponentBasis } from "../server-base/component.ts";
+import { RECEIVE_OPERATION } from "./http/routing/incoming-webhooks.ts";
 
 export class ServedVersions {
   readonly #served: Map<string, ServedContract>;
@@ -27,11 +28,17 @@ export class ServedVersions {
     });
   }
 
-  #noteEffects({ operations }: ContractJson): void {
-    for (const { name, effects = {}, account } of Object.values(operations)) {
-      const emitted = sendsCode(account) ? [account.effect] : Object.keys(effects);
-      if (emitted.length > 0) this.#effects.set(name, [...new Set([...this.effectsOf(name), ...emitted])]);
-    }
+  #noteEffects({ operations, effects: declared = {} }: ContractJson): void {
+    const add = (operation: string, names: readonly string[]) =>
+      this.#effects.set(operation, [...new Set([...this.effectsOf(operation), ...names])]);
+    for (const { name, effects = {}, account } of Object.values(operations))
+      add(name, sendsCode(account) ? [account.effect] : Object.keys(effects));
+    for (const { name, kind } of Object.values(declared)) if (kind === "incoming") add(RECEIVE_OPERATION, [name]);
+  }
+
+  /** Some version has a route with `verify`. */
+  get hasWebhooks(): boolean {
+    return this.effectsOf(RECEIVE_OPERATION).length > 0;
   }
 
   /** Names of the effects that an operation may emit in any version. */

@@ -4,6 +4,7 @@
  */
 
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";
+import type { WebhookSecretsMessage } from "@redoubt/shared";
 import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
 import { compileExpression } from "../adapters/rule-language/index.ts";
 import type { ServerEnvironment } from "../env.ts";
@@ -11,7 +12,7 @@ import { idempotencyWindowOf } from "../runtime/configuration/idempotency-window
 import { userIssuersSchema } from "../runtime/configuration/user-issuers.ts";
 import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
-import type { ServerProcessHandlers } from "../runtime/server-process.ts";
+import type { HealthPart, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
 import { RegulatorBackup, type Takeover } from "./backup.ts";
 import { ClientListener } from "./client-listener.ts";
@@ -52,13 +53,15 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     status: () =>
       role && !(takeover && role instanceof RegulatorBackup) ? role.status : { role: "claiming", epoch: 0 },
   });
-  const links = linkHandlers(peers, () => role);
-  const reportHealth = () =>
-    server.reportHealth(() => ({
-      ...(role?.health ?? { ready: false, role: "backup", counters: {} }),
-      applications: versions.hashes,
-      processes: [],
-    }));
+  const links = linkHandlers(
+    peers,
+    () => role,
+    (secrets) => {
+      listener.webhooks.take(secrets);
+      server.healthChanged();
+    },
+  );
+  const reportHealth = () => server.reportHealth(() => healthOf(role, versions, listener));
 
   if (hasOthers(server)) {
     const backup = new RegulatorBackup({ server, listener, peers, createCore });
@@ -94,14 +97,25 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   reportHealth();
 }
 
-function linkHandlers(peers: RegulatorPeers, role: () => Role | undefined): ServerProcessHandlers {
+function healthOf(role: Role | undefined, versions: ServedVersions, { webhooks }: ClientListener): HealthPart {
+  const health = role?.health ?? { ready: false, role: "backup", counters: {} };
+  const counters = { ...health.counters, ...(versions.hasWebhooks && { webhookSecrets: webhooks.secretsVersion }) };
+  return { ...health, counters, applications: versions.hashes, processes: [] };
+}
+
+function linkHandlers(
+  peers: RegulatorPeers,
+  role: () => Role | undefined,
+  takeSecrets: (secrets: WebhookSecretsMessage) => void,
+): ServerProcessHandlers {
   return {
     onMessage: (from, message) => {
       if (message.kind === "primaryIs") peers.takeLease(message.server, message.epoch);
       role()?.onMessage(from, message);
     },
     onControl: (from, message) => {
-      if (!peers.take(from.server, message)) role()?.onControl(from, message);
+      if (message.kind === "webhookSecrets") takeSecrets(message);
+      else if (!peers.take(from.server, message)) role()?.onControl(from, message);
     },
     onPeerGone: (peer) => {
       peers.connectionClosed(peer);

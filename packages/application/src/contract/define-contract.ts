@@ -119,7 +119,7 @@ export interface ContractDefinition {
   readonly derived?: boolean;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
-  /** Mail, webhooks and scheduled operations, by name. */
+  /** Mail, webhooks, calls and scheduled operations, by name. */
   readonly effects?: Readonly<Record<string, EffectDefinition>>;
   /** The initial objects; a function is called once, at bundling. */
   readonly genesis?: readonly GenesisObject[] | (() => readonly GenesisObject[]);

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { ACCOUNT_SHAPE, USERS_SHAPE } from "../users/shapes.ts";
-import { ROUTE_METHODS } from "./http-contract.ts";
+import { ROUTE_METHODS, WEBHOOK_SCHEMES } from "./http-contract.ts";
 import { nearestName } from "./nearest.ts";
 import { describe } from "./template.ts";
 
@@ -108,6 +108,9 @@ export const SHAPES = {
           .strictObject({ rows: text, columns: z.array(text), next: text, filename: text, bom: z.boolean() })
           .partial()
           .optional(),
+        verify: z
+          .strictObject({ scheme: z.enum(WEBHOOK_SCHEMES), secret: text, toleranceSeconds: unchecked })
+          .optional(),
       })
       .optional(),
     effects: z.record(text, z.strictObject({ max: unchecked })).optional(),
@@ -117,9 +120,13 @@ export const SHAPES = {
       .optional(),
   }),
   effect: z.strictObject({
-    kind: z.enum(["mail", "webhook", "operation"]),
+    kind: z.enum(["mail", "webhook", "operation", "call"]),
     payload: schema.optional(),
     operation: text.optional(),
+    response: schema.optional(),
+    then: text.optional(),
+    encoding: z.enum(["json", "form"]).optional(),
+    attempts: unchecked,
   }),
   genesis: z.array(z.strictObject({ object: text, value: unchecked })),
 } as const;

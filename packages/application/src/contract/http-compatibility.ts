@@ -32,6 +32,8 @@ export function compareRoutes(
   if (status !== (after.route.status ?? 200)) problem(where, "route", `status must stay ${status}: clients check it`);
   if (route.body !== after.route.body) problem(where, "route", "the body would be read into other fields");
   compareCsv(before, after, (message) => problem(where, "route", message));
+  if (route.verify?.secret !== after.route.verify?.secret || route.verify?.scheme !== after.route.verify?.scheme)
+    problem(where, "route", "the scheme and secret of verify cannot change; add an operation with another route");
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);
   for (const field of old.query)

@@ -19,6 +19,8 @@ export interface OperationRoute {
   readonly query?: readonly string[];
   /** The input field that receives the whole body, for bodies that are not objects. */
   readonly body?: string;
+  /** Makes it the endpoint of a provider's webhooks. */
+  readonly verify?: RouteVerification;
   /** Sends a success as CSV instead of JSON. Only for read-only operations. */
   readonly csv?: RouteCsv;
 }
@@ -34,6 +36,18 @@ export interface RouteCsv {
   readonly filename?: string;
   /** Starts with a byte-order mark, without which Excel misreads UTF-8. */
   readonly bom?: boolean;
+}
+
+export const WEBHOOK_SCHEMES = ["standard-webhooks", "stripe", "github"] as const;
+export type WebhookScheme = (typeof WEBHOOK_SCHEMES)[number];
+
+/** The regulator checks the signature and stores the event. The operation then runs once, like a scheduled one. */
+export interface RouteVerification {
+  readonly scheme: WebhookScheme;
+  /** The name under which the operator sets the signing secret. */
+  readonly secret: string;
+  /** How far the signed timestamp may be from the regulator's clock. Default 300. */
+  readonly toleranceSeconds?: number;
 }
 
 export interface CorsContract {

@@ -8,12 +8,18 @@ export function compareEffects(before: ContractJson, after: ContractJson, proble
   for (const { name, kind, operation, payload } of Object.values(before.effects ?? {})) {
     const where = `effect ${name}`;
     const next = after.effects && Object.hasOwn(after.effects, name) ? after.effects[name] : undefined;
-    if (!after.effects) note(where, "", "was removed; its outbox entries wait until a version declares effects again");
+    if (kind === "call" && !next) note(where, "", "was removed; calls that are still in the outbox may fail");
+    else if (!after.effects)
+      note(where, "", "was removed; its outbox entries wait until a version declares effects again");
     else if (!next) note(where, "", "was removed; its outbox entries are still delivered");
     else if (next.kind !== kind) problem(where, "kind", `must stay "${kind}"; give the new effect another name`);
     else if (next.operation !== operation)
-      problem(where, "operation", `must stay "${operation}"; give the new effect another name`);
-    else if (kind === "webhook" && narrowings(payload, next.payload).length > 0)
+      problem(
+        where,
+        kind === "call" ? "then" : "operation",
+        `must stay "${operation}"; give the new effect another name`,
+      );
+    else if ((kind === "webhook" || kind === "call") && narrowings(payload, next.payload).length > 0)
       note(where, "payload", "changed; existing outbox entries are delivered with their old payload");
   }
 }

@@ -8,6 +8,7 @@ import { nearestName } from "../contract/nearest.ts";
 import { compileSchema } from "../contract/schema/compile-schema.ts";
 import { isReserved } from "../data/names.ts";
 import { hasSecrets } from "../users/secret.ts";
+import { compileCall, compileIncoming, isSchedulerOnly } from "./compile-providers.ts";
 import { EFFECT_LIMITS, type EffectAllowances, type EffectContract, type EffectDefinition } from "./effect-contract.ts";
 
 type Report = (field: string, message: string) => void;
@@ -30,30 +31,53 @@ export function compileEffects(
   const declared = Object.keys(definition.effects ?? {});
   for (const { name, effects, readOnly } of Object.values(operations))
     if (effects) checkAllowances(effects, readOnly, declared, reportIn(`operation ${name}`));
-  if (declared.length === 0) return {};
   const effects: Record<string, EffectContract> = {};
   for (const [name, effect] of Object.entries(definition.effects ?? {})) {
     const report = reportIn(`effect ${name}`);
     if (!NAME.test(name)) report("", "an effect's name must be lower-case letters, digits and dashes");
     if (!checkShape("effect", effect, report) || !hasFieldsOfKind(effect, report)) continue;
-    const compiled = compileEffect(name, effect, definition, operations, report);
+    const compiled = compileEffect(name, effect, definition, operations, reportIn);
     if (compiled) effects[name] = compiled;
   }
-  return { effects };
+  for (const [name, written] of Object.entries(definition.operations)) {
+    const operation = Object.hasOwn(operations, name) ? operations[name] : undefined;
+    const verify = operation?.route?.verify;
+    if (!operation || !verify) continue;
+    const report = reportIn(`operation ${name}`);
+    if (!NAME.test(verify.secret))
+      report("route", "verify.secret: must be a name in lower-case letters, digits and dashes, not the secret itself");
+    // With one secret for two routes, a webhook that was captured on one could be replayed on the other.
+    else if (Object.hasOwn(effects, verify.secret))
+      report(
+        "route",
+        `verify.secret: "${verify.secret}" is already the name of an effect or of another route's secret`,
+      );
+    const compiled = compileIncoming(verify, [operation, written], report);
+    if (compiled) effects[verify.secret] = compiled;
+  }
+  return Object.keys(effects).length === 0 ? {} : { effects };
 }
 
 /** The `effects` field of an operation's JSON; omitted for one that emits none. */
 export const compileAllowances = ({ effects }: OperationDefinition): { readonly effects?: EffectAllowances } =>
   effects && Object.keys(effects).length > 0 ? { effects } : {};
 
+/** The kinds that have a field, and whether they require it. */
+const FIELDS: readonly (readonly [field: string, kinds: readonly string[], isRequired: boolean])[] = [
+  ["payload", ["webhook", "call"], true],
+  ["operation", ["operation"], true],
+  ["response", ["call"], true],
+  ["then", ["call"], true],
+  ["encoding", ["call"], false],
+  ["attempts", ["call"], false],
+];
+
 function hasFieldsOfKind(effect: EffectDefinition, report: Report): boolean {
   let isInOrder = true;
-  for (const [field, kind] of [
-    ["payload", "webhook"],
-    ["operation", "operation"],
-  ] as const) {
-    if (field in effect === (effect.kind === kind)) continue;
-    report(field, field in effect ? `is only for effects of kind "${kind}"` : "is missing");
+  for (const [field, kinds, isRequired] of FIELDS) {
+    const isGiven = Reflect.get(effect, field) !== undefined;
+    if (kinds.includes(effect.kind) ? isGiven || !isRequired : !isGiven) continue;
+    report(field, isGiven ? `is only for effects of kind "${kinds.join('" or "')}"` : "is missing");
     isInOrder = false;
   }
   return isInOrder;
@@ -64,20 +88,25 @@ function compileEffect(
   effect: EffectDefinition,
   definition: ContractDefinition,
   operations: Readonly<Record<string, OperationContract>>,
-  report: Report,
+  reportIn: (where: string) => Report,
 ): EffectContract | undefined {
-  if (effect.kind !== "operation") {
+  const report = reportIn(`effect ${name}`);
+  if (effect.kind === "mail" || effect.kind === "webhook") {
     const schema = compileSchema(effect.kind === "mail" ? MAIL_PAYLOAD : effect.payload, "payload", report);
     if (schema && hasSecrets(schema.rules))
       report("payload", "cannot have secret() fields: payloads are stored as they are");
     return schema && { name, kind: effect.kind, payload: schema.json, rules: schema.rules };
   }
+  const [field, wanted] = effect.kind === "call" ? ["then", effect.then] : ["operation", effect.operation];
   const names = Object.keys(definition.operations);
-  if (!names.includes(effect.operation)) report("operation", unknownName(effect.operation, names, "operation"));
-  const target = Object.hasOwn(operations, effect.operation) ? operations[effect.operation] : undefined;
-  if (!target?.rules) return undefined;
-  if (isReserved(target.name)) report("operation", "names that begin with $ are reserved");
-  else if (target.readOnly) report("operation", `"${target.name}" is read-only, so running it later would do nothing`);
+  if (!names.includes(wanted)) report(field, unknownName(wanted, names, "operation"));
+  const target = Object.hasOwn(operations, wanted) ? operations[wanted] : undefined;
+  const written = definition.operations[wanted];
+  if (!target?.rules || !written) return undefined;
+  if (isReserved(target.name)) report(field, "names that begin with $ are reserved");
+  else if (effect.kind === "call") return compileCall(name, effect, [target, written], reportIn);
+  else if (target.readOnly) report(field, `"${target.name}" is read-only, so running it later would do nothing`);
+  else if (isSchedulerOnly(target)) report(field, `"${target.name}" runs only for a provider's response or webhook`);
   return { name, kind: "operation", operation: target.name, payload: target.input, rules: target.rules.input };
 }
 

@@ -2,6 +2,7 @@
 import type { z } from "zod";
 import type { JsonSchema } from "../contract/contract-json.ts";
 import type { ContractDefinition, OperationName } from "../contract/define-contract.ts";
+import type { WebhookScheme } from "../contract/http-contract.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 
 /** Limits of effects. @limit Contracts and queries */
@@ -12,14 +13,43 @@ export const EFFECT_LIMITS = {
   payloadDepthMax: 64,
   /** Latest due time of an effect, in milliseconds since 1970 (the end of the year 9999). */
   atMax: 253_402_300_799_999,
+  /** Default `attempts` of a call; the last one is made after about 13 minutes. */
+  callAttempts: 6,
+  /** Largest `attempts` of a call. They take about 16 hours, and providers keep idempotency keys for a day. */
+  callAttemptsMax: 11,
+  /** Default `toleranceSeconds` of an incoming webhook: how far its timestamp may be from the regulator's clock. */
+  toleranceSeconds: 300,
+  /** Largest `toleranceSeconds`. */
+  toleranceSecondsMax: 86_400,
 } as const;
 
 export type EffectDefinition =
   | { readonly kind: "mail" }
   | { readonly kind: "webhook"; readonly payload: z.ZodType }
-  | { readonly kind: "operation"; readonly operation: string };
+  | { readonly kind: "operation"; readonly operation: string }
+  | CallDefinition;
 
-export type EffectKind = EffectDefinition["kind"];
+/** A POST request to a provider, whose outcome goes to an operation. */
+export interface CallDefinition {
+  readonly kind: "call";
+  readonly payload: z.ZodType;
+  readonly response: z.ZodType;
+  /** The follow-up operation. Its input is `callResult({ payload, response })`. */
+  readonly then: string;
+  /** Of the request's body. Default `json`. */
+  readonly encoding?: "json" | "form";
+  /** After so many attempts without a response, the follow-up gets the failure `unavailable`. */
+  readonly attempts?: number;
+}
+
+export interface CallContract {
+  readonly response: ValueRules;
+  readonly encoding: "json" | "form";
+  readonly attempts: number;
+}
+
+/** `incoming` is the queue of a route with `verify`. It is named after the route's secret, and no operation emits it. */
+export type EffectKind = EffectDefinition["kind"] | "incoming";
 
 /** What an operation may emit, by effect name. */
 export type EffectAllowances = Readonly<Record<string, { readonly max: number }>>;
@@ -27,8 +57,11 @@ export type EffectAllowances = Readonly<Record<string, { readonly max: number }>
 export interface EffectContract {
   readonly name: string;
   readonly kind: EffectKind;
-  /** With kind `operation`: the operation that runs. The payload is its input. */
+  /** The operation that runs. Except in a call, the payload is its input. */
   readonly operation?: string;
+  readonly call?: CallContract;
+  /** With kind `incoming`. */
+  readonly scheme?: WebhookScheme;
   readonly payload: JsonSchema;
   readonly rules: ValueRules;
 }

@@ -10,6 +10,8 @@ import type { AccessDefinition, ContractDefinition, OperationDefinition } from "
 import type { BuiltIn } from "../data/built-ins.ts";
 import type { QueryRows } from "../data/data-types.ts";
 import type { Transaction } from "../execution/define-execution.ts";
+import { RESULT_TYPE } from "./calls.ts";
+import { followUpsOf, withSchedulerRole } from "./compile-providers.ts";
 import { EFFECT_LIMITS } from "./effect-contract.ts";
 import { checkEffects, effectLabel } from "./emitted.ts";
 import {
@@ -20,11 +22,17 @@ import {
   type OutboxEffect,
   type OutboxEntry,
   type OutboxInput,
-  type OutboxOperation,
   type OutboxOutput,
   PAYLOAD_TYPE,
   jsonBytes,
 } from "./outbox.ts";
+import {
+  CALL_PARTS,
+  INCOMING_PARTS,
+  PROVIDER_HANDLERS,
+  PROVIDER_ROUTINES,
+  type StoredResult,
+} from "./provider-built-ins.ts";
 
 /** Leaves room for the reply's own brackets and commas. */
 const READ_BYTES_MAX = LIMITS.replyBytesMax - 1024;
@@ -41,7 +49,7 @@ const OBJECTS: ContractDefinition["objects"] = {
 
 const inState = (state: string) => ({ query: OUTBOX_TYPE, where: { name: "{name}", state } });
 
-const OPERATIONS: Readonly<Record<OutboxOperation, OperationDefinition>> = {
+const operationsOf = (hasCalls: boolean): ContractDefinition["operations"] => ({
   "$outbox-list": {
     ...OUTBOX_OPERATIONS["$outbox-list"],
     title: "List the {state} deliveries of {name}",
@@ -61,6 +69,7 @@ const OPERATIONS: Readonly<Record<OutboxOperation, OperationDefinition>> = {
     access: [
       { object: `${OUTBOX_TYPE}/{ids[]}`, mode: "read" },
       { object: `${PAYLOAD_TYPE}/{ids[]}`, mode: "read" },
+      ...(hasCalls ? [{ object: `${RESULT_TYPE}/{ids[]}`, mode: "read", as: "results" } as const] : []),
     ],
   },
   "$outbox-record": {
@@ -71,17 +80,30 @@ const OPERATIONS: Readonly<Record<OutboxOperation, OperationDefinition>> = {
       { object: `${OUTBOX_TYPE}/{remove[]}`, mode: "delete" },
       { object: `${PAYLOAD_TYPE}/{remove[]}`, mode: "delete" },
       { object: `${OUTBOX_TYPE}/{update[].id}`, mode: "write" },
+      ...(hasCalls ? [{ object: `${RESULT_TYPE}/{remove[]}`, mode: "delete", as: "results" } as const] : []),
     ],
   },
-};
+});
 
 function extend(definition: ContractDefinition): ContractDefinition {
-  if (Object.keys(definition.effects ?? {}).length === 0) return definition;
-  const own = Object.entries(definition.operations).map(([name, operation]) => [name, withEffectAccess(operation)]);
+  const hasIncoming = Object.values(definition.operations).some((operation) => operation?.route?.verify);
+  if (Object.keys(definition.effects ?? {}).length === 0 && !hasIncoming) return definition;
+  const followUps = followUpsOf(definition);
+  const own = Object.entries(definition.operations).map(([name, operation]) => [
+    name,
+    withSchedulerRole(withEffectAccess(operation), followUps.includes(name)),
+  ]);
+  const calls = followUps.length > 0 ? CALL_PARTS : undefined;
+  const incoming = hasIncoming ? INCOMING_PARTS : undefined;
   return {
     ...definition,
-    objects: { ...definition.objects, ...OBJECTS },
-    operations: { ...Object.fromEntries(own), ...OPERATIONS },
+    objects: { ...definition.objects, ...OBJECTS, ...calls?.objects, ...incoming?.objects },
+    operations: {
+      ...Object.fromEntries(own),
+      ...operationsOf(calls !== undefined),
+      ...calls?.operations,
+      ...incoming?.operations,
+    },
   };
 }
 
@@ -104,13 +126,17 @@ function listReply({ data }: AcceptanceView): OutboxOutput<"$outbox-list"> {
   return { entries: [...page], next: page.next, pending: pending.count, failed: failed.count };
 }
 
-function readReply({ input, before }: AcceptanceView): OutboxOutput<"$outbox-read"> {
+/** The outcomes of the calls among the effects of a request. */
+const resultsIn = (data: unknown): readonly StoredResult[] => (data as { results?: StoredResult[] }).results ?? [];
+
+function readReply({ input, before, data }: AcceptanceView): OutboxOutput<"$outbox-read"> {
   const effects: OutboxEffect[] = [];
   let bytes = 0;
   for (const id of (input as OutboxInput<"$outbox-read">).ids) {
     const entry = entryOf(before, id);
     if (!entry) continue;
-    const effect = { ...entry, ...(before.get(`${PAYLOAD_TYPE}/${id}`) as { readonly payload: unknown }) };
+    const stored = before.get(`${PAYLOAD_TYPE}/${id}`) as { readonly payload: unknown };
+    const effect = { ...entry, ...stored, ...resultsIn(data).find((result) => result.id === id) };
     bytes += jsonBytes(effect);
     if (bytes > READ_BYTES_MAX) break;
     effects.push(effect);
@@ -120,26 +146,34 @@ function readReply({ input, before }: AcceptanceView): OutboxOutput<"$outbox-rea
 
 type Recording = OutboxInput<"$outbox-record">;
 
-async function record(transaction: Transaction<ContractDefinition>, { remove, update }: Recording): Promise<void> {
+async function record(
+  transaction: Transaction<ContractDefinition>,
+  { remove, update }: Recording,
+  { data }: { readonly data: unknown },
+): Promise<void> {
   for (const progress of update) {
     const object = `${OUTBOX_TYPE}/${progress.id}` as const;
     const entry = (await transaction.get(object)) as OutboxEntry | null;
     if (entry) transaction.set(object, { ...entry, ...progress });
   }
   for (const id of remove) for (const type of [OUTBOX_TYPE, PAYLOAD_TYPE]) await transaction.delete(`${type}/${id}`);
+  for (const { id } of resultsIn(data)) await transaction.delete(`${RESULT_TYPE}/${id}`);
 }
 
 const idsOf = ({ remove, update }: Recording): string[] => [...new Set([...remove, ...update.map(({ id }) => id)])];
 
-/** The scope has no other objects than these, and lets payloads only be deleted. */
+/** The scope has no other objects than these, and lets payloads and outcomes only be deleted. */
 const recordRoutine: AcceptanceRoutine = {
-  accept({ input, before, after }) {
+  accept({ input, before, after, data }) {
     const { remove, update } = input as Recording;
-    const wrong = idsOf(input as Recording).find((id) => {
-      if (remove.includes(id)) return entryOf(after, id) !== null || after.get(`${PAYLOAD_TYPE}/${id}`) !== null;
-      const entry = entryOf(before, id);
-      return !jsonEqual(entryOf(after, id), entry && { ...entry, ...update.findLast((each) => each.id === id) });
-    });
+    const kept = resultsIn(data).find(({ id }) => after.get(`${RESULT_TYPE}/${id}`) !== null);
+    const wrong =
+      kept?.id ??
+      idsOf(input as Recording).find((id) => {
+        if (remove.includes(id)) return entryOf(after, id) !== null || after.get(`${PAYLOAD_TYPE}/${id}`) !== null;
+        const entry = entryOf(before, id);
+        return !jsonEqual(entryOf(after, id), entry && { ...entry, ...update.findLast((each) => each.id === id) });
+      });
     return wrong === undefined ? undefined : { check: "outbox", detail: `delivery ${wrong} was not recorded as asked` };
   },
   reply: ({ input, before }) => ({ changed: idsOf(input as Recording).filter((id) => entryOf(before, id)).length }),
@@ -147,8 +181,9 @@ const recordRoutine: AcceptanceRoutine = {
 
 export const OUTBOX_BUILT_IN: BuiltIn = {
   extend,
-  handlers: { "$outbox-record": record },
+  handlers: { "$outbox-record": record, ...PROVIDER_HANDLERS },
   routines: {
+    ...PROVIDER_ROUTINES,
     "$outbox-list": { reply: listReply },
     "$outbox-read": { reply: readReply },
     "$outbox-record": recordRoutine,

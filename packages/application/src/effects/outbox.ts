@@ -4,11 +4,15 @@
  */
 import { canonicalJson } from "@redoubt/shared";
 import { z } from "zod";
+import { CALL_OUTCOME, type CallOutcome, RESULT_TYPE } from "./calls.ts";
 import { EFFECT_LIMITS } from "./effect-contract.ts";
 
 export const OUTBOX_TYPE = "$outbox";
 export const PAYLOAD_TYPE = "$effect";
-export const isOutboxType = (type: string): boolean => type === OUTBOX_TYPE || type === PAYLOAD_TYPE;
+/** `$received/<id>` records that a provider's webhook was accepted. */
+export const RECEIPT_TYPE = "$received";
+export const isOutboxType = (type: string): boolean =>
+  [OUTBOX_TYPE, PAYLOAD_TYPE, RESULT_TYPE, RECEIPT_TYPE].includes(type);
 /** Effects that one built-in operation reads or updates. */
 export const OUTBOX_BATCH_MAX = 32;
 export const OUTBOX_ERROR_LENGTH_MAX = 500;
@@ -35,7 +39,12 @@ const stored = z.strictObject({ payload: z.unknown() });
 /** Makes each request unique. */
 const nonce = z.string().max(64);
 
-export const OUTBOX_OBJECTS = { entry, stored } as const;
+export const OUTBOX_OBJECTS = {
+  entry,
+  stored,
+  result: z.strictObject({ id, outcome: CALL_OUTCOME }),
+  receipt: z.strictObject({ id, expiresAt: time }),
+} as const;
 
 export const OUTBOX_OPERATIONS = {
   /** The entries of one effect in one state, earliest first, and how many there are in each state. */
@@ -46,7 +55,7 @@ export const OUTBOX_OPERATIONS = {
   /** Those of the effects that exist, with their payloads, as far as they fit into one reply. */
   "$outbox-read": {
     input: z.strictObject({ ids: z.array(id).min(1).max(OUTBOX_BATCH_MAX), nonce }),
-    output: z.strictObject({ effects: z.array(entry.extend(stored.shape)) }),
+    output: z.strictObject({ effects: z.array(entry.extend({ ...stored.shape, outcome: CALL_OUTCOME.optional() })) }),
   },
   /** Removes and updates those of the effects that exist. */
   "$outbox-record": {
@@ -57,12 +66,22 @@ export const OUTBOX_OPERATIONS = {
     }),
     output: z.strictObject({ changed: count }),
   },
+  /** Stores the outcome of a call unless it has one, and returns the one that counts; null if the call has left the outbox. */
+  "$outbox-resolve": {
+    input: z.strictObject({ id, outcome: CALL_OUTCOME, nonce }),
+    output: z.strictObject({ outcome: CALL_OUTCOME.nullable() }),
+  },
+  /** Adds a provider's webhook to the outbox, unless this id was received before. */
+  "$outbox-receive": {
+    input: z.strictObject({ id, name, payload: z.unknown(), keepMs: time, nonce }),
+    output: z.strictObject({ id }),
+  },
 } as const;
 
 export type OutboxState = (typeof OUTBOX_STATES)[number];
 export type OutboxProgress = z.output<typeof progress>;
 export type OutboxEntry = z.output<typeof entry>;
-export type OutboxEffect = OutboxEntry & { readonly payload: unknown };
+export type OutboxEffect = OutboxEntry & { readonly payload: unknown; readonly outcome?: CallOutcome | undefined };
 export type OutboxOperation = keyof typeof OUTBOX_OPERATIONS;
 export type OutboxInput<Name extends OutboxOperation> = z.output<(typeof OUTBOX_OPERATIONS)[Name]["input"]>;
 export type OutboxOutput<Name extends OutboxOperation> = z.output<(typeof OUTBOX_OPERATIONS)[Name]["output"]>;

@@ -1,9 +1,17 @@
 /** The traffic regulator's checks of a request's caller and input, for tests without a cluster. */
-import { anonymousAddressOf, isAllowedToCall, isEndUser, isSystemPrincipal, LIMITS } from "@redoubt/shared";
+import {
+  anonymousAddressOf,
+  isAllowedToCall,
+  isEndUser,
+  isSystemPrincipal,
+  LIMITS,
+  SCHEDULER_PRINCIPAL,
+} from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import { inputProblems } from "../contract/input-problems.ts";
 import type { FieldProblem } from "../contract/template.ts";
+import { isSchedulerOnly } from "../effects/compile-providers.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { sealForTrial } from "./accounts.ts";
 
@@ -22,6 +30,12 @@ export interface NotAdmitted {
     readonly detail: string;
     readonly errors?: readonly FieldProblem[];
   };
+}
+
+/** The caller of a request that names none: the scheduler where nobody else may call. */
+export function defaultPrincipal(contract: ContractJson, name: string, otherwise: string): string {
+  const operation = operationOf(contract, name);
+  return operation && isSchedulerOnly(operation) ? SCHEDULER_PRINCIPAL : otherwise;
 }
 
 /** Undefined for a request that is admitted, and for an operation that the contract does not have. */

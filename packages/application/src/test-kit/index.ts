@@ -6,6 +6,7 @@ export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";
 export type { Scenarios } from "./attack/scenarios.ts";
 export type * from "./attack/types.ts";
+export type { CallAnswer } from "./outbox.ts";
 export * from "./requests.ts";
 export * from "./test-kit.ts";
 

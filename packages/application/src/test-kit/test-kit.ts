@@ -17,9 +17,9 @@ import { type Effect, effectsIn } from "../effects/emitted.ts";
 import { derivedId } from "../execution/derived-id.ts";
 import { runOperation } from "../execution/run-operation.ts";
 import { type ClientReply, claimOf, clientReplyOf, sealForTrial, withTestCode } from "./accounts.ts";
-import { admissionProblem, type NotAdmitted } from "./admission.ts";
+import { admissionProblem, defaultPrincipal, type NotAdmitted } from "./admission.ts";
 import { useClusterTimeZoneAndLocale } from "./env.ts";
-import { outboxOf, runScheduled } from "./outbox.ts";
+import { answerCall, type CallAnswer, outboxOf, receiveWebhook, runScheduled } from "./outbox.ts";
 import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
 /** The default exports of the application's three files. */
@@ -106,7 +106,7 @@ export class TestKit {
 
   /** Runs an operation, judges it, and applies its writes if they were accepted. Rejects if the handler throws. */
   async run(operation: string, input: unknown, request: TrialRequest = {}): Promise<Trial> {
-    const facts = factsOf(operation, input, request);
+    const facts = factsOf(this.contract, operation, input, request);
     const refusal = admissionProblem(this.contract, operation, input, { ...facts, roles: request.roles });
     if (refusal) return refused(facts, refusal);
     const record = await this.execute(operation, input, request);
@@ -126,12 +126,26 @@ export class TestKit {
     return runScheduled(this, now);
   }
 
+  /** Answers the earliest call of this name in the outbox as its provider would, and runs the follow-up operation. */
+  answerCall(name: string, answer: CallAnswer, { now = 0 }: Pick<TrialRequest, "now"> = {}): Promise<Trial> {
+    return answerCall(this, name, answer, now);
+  }
+
+  /** Receives a correctly signed webhook and runs its operation. Null if an event with this `id` was received before. */
+  receiveWebhook(
+    operation: string,
+    event: unknown,
+    { id = `event-${++this.#requests}`, now = 0 }: { readonly id?: string; readonly now?: number } = {},
+  ): Promise<Trial | null> {
+    return receiveWebhook(this, operation, [id, event], now);
+  }
+
   /** Runs an operation without judging or applying it. */
   async execute(operation: string, sent: unknown, request: TrialRequest = {}): Promise<AcceptanceRecord> {
     const { contract } = this;
     const input = sealForTrial(contract, operation, sent, request.now);
     const claim = claimOf(contract, operation, sent, request.now ?? 0);
-    const facts = factsOf(operation, input, claim ? { ...request, user: claim.user } : request);
+    const facts = factsOf(contract, operation, input, claim ? { ...request, user: claim.user } : request);
     const requestId = sha256(`request ${++this.#requests}`);
     const result = await runOperation({
       contract,
@@ -173,7 +187,12 @@ function refused(facts: ReturnType<typeof factsOf>, { check, problem }: NotAdmit
   return { record, reply, outcome: { pass: false, check, detail: problem.detail }, effects: [] };
 }
 
-const factsOf = (operation: string, input: unknown, { principal = "tester", user, now = 0 }: TrialRequest) => ({
+const factsOf = (
+  contract: ContractJson,
+  operation: string,
+  input: unknown,
+  { principal = defaultPrincipal(contract, operation, "tester"), user, now = 0 }: TrialRequest,
+) => ({
   operation,
   applicationVersion: "test",
   input,

@@ -1,4 +1,6 @@
 /** Principals of end users. A client's id has no colon, so it cannot be mistaken for one of them. */
+import { SCHEDULER_ONLY } from "./system-principals.ts";
+
 const USER = "user:";
 const ANONYMOUS = "anonymous:";
 const USER_ID = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
@@ -44,6 +46,7 @@ export function isAllowedToCall(
 ): boolean {
   if (allow.length === 0) return !isEndUser(id);
   return allow.some((role) => {
+    if (role === SCHEDULER_ONLY) return false;
     if (hasUsers && role === "user") return isUserPrincipal(id);
     return (hasUsers && role === "anonymous") || roles.includes(role);
   });

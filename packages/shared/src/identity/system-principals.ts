@@ -12,6 +12,8 @@ export const SCHEDULER_PRINCIPAL = "system:scheduler";
 export const REPAIR_PRINCIPAL = "system:repair";
 /** Every application has this operation, and no bundle contains its code. */
 export const REPAIR_OPERATION = "$repair";
+/** In `allow`: no caller has this role, whatever its list of roles says, so only the scheduler reaches the operation. */
+export const SCHEDULER_ONLY = "$scheduler";
 /** Sends the test request that the regulator always quarantines, as virus scanners do with their test file. */
 export const DRILL_PRINCIPAL = "system:drill";
 export const DRILL_OPERATION = "$drill";

@@ -10,9 +10,9 @@ import type { DetectorFeed, DetectorReport } from "../events/detectors.ts";
 import type { Epoch, ServerName } from "../ids.ts";
 import type { LimitWarning } from "../output-limits.ts";
 import type { Separation } from "../separation.ts";
+import type { EffectsMessage } from "./effects.ts";
 import type { FailoverMessage } from "./failover.ts";
 import type { OperationsReport } from "./operations-report.ts";
-import type { SystemReplyMessage, SystemRequestMessage } from "./system-requests.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -301,14 +301,6 @@ export type LogRecordsMessage = {
   readonly isLeaving?: boolean;
 };
 
-/** Regulator → manager: replies were released of operations that may emit these effects. */
-export type EffectsEmittedMessage = {
-  readonly kind: "effectsEmitted";
-  readonly names: readonly string[];
-  /** Counts these messages from 1 in each process. Health reports repeat it, so that a lost one is noticed. */
-  readonly number: number;
-};
-
 /** Manager ↔ agent: runs an operation. The input and the output are msgpack. */
 export type CallMessage = {
   readonly kind: "call";
@@ -328,9 +320,7 @@ export type CallReplyMessage = {
 export type ControlMessage =
   | CallMessage
   | CallReplyMessage
-  | SystemRequestMessage
-  | SystemReplyMessage
-  | EffectsEmittedMessage
+  | EffectsMessage
   | FailoverMessage
   | FollowLogsMessage
   | LogStateMessage
@@ -368,6 +358,7 @@ export const MAY_SEND_CONTROL: Readonly<
   systemRequest: { from: ["configuration-manager"], to: ["traffic-regulator"] },
   systemReply: { from: ["traffic-regulator"], to: ["configuration-manager"] },
   effectsEmitted: { from: ["traffic-regulator"], to: ["configuration-manager"] },
+  webhookSecrets: { from: ["configuration-manager"], to: ["traffic-regulator"] },
   regulatorProbe: { from: ["traffic-regulator"], to: ["state-master"] },
   regulatorSilence: { from: ["state-master"], to: ["traffic-regulator"] },
   regulatorStatus: { from: ["traffic-regulator"], to: ["traffic-regulator"] },

@@ -1,15 +1,17 @@
-/** `redoubt effects`: where the application's mail and webhooks go, and the deliveries that are pending or have failed. */
+/** `redoubt effects`: where the application's mail, webhooks and calls go, and the deliveries that are pending or have failed. */
 import type { Command } from "commander";
-import { administer, apiOf } from "../../administration.ts";
+import { type Administration, administer, apiOf } from "../../administration.ts";
+import { readSecret, refuseCredentials, urlFrom } from "../../arguments/input-files.ts";
+import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printResult, printTable } from "../../output.ts";
-import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 const SECRET_NOTE = "This is the signing secret. It is shown only once: give it to the receiver.";
 
 export function registerEffects(program: Command): void {
   const effects = program
     .command("effects")
-    .description("manage the application's mail, webhooks and scheduled operations");
+    .description("manage the application's mail, webhooks, calls and scheduled operations");
   const command = (usage: string, description: string): Command =>
     withCommonOptions(effects.command(usage).description(description));
   command("list", "list effects with their destinations and their pending and failed deliveries").action(list);
@@ -29,7 +31,33 @@ export function registerEffects(program: Command): void {
     .requiredOption("--domains <list>", "recipient domains, separated by commas; '*' for all")
     .option("--from <address>", "sender address (default: the one configured for the mail server)")
     .action(setMail);
-  command("unset <effect>", "remove a destination; deliveries fail until another is set").action(unset);
+  command(
+    "call <effect> [url]",
+    "set where a call is sent, and its credential; replaces all earlier settings of the call",
+  )
+    .option("--url-file <file>", "file with the URL, if that contains a token, or - for standard input")
+    .option("--credential-file <file>", "file with the header's value, such as 'Bearer KEY', or - for standard input")
+    .option("--credential-header <name>", "header that carries the credential (default: Authorization)")
+    .option("--timeout <time>", "timeout of one attempt, at most 2m (default: 30s)", duration)
+    .action(setCall);
+  command("secret <name>", "set or rotate the secret that verifies a provider's incoming webhooks")
+    .requiredOption("--secret-file <file>", "file with the signing secret, or - for standard input")
+    .option("--overlap <time>", "how long the previous secret stays valid, or none (default: 24h)", (text) =>
+      text === "none" ? 0 : duration(text),
+    )
+    .action(setSecret);
+  command("unset <effect>", "remove a destination or secret; deliveries fail until another is set").action(unset);
+}
+
+type EffectStatus = Awaited<ReturnType<Administration["effects"]["show"]["query"]>>[number];
+
+function destinationOf({ kind, operation, destination: to }: EffectStatus): string {
+  if (kind === "operation") return operation ?? "";
+  if (to?.kind !== kind) return "not configured";
+  if (to.kind === "mail") return `domains: ${to.domains.join(", ")}`;
+  if (to.kind === "webhook") return to.origin;
+  if (to.kind === "call") return `${to.origin}, then ${operation}`;
+  return `${operation}; secret is set${to.previousUntil === null ? "" : `, previous one valid until ${to.previousUntil}`}`;
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
@@ -37,9 +65,9 @@ async function list({ data, json }: CommonOptions): Promise<void> {
   if (json) return printJson({ effects });
   printTable(
     ["effect", "kind", "destination", "pending", "failed"],
-    effects.map(({ name, kind, operation, destination: to, pending, failed }) => {
-      const where = to?.kind === "mail" ? `domains: ${to.domains.join(", ")}` : (to?.origin ?? operation);
-      return [name, kind, where ?? "not configured", pending ?? "unknown", failed ?? "unknown"];
+    effects.map((effect) => {
+      const { name, kind, pending, failed } = effect;
+      return [name, kind, destinationOf(effect), pending ?? "unknown", failed ?? "unknown"];
     }),
   );
   for (const { name, problem } of effects) if (problem !== null) note(`${name}: ${problem}`);
@@ -100,6 +128,39 @@ async function setMail(name: string, options: CommonOptions & { domains: string;
   if (mail === null) note("No mail server is set up yet. Set one in the console, under Alerts, Channels.");
   if (json) return printJson({ name, from, domains });
   print(`${name} may send mail to ${domains.includes("*") ? "every domain" : domains.join(", ")}`);
+}
+
+interface CallOptions extends CommonOptions {
+  readonly urlFile?: string;
+  readonly credentialFile?: string;
+  readonly credentialHeader?: string;
+  readonly timeout?: number;
+}
+
+async function setCall(name: string, url: string | undefined, options: CallOptions): Promise<void> {
+  const { data, json, credentialFile, credentialHeader, timeout } = options;
+  if (url !== undefined) refuseCredentials(url, "--url-file");
+  if (credentialHeader !== undefined && credentialFile === undefined)
+    throw new CommandFailure("--credential-header needs --credential-file", 2);
+  const address = urlFrom(url, options.urlFile);
+  const secret = readSecret("--credential-file", credentialFile) ?? null;
+  const timeoutSeconds = timeout === undefined ? undefined : timeout / 1_000;
+  await apiOf(data).effects.setCall.mutate({ name, address, secret, credentialHeader, timeoutSeconds });
+  const { origin } = new URL(address);
+  printResult(
+    json,
+    { name, origin },
+    `${name} is sent to ${origin}, ${secret === null ? "without" : "with"} a credential`,
+  );
+}
+
+async function setSecret(name: string, options: CommonOptions & { secretFile: string; overlap?: number }) {
+  const { data, json, secretFile, overlap } = options;
+  const secret = readSecret("--secret-file", secretFile) ?? "";
+  const overlapSeconds = overlap === undefined ? undefined : overlap / 1_000;
+  const { isActive } = await apiOf(data).effects.setSecret.mutate({ name, secret, overlapSeconds });
+  const state = isActive ? "in use" : "saved, but not every traffic regulator has confirmed it yet";
+  printResult(json, { name, isActive }, `the secret of ${name} is ${state}`);
 }
 
 async function unset(name: string, { data, json }: CommonOptions): Promise<void> {

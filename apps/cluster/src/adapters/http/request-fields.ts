@@ -21,6 +21,11 @@ export class RequestFields {
   ifNoneMatch: string | undefined = undefined;
   ifUnmodifiedSince: string | undefined = undefined;
   contentRange: string | undefined = undefined;
+  webhookId: string | undefined = undefined;
+  webhookTimestamp: string | undefined = undefined;
+  webhookSignature: string | undefined = undefined;
+  stripeSignature: string | undefined = undefined;
+  hubSignature: string | undefined = undefined;
 }
 
 export interface KnownField {
@@ -54,6 +59,12 @@ const KNOWN: readonly KnownField[] = [
   { key: "ifNoneMatch", name: "If-None-Match", isList: true },
   { key: "ifUnmodifiedSince", name: "If-Unmodified-Since", isList: true },
   { key: "contentRange", name: "Content-Range", isList: true },
+  // Only verified routes read these, and there a repeated one verifies nothing that a single one would not.
+  { key: "webhookId", name: "Webhook-Id", isList: true },
+  { key: "webhookTimestamp", name: "Webhook-Timestamp", isList: true },
+  { key: "webhookSignature", name: "Webhook-Signature", isList: true },
+  { key: "stripeSignature", name: "Stripe-Signature", isList: true },
+  { key: "hubSignature", name: "X-Hub-Signature-256", isList: true },
 ];
 
 const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 }, (_, length) =>

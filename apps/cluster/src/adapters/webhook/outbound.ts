@@ -18,6 +18,8 @@ export interface HttpAnswer {
   header(name: string): string | null;
   /** The beginning of the body. */
   readonly text: string;
+  /** Why `text` is not the whole body. */
+  readonly cut?: "too-long" | "broken-off";
 }
 
 const LIMITS = { timeoutMs: 10_000, bytesMax: 16_384 };
@@ -72,23 +74,25 @@ export async function requestOutbound(request: OutboundRequest, limits = LIMITS)
   return {
     status: response.statusCode,
     header: (name) => [response.headers[name]].flat()[0] ?? null,
-    text: await readBeginning(response.body, limits.bytesMax),
+    ...(await readBeginning(response.body, limits.bytesMax)),
   };
 }
 
-async function readBeginning(body: AsyncIterable<Buffer>, bytesMax: number): Promise<string> {
+async function readBeginning(body: AsyncIterable<Buffer>, bytesMax: number): Promise<Pick<HttpAnswer, "text" | "cut">> {
   const chunks: Buffer[] = [];
   let length = 0;
+  const text = (): string => Buffer.concat(chunks).toString("utf8", 0, bytesMax);
   try {
     for await (const chunk of body) {
       chunks.push(chunk);
       length += chunk.length;
-      if (length >= bytesMax) break;
+      if (length > bytesMax) return { text: text(), cut: "too-long" };
     }
   } catch {
     // The status stands even if the body breaks off.
+    return { text: text(), cut: "broken-off" };
   }
-  return Buffer.concat(chunks).toString("utf8", 0, bytesMax);
+  return { text: text() };
 }
 
 /** Why a request got no response. A host with several addresses fails with one error for each, and no message of its own. */

@@ -22,6 +22,8 @@ const NEVER = new Set([501, 505]);
 /** Shorter parts of a URL are words such as "hooks", not tokens. */
 const SECRET_LENGTH_MIN = 12;
 
+export const isTemporary = (status: number): boolean => LATER.has(status) || (status >= 500 && !NEVER.has(status));
+
 /**
  * @param isDead whether a status means that the address no longer exists
  * @param isAccepted for services that report failures in the body of a 2xx response; what it rejects is retried
@@ -45,14 +47,14 @@ export async function sendJson(
   if (isSuccess && isAccepted(answer)) return { kind: "sent", reply: statusLine };
   const reason = reasonIn(text, request);
   const reply = (reason === "" ? statusLine : `${statusLine}: ${reason}`).slice(0, REPLY_MAX);
-  const isLater = isSuccess || LATER.has(status) || (status >= 500 && !NEVER.has(status));
+  const isLater = isSuccess || isTemporary(status);
   if (!isLater) return { kind: "failed", reply, refused: isDead(status), status };
   const afterMs = readRetryAfter(answer.header("retry-after"), Date.now()) ?? pauseAsked(text);
   return { kind: "retry", reply, ...(afterMs === undefined ? {} : { afterMs }) };
 }
 
 /** An error body as one line: of a web page only the title, and without the request's tokens, which servers like to quote. */
-function reasonIn(body: string, { url, headers }: JsonRequest): string {
+export function reasonIn(body: string, { url, headers }: JsonRequest): string {
   const isPage = /^\s*<(!doctype html|html)/i.test(body);
   let reason = isPage ? (/<title>([^<]*)/i.exec(body)?.[1] ?? "") : body;
   const { pathname, search, password } = new URL(url);

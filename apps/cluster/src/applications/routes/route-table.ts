@@ -10,6 +10,7 @@ import {
   publicUrlFields,
   ROUTE_METHODS,
   type RouteCsv,
+  type RouteVerification,
   refusalType,
   routeFields,
 } from "@redoubt/application";
@@ -31,6 +32,7 @@ export interface OwnRoute {
   readonly bodyField: string | undefined;
   readonly status: number;
   readonly csv: (RouteCsv & { readonly columns: readonly string[] }) | undefined;
+  readonly verify: RouteVerification | undefined;
   /** Keyed by the `type` of the problem document that they replace. */
   readonly refusalBodies: ReadonlyMap<string, string>;
   readonly errors: ErrorsContract | undefined;
@@ -139,6 +141,7 @@ function ownRoute(contract: HttpContract, operation: OperationContract, route: O
     bodyField: route.body,
     status: route.status ?? 200,
     csv: route.csv && { ...route.csv, columns: csvColumnsOf(operation) ?? [] },
+    verify: route.verify,
     refusalBodies: new Map(refusals.map(([name, { body }]) => [refusalType(contract, name), JSON.stringify(body)])),
     errors: contract.errors,
     scheme: contract.users?.scheme ?? "Bearer",

@@ -1,9 +1,16 @@
-/** One attempt to deliver one effect: a mail, a webhook signed as the Standard Webhooks specification says, or an operation. */
-import { createHmac } from "node:crypto";
-import { type EffectContract, isCodeMail, type MailPayload, type OutboxEffect } from "@redoubt/application";
+/** One attempt to deliver one effect: a mail, a webhook signed as the Standard Webhooks specification says, a call, or an operation. */
+import {
+  type CallContract,
+  type EffectContract,
+  followUpInput,
+  isCodeMail,
+  type MailPayload,
+  type OutboxEffect,
+} from "@redoubt/application";
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { asciiDomainOf, type MailMessage, type MailOutcome } from "../../adapters/mail/index.ts";
-import { sendJson } from "../../adapters/webhook/index.ts";
+import { sendJson, signatureOf } from "../../adapters/webhook/index.ts";
+import { callProvider } from "./call-provider.ts";
 import type { CodeMails } from "./code-mails.ts";
 import type { Destinations, MailDestination, WebhookDestination } from "./destinations.ts";
 import { describeReply, type SystemRequests } from "./system-requests.ts";
@@ -21,6 +28,7 @@ export interface DeliveryParts {
   readonly sendMail: (message: MailMessage, from: string | undefined) => Promise<MailOutcome>;
   readonly request: SystemRequests["request"];
   readonly codeMails: CodeMails;
+  readonly outbox: SystemRequests["outbox"];
 }
 
 /** Some relays read `eve%other.example@example.org` and its like as an address in the other domain. */
@@ -34,13 +42,44 @@ export async function deliver(
   contract: EffectContract,
   effect: OutboxEffect,
 ): Promise<DeliveryOutcome> {
-  if (contract.operation !== undefined) return runScheduled(parts, contract.operation, effect);
+  const { kind, operation, call } = contract;
+  if (operation !== undefined)
+    return call ? deliverCall(parts, call, operation, effect) : runScheduled(parts, operation, effect);
   const destination = parts.destinations.of(effect.name);
-  if (!destination && contract.kind === "mail" && isCodeMail(effect.payload) && parts.codeMails.print(effect.payload))
+  if (!destination && kind === "mail" && isCodeMail(effect.payload) && parts.codeMails.print(effect.payload))
     return { kind: "sent" };
-  if (destination?.kind !== contract.kind)
-    return { kind: "failed", reply: `No ${contract.kind} destination is configured for ${effect.name}.` };
-  return destination.kind === "mail" ? deliverMail(parts, destination, effect) : postSigned(destination, effect);
+  if (kind === "mail" && destination?.kind === kind) return deliverMail(parts, destination, effect);
+  return kind === "webhook" && destination?.kind === kind
+    ? postSigned(destination, effect)
+    : noDestination(kind, effect);
+}
+
+const noDestination = (kind: string, { name }: OutboxEffect): DeliveryOutcome => ({
+  kind: "failed",
+  reply: `No ${kind} destination is configured for ${name}.`,
+});
+
+/**
+ * The first outcome that is stored counts, and only a stored one goes to the follow-up. So every attempt of every manager runs
+ * the follow-up with the same input and key, whatever the provider answers to a repeated request.
+ */
+async function deliverCall(
+  parts: DeliveryParts,
+  call: CallContract,
+  followUp: string,
+  effect: OutboxEffect,
+): Promise<DeliveryOutcome> {
+  let { outcome } = effect;
+  if (!outcome) {
+    const destination = parts.destinations.of(effect.name);
+    if (destination?.kind !== "call") return noDestination("call", effect);
+    const attempt = await callProvider(destination, call, effect);
+    if (attempt.kind !== "answered") return attempt;
+    const stored = await parts.outbox("$outbox-resolve", { id: effect.id, outcome: attempt.outcome });
+    if (!stored.outcome) return { kind: "sent" };
+    outcome = stored.outcome;
+  }
+  return runScheduled(parts, followUp, { ...effect, payload: followUpInput(effect.payload, outcome) });
 }
 
 /** Undefined for an effect that is no mail. */
@@ -72,10 +111,9 @@ function postSigned(destination: WebhookDestination, effect: OutboxEffect): Prom
   const body = JSON.stringify({ type: name, timestamp: new Date(emittedAt).toISOString(), data: payload });
   const timestamp = String(Math.floor(now / 1_000));
   const secrets = previous && previous.until > now ? [secret, previous.secret] : [secret];
-  const signatures = secrets.map((each) => {
-    const key = Buffer.from(each.slice("whsec_".length), "base64");
-    return `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
-  });
+  const signatures = secrets.map(
+    (each) => `v1,${signatureOf("standard-webhooks", each, `${id}.${timestamp}.`, body).toString("base64")}`,
+  );
   const headers = { "webhook-id": id, "webhook-timestamp": timestamp, "webhook-signature": signatures.join(" ") };
   return sendJson({ url, method: "POST", body, headers }, () => false);
 }

@@ -1,6 +1,7 @@
 /** Where effects go, by effect name. Only the operator sets this; it is kept among the cluster's secrets. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import type { WebhookSecretsMessage } from "@redoubt/shared";
 import { z } from "zod";
 import { AdministrationError } from "../api/actor.ts";
 import { SecretSettings } from "../storage/secret-settings.ts";
@@ -18,11 +19,26 @@ const webhookSchema = z.object({
   previous: z.object({ secret, until: z.number() }).optional(),
 });
 const mailSchema = z.object({ kind: z.literal("mail"), from: z.string().nullable(), domains: z.array(z.string()) });
-const fileSchema = z.record(z.string(), z.discriminatedUnion("kind", [webhookSchema, mailSchema]));
+const callSchema = z.object({
+  kind: z.literal("call"),
+  url: z.url({ protocol: /^https?$/ }),
+  credential: z.object({ header: z.string(), value: z.string() }).nullable(),
+  timeoutSeconds: z.number(),
+});
+const incomingSchema = z.object({
+  kind: z.literal("incoming"),
+  secret: z.string().min(1),
+  previous: z.object({ secret: z.string().min(1), until: z.number() }).optional(),
+});
+const fileSchema = z.record(
+  z.string(),
+  z.discriminatedUnion("kind", [webhookSchema, mailSchema, callSchema, incomingSchema]),
+);
 
 export type WebhookDestination = z.infer<typeof webhookSchema>;
 export type MailDestination = z.infer<typeof mailSchema>;
-export type Destination = WebhookDestination | MailDestination;
+export type CallDestination = z.infer<typeof callSchema>;
+export type Destination = z.infer<typeof fileSchema>[string];
 
 export class Destinations {
   readonly #file: SecretSettings<Record<string, Destination>>;
@@ -38,8 +54,31 @@ export class Destinations {
   /** Without the secret, and without the URL's path and query, which may hold a token. */
   show(name: string): EffectDestination | null {
     const destination = this.of(name);
-    if (destination?.kind !== "webhook") return destination ?? null;
-    return { kind: "webhook", origin: new URL(destination.url).origin };
+    if (destination === undefined || destination.kind === "mail") return destination ?? null;
+    if (destination.kind === "incoming") {
+      const until = destination.previous?.until ?? 0;
+      return { kind: "incoming", previousUntil: until > Date.now() ? new Date(until).toISOString() : null };
+    }
+    const { origin } = new URL(destination.url);
+    if (destination.kind === "webhook") return { kind: "webhook", origin };
+    const { credential, timeoutSeconds } = destination;
+    return { kind: "call", origin, credentialHeader: credential?.header ?? null, timeoutSeconds };
+  }
+
+  get incomingSecrets(): WebhookSecretsMessage["secrets"] {
+    return [...this.#read()].flatMap(([name, each]) => {
+      if (each.kind !== "incoming") return [];
+      return [{ name, secret: each.secret, until: null }, ...(each.previous ? [{ name, ...each.previous }] : [])];
+    });
+  }
+
+  /** The secret that it replaces stays valid for `overlapMs`. Setting the same secret again can only shorten that time. */
+  setIncoming(name: string, secret: string, overlapMs: number): void {
+    const stored = this.of(name);
+    const before = stored?.kind === "incoming" ? stored : undefined;
+    const old = before?.secret === secret ? before.previous : before && { secret: before.secret, until: Infinity };
+    const previous = old && overlapMs > 0 && { secret: old.secret, until: Math.min(old.until, Date.now() + overlapMs) };
+    this.set(name, { kind: "incoming", secret, ...(previous && { previous }) });
   }
 
   /** Returns the signing secret if it is new. A change of the URL keeps it. */

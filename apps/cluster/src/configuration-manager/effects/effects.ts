@@ -1,19 +1,29 @@
 /** The application's effects in the manager: a dispatcher for each name, and what operators see and do. */
 import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
-import { type ControlMessage, inert, type ServerHealthMessage, type SystemRequestMessage } from "@redoubt/shared";
+import {
+  type ControlMessage,
+  inert,
+  type ServerHealthMessage,
+  type ServerName,
+  type SystemRequestMessage,
+  type WebhookSecretsMessage,
+} from "@redoubt/shared";
+import { secretProblem } from "../../adapters/webhook/index.ts";
 import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { AdministrationError } from "../api/actor.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { MailServer } from "../senders/mail-server.ts";
+import { failedCall } from "./call-provider.ts";
 import { type CodeMailParts, CodeMails } from "./code-mails.ts";
 import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
-import { Destinations } from "./destinations.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { type CallDestination, Destinations } from "./destinations.ts";
+import { type AttemptResults, Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
 import { SystemRequests } from "./system-requests.ts";
 import type { EffectDeliveries, EffectStatus } from "./types.ts";
+import { WebhookSecrets } from "./webhook-secrets.ts";
 
 /** Failed deliveries that one call retries or discards. */
 const BULK_MAX = 5_000;
@@ -25,6 +35,7 @@ export interface EffectsParts {
   readonly codeMails: CodeMailParts;
   /** To the primary regulator. */
   readonly send: (message: SystemRequestMessage) => void;
+  readonly sendSecrets: (regulator: ServerName, message: WebhookSecretsMessage) => void;
   /** Content addresses of all versions that were deployed, the current one last. */
   readonly versions: () => readonly string[];
   readonly contractOf: (version: string) => ContractJson;
@@ -63,6 +74,7 @@ export const effectsOf = ({ server, cluster, incidents, alerts, regulator, appli
         : undefined,
     },
     send: (message) => server.send(regulator.name, message),
+    sendSecrets: (to, message) => server.send(to, message),
     versions: () => applications.deployed,
     contractOf: (version) => applications.contractOf(version),
   });
@@ -72,6 +84,7 @@ export class Effects {
   readonly #destinations: Destinations;
   readonly #codeMails: CodeMails;
   readonly requests: SystemRequests;
+  readonly secrets: WebhookSecrets;
   readonly #known = new Map<string, Known>();
   #declared: ReadonlySet<string> = new Set();
   #versions = "";
@@ -84,6 +97,7 @@ export class Effects {
     this.#destinations = new Destinations(parts.secretsFolder);
     this.#codeMails = new CodeMails(parts.codeMails);
     this.requests = new SystemRequests(parts.send);
+    this.secrets = new WebhookSecrets(this.#destinations, parts.sendSecrets);
   }
 
   /** To be called once the deployed versions are known. */
@@ -171,10 +185,37 @@ export class Effects {
     });
   }
 
+  /** The application waits for a call's outcome, so a call that has none yet stays until its follow-up has the failure. */
   discard(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
-    return this.#change(selection, (entries) =>
-      this.requests.outbox("$outbox-record", { remove: entries.map(({ id }) => id), update: [] }),
-    );
+    const { outbox } = this.requests;
+    const outcome = failedCall("discarded", null, "An operator discarded the call.");
+    return this.#change(selection, async (entries) => {
+      const isCall = this.#find(selection.name).contract.call !== undefined && this.#declared.has(selection.name);
+      const results: AttemptResults = { remove: [], update: [] };
+      for (const { id, error, closedKeys } of entries) {
+        const [call] = isCall ? (await outbox("$outbox-read", { ids: [id] })).effects : [];
+        if (call && !call.outcome) {
+          await outbox("$outbox-resolve", { id, outcome });
+          results.update.push({ id, error, closedKeys, state: "pending", due: Date.now(), attempts: 0 });
+        } else results.remove.push(id);
+      }
+      return outbox("$outbox-record", results);
+    });
+  }
+
+  setCall(name: string, destination: Omit<CallDestination, "kind">): void {
+    this.#find(name, "call");
+    this.#destinations.set(name, { kind: "call", ...destination });
+  }
+
+  /** `isActive`: every running regulator has confirmed the secret. */
+  async setSecret(name: string, secret: string, overlapMs: number): Promise<{ isActive: boolean }> {
+    const { scheme } = this.#find(name, "incoming").contract;
+    const problem = scheme && secretProblem(scheme, secret);
+    if (problem)
+      throw new AdministrationError("invalid", `The secret does not fit the scheme ${scheme}: ${problem}.`, "secret");
+    this.#destinations.setIncoming(name, secret, overlapMs);
+    return { isActive: await this.secrets.publish() };
   }
 
   setWebhook(name: string, url: string): { secret: string | null } {
@@ -192,10 +233,11 @@ export class Effects {
     this.#destinations.set(name, { kind: "mail", from, domains });
   }
 
-  removeDestination(name: string): void {
-    if (!this.#destinations.of(name))
-      throw new AdministrationError("not-found", `No destination is configured for ${name}.`, "name");
+  async removeDestination(name: string): Promise<void> {
+    const destination = this.#destinations.of(name);
+    if (!destination) throw new AdministrationError("not-found", `No destination is configured for ${name}.`, "name");
     this.#destinations.set(name, undefined);
+    if (destination.kind === "incoming") await this.secrets.publish();
   }
 
   async #change(
@@ -283,6 +325,7 @@ export class Effects {
       destinations: this.#destinations,
       sendMail: this.#parts.sendMail,
       request,
+      outbox,
       codeMails: this.#codeMails,
     };
     return new Dispatcher({

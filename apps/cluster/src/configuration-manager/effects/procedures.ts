@@ -21,6 +21,40 @@ const webhookInput = named.extend({
     .url({ protocol: /^https?$/, error: "expected a URL such as https://example.org/hooks" })
     .max(2_000, "expected at most 2000 characters"),
 });
+/** Headers that every call has, or that belong to the connection. */
+const OWN_HEADERS =
+  /^(accept|connection|content-.*|expect|host|idempotency-key|keep-alive|te|transfer-encoding|upgrade)$/i;
+/** A credential or signing secret of a provider, in characters. @limit Sizes */
+const PROVIDER_SECRET_LENGTH_MAX = 4_096;
+/** Longest timeout of one attempt of a call, in seconds. @limit Contracts and queries */
+const CALL_TIMEOUT_SECONDS_MAX = 120;
+/** Longest time for which the replaced secret of an incoming webhook stays valid, in seconds. @limit Contracts and queries */
+const OVERLAP_SECONDS_MAX = 30 * 86_400;
+
+// The audit log masks a field named `secret`.
+const secret = z
+  .string()
+  .trim()
+  .min(1, "expected a value")
+  .max(PROVIDER_SECRET_LENGTH_MAX, `expected at most ${PROVIDER_SECRET_LENGTH_MAX} characters`);
+const callInput = webhookInput.extend({
+  /** The whole value of the header, such as `Bearer sk_…`. */
+  secret: secret.regex(/^[\x20-\x7e]*$/, "expected one line of ASCII characters").nullable(),
+  credentialHeader: z
+    .string()
+    .regex(/^[A-Za-z][A-Za-z0-9_-]{0,63}$/, "expected a header name such as Authorization")
+    .refine((header) => !OWN_HEADERS.test(header), "Redoubt sets this header itself")
+    .default("Authorization"),
+  timeoutSeconds: z
+    .int("expected whole seconds")
+    .min(1, "expected at least 1 second")
+    .max(CALL_TIMEOUT_SECONDS_MAX, `expected at most ${CALL_TIMEOUT_SECONDS_MAX} seconds`)
+    .default(30),
+});
+const secretInput = named.extend({
+  secret,
+  overlapSeconds: z.int().min(0).max(OVERLAP_SECONDS_MAX, "expected at most 30 days").default(86_400),
+});
 const domain = z
   .string()
   .trim()
@@ -56,6 +90,15 @@ export const effectProcedures = (effects: Effects) => ({
     subject: `${name} ${new URL(address).origin}`,
   })).mutation(({ input }) => effects.setWebhook(input.name, input.address)),
   rotateSecret: change("effect.manage", named, subjectOf).mutation(({ input }) => effects.rotateSecret(input.name)),
+  setCall: change("effect.manage", callInput, ({ name, address }) => ({
+    subject: `${name} ${new URL(address).origin}`,
+  })).mutation(({ input: { name, address, secret, credentialHeader, timeoutSeconds } }) => {
+    const credential = secret === null ? null : { header: credentialHeader, value: secret };
+    effects.setCall(name, { url: address, credential, timeoutSeconds });
+  }),
+  setSecret: change("effect.manage", secretInput, subjectOf).mutation(({ input }) =>
+    effects.setSecret(input.name, input.secret, input.overlapSeconds * 1_000),
+  ),
   setMail: change("effect.manage", mailInput, subjectOf).mutation(({ input }) =>
     effects.setMail(input.name, input.from, input.domains),
   ),

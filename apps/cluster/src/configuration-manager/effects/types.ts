@@ -2,13 +2,16 @@
 
 export type EffectDestination =
   | { kind: "webhook"; origin: string }
+  | { kind: "call"; origin: string; credentialHeader: string | null; timeoutSeconds: number }
+  /** The secret is set. Until `previousUntil`, the one that it replaced is accepted too. */
+  | { kind: "incoming"; previousUntil: string | null }
   /** A null `from` means the mail server's sender. The domain `*` allows every recipient. */
   | { kind: "mail"; from: string | null; domains: string[] };
 
 export interface EffectStatus {
   name: string;
-  kind: "mail" | "webhook" | "operation";
-  /** With kind `operation`: the one that runs. */
+  kind: "mail" | "webhook" | "operation" | "call" | "incoming";
+  /** The operation that runs; null for mail and outgoing webhooks. */
   operation: string | null;
   /** Null: none is configured. A scheduled operation needs none. */
   destination: EffectDestination | null;

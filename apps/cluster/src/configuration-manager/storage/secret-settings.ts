@@ -22,6 +22,8 @@ export class SecretSettings<Settings> {
     try {
       return this.check(JSON.parse(readFileSync(this.#file, "utf8")));
     } catch (error) {
+      // The parser's message quotes the file's text.
+      if (error instanceof SyntaxError) return `${this.#file}: it is not valid JSON`;
       return `${this.#file}: ${error instanceof Error ? error.message : error}`;
     }
   }

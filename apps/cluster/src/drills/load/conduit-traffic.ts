@@ -1,11 +1,10 @@
 /** The end users of a drill on examples/conduit. Each knows what it has published, and judges every answer against that. */
 import { randomUUID } from "node:crypto";
-import { setTimeout as pause } from "node:timers/promises";
-import { createClient, type Outcome } from "@redoubt/client";
+import type { Outcome } from "@redoubt/client";
 import { z } from "zod";
-import { until } from "../channel.ts";
 import type { Judgement, SeenRequest } from "./lanes.ts";
-import { type DrillTraffic, servedFromNow } from "./traffic.ts";
+import type { DrillTraffic } from "./traffic.ts";
+import { bodyOf, call, startTurns } from "./turns.ts";
 
 export type ConduitStep = "publish" | "list" | "delete" | "change-password";
 
@@ -17,30 +16,12 @@ export interface Author {
   readonly slugs: string[];
 }
 
-const DEADLINE_MS = 30_000;
-const REST_LIMIT_MS = 3_000;
 const PAGE = 5;
 
 const userReply = z.object({ user: z.object({ username: z.string(), token: z.string() }) });
 const article = z.object({ slug: z.string(), title: z.string(), author: z.object({ username: z.string() }) });
 const articleReply = z.object({ article });
 const listReply = z.object({ articles: z.array(article), articlesCount: z.int() });
-
-/** The client retries under one idempotency key until it is answered. */
-async function call(
-  { url, token }: { readonly url: string; readonly token?: string },
-  operation: string,
-  input: object,
-): Promise<Outcome> {
-  const client = createClient({ url, key: token });
-  try {
-    return await client.call(operation, input, { deadlineMs: DEADLINE_MS });
-  } finally {
-    client.close();
-  }
-}
-
-const bodyOf = (outcome: Outcome): unknown => (outcome.kind === "answer" ? outcome.body : undefined);
 
 /** A new user with two articles, so that its list has an order. */
 export async function registerAuthor(url: string): Promise<Author> {
@@ -102,46 +83,6 @@ export function startConduitTraffic(
   steps: readonly ConduitStep[],
   pauseMs: number,
 ): DrillTraffic {
-  const seen: SeenRequest[] = [];
-  let state: "asking" | "resting" | "ended" = "asking";
-  let isWaiting = false;
-  const isIn = (wanted: typeof state): boolean => state === wanted;
-  const turns = steps.flatMap((step) => authors.map((author) => ({ step, author })));
-  const loop = (async () => {
-    while (!isIn("ended")) {
-      const turn = isIn("asking") ? turns[seen.length % turns.length] : undefined;
-      isWaiting = turn !== undefined;
-      if (turn) seen.push(await take(turn.step, turn.author));
-      isWaiting = false;
-      await pause(pauseMs);
-    }
-  })();
-  const change = (next: typeof state): void => {
-    if (!isIn("ended")) state = next;
-  };
-  const end = async (): Promise<void> => {
-    change("ended");
-    await loop;
-  };
-  const countRight = (): number => seen.filter(({ judgement }) => judgement === "right").length;
-  return {
-    seen,
-    end,
-    resume: () => change("asking"),
-    async rest(limitMs = REST_LIMIT_MS) {
-      change("resting");
-      await until(limitMs, () => (isWaiting ? undefined : true));
-    },
-    async answered(count, limitMs) {
-      const wanted = countRight() + count;
-      return (await until(limitMs, () => (countRight() >= wanted ? true : undefined))) ?? false;
-    },
-    servedFromNow: (limitMs) => servedFromNow(seen, limitMs),
-    async finish() {
-      await end();
-      // This final check reveals any change that was never requested.
-      for (const author of authors) seen.push(await take("list", author));
-      return seen;
-    },
-  };
+  const turnsOf = (step: ConduitStep) => authors.map((author) => () => take(step, author));
+  return startTurns(steps.flatMap(turnsOf), turnsOf("list"), pauseMs);
 }

@@ -14,11 +14,11 @@ interface ServiceDrill extends ByzantineDrill {
   readonly steps: readonly ConduitStep[];
 }
 
-const failing = (check: string): Expectation => ({
+export const failing = (check: string): Expectation => ({
   discarded: new RegExp(`^an acceptance test failed \\((${check})\\)`),
 });
 
-const drill = (
+export const drill = (
   name: string,
   expects: Expectation,
   steps: readonly ConduitStep[] = ["publish", "list"],
@@ -47,14 +47,14 @@ export const SERVICE_DRILLS: readonly ServiceDrill[] = [
 
 const OPENAPI_LIMIT_MS = 5_000;
 
-export async function servesConduit(clientUrl: string): Promise<boolean> {
+export async function titleOfService(clientUrl: string): Promise<string | undefined> {
   try {
     const answer = await fetch(`${clientUrl}/v1/openapi.json`, { signal: AbortSignal.timeout(OPENAPI_LIMIT_MS) });
     const { info } = (await answer.json()) as { readonly info?: { readonly title?: string } };
-    return info?.title === "Conduit";
+    return info?.title;
   } catch {
     // The bank's drills report a cluster that does not answer.
-    return false;
+    return undefined;
   }
 }
 

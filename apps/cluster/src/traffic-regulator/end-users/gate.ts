@@ -92,7 +92,7 @@ export class EndUserGate {
       this.#parts.respond(request.exchange, problemResponse("unknown-operation"));
       return;
     }
-    if (!contract.users && !operation?.secrets) {
+    if (request.clientId !== undefined || (!contract.users && !operation?.secrets)) {
       this.#parts.primary()?.admit(request);
       return;
     }

@@ -2,7 +2,6 @@
  * The client HTTP API. It turns requests into inputs of the regulator's core, and the core's `respond` effects into responses. It
  * routes, throttles by cost, and parses and validates the input; authentication and admission are up to the core.
  */
-import { createHash } from "node:crypto";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { type ClientCertificate, certificateUrl } from "../../adapters/certificates/certificate-files.ts";
@@ -15,9 +14,11 @@ import type { Connection } from "./connection.ts";
 import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import { checkInput, type RequestInput, tooLarge, type ValidateInput } from "./request-input.ts";
+import type { IncomingWebhooks } from "./routing/incoming-webhooks.ts";
 import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
 import { operationInput, routeInput, withPublicUrl } from "./routing/route-input.ts";
 import { findRoute, type Route } from "./routing/routes.ts";
+import { type Sender, senderOf } from "./sender.ts";
 import { unsupportedHeader } from "./unsupported-headers.ts";
 
 export interface LookUpRequest {
@@ -38,9 +39,10 @@ export interface ClientApiPorts {
   abandon(exchange: string): void;
   isReady(): boolean;
   readonly validateInput: ValidateInput;
+  readonly webhooks?: Pick<IncomingWebhooks, "receive">;
   /** The client that has this key. Senders without a known key share capacity by address. */
   clientOf?(credentialDigest: string): string | undefined;
-  /** A request was refused for lack of capacity, without reaching the core. */
+  /** A request was refused for lack of capacity or as an invalid webhook, without reaching the core. */
   onThrottled?(answer: Answer): void;
 }
 
@@ -152,8 +154,6 @@ async function listenAtAll(
   return chosen;
 }
 
-const BEARER = /^Bearer +([\x21-\x7e]{1,512})$/i;
-
 const OVER_SHARE = problemResponse("too-many-requests", {
   detail: "This sender's large requests exceed its share of the capacity. The request was not executed; retry it.",
   retryAfterSeconds: 1,
@@ -170,12 +170,6 @@ interface Waiting {
   readonly route: OwnRoute | undefined;
   /** Undefined for a small request. */
   readonly charge: Charge | undefined;
-}
-
-interface Sender {
-  readonly address: string;
-  readonly credentialDigest?: string;
-  readonly authorization?: string;
 }
 
 class Exchanges {
@@ -313,6 +307,13 @@ class Exchanges {
       return;
     }
     const exchange = this.#begin({ connection, isOperation: true, route, charge });
+    const webhook = route?.verify && this.#ports.webhooks?.receive(route, route.verify, request, this.publicUrl);
+    if (webhook) {
+      if (charge) this.#shares.parsed(charge, performance.now());
+      if ("status" in webhook) this.#refuse(exchange, webhook);
+      else this.#ports.admit({ exchange, address: sender.address, ...webhook });
+      return;
+    }
     const { operation } = call.kind === "own" ? call.route : call;
     const input = this.#input(request, call, operation, routes);
     if (charge) this.#shares.parsed(charge, performance.now());
@@ -363,20 +364,17 @@ class Exchanges {
     connection.answer(errorAnswer(route?.errors, answer));
   }
 
+  #refuse(exchange: string, answer: Answer): void {
+    this.#ports.onThrottled?.(answer);
+    this.respond(exchange, answer);
+  }
+
   #begin(waiting: Waiting): string {
     const exchange = `exchange-${++this.#last}`;
     waiting.connection.exchange = exchange;
     this.#waiting.set(exchange, waiting);
     return exchange;
   }
-}
-
-function senderOf(address: string, authorization: string | undefined): Sender {
-  if (authorization === undefined) return { address };
-  const key = BEARER.exec(authorization)?.[1];
-  return key === undefined
-    ? { address, authorization }
-    : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
 }
 
 function methodNotAllowed(allow: string): Answer {

@@ -11,7 +11,7 @@ export function DiscardDialog({ name, id, onClose }: { name: string; id: string 
   return (
     <ReasonDialog
       title={id === undefined ? `Discard all failed deliveries of ${name}` : `Discard a delivery of ${name}`}
-      description="No further attempt is made. This cannot be undone."
+      description="No further attempt is made. A call without a response reports this failure to its follow-up operation. This cannot be undone."
       action="Discard"
       look="danger"
       sending={discard}

@@ -25,7 +25,7 @@ export function EffectsPanel() {
     <>
       <PageHeader
         title="Effects"
-        sentence="Mail, webhooks and scheduled operations of the application. Each is delivered at least once, after its change was verified."
+        sentence="Mail, webhooks, calls and scheduled operations of the application. Each is delivered at least once, after its change was verified."
       />
       {data === undefined || error !== null ? (
         <Unavailable error={error} what="the effects" />

@@ -8,8 +8,15 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { usePermission } from "../shell/use-permission";
 import { MailDialog, WebhookDialog } from "./destination-dialogs";
+import { CallDialog, IncomingDialog } from "./provider-dialogs";
 
-const kindTitles = { mail: "Mail", webhook: "Webhook", operation: "Scheduled operation" } as const;
+const kindTitles = {
+  mail: "Mail",
+  webhook: "Webhook",
+  operation: "Scheduled operation",
+  call: "Call",
+  incoming: "Incoming webhook",
+} as const;
 
 export function EffectsTable({ effects }: { effects: readonly EffectStatus[] }) {
   const mayManage = usePermission("effect.manage");
@@ -54,15 +61,19 @@ export function EffectsTable({ effects }: { effects: readonly EffectStatus[] }) 
         </tbody>
       </Table>
       {editing?.kind === "webhook" && <WebhookDialog effect={editing} onClose={close} />}
+      {editing?.kind === "call" && <CallDialog effect={editing} onClose={close} />}
+      {editing?.kind === "incoming" && <IncomingDialog effect={editing} onClose={close} />}
       {editing?.kind === "mail" && <MailDialog effect={editing} onClose={close} />}
     </>
   );
 }
 
 function Destination({ effect: { kind, destination, operation } }: { effect: EffectStatus }) {
-  if (operation !== null) return <span className="font-mono text-xs">{operation}</span>;
+  if (kind === "operation") return <span className="font-mono text-xs">{operation}</span>;
   if (destination?.kind !== kind) return <Status tone="warn">Not configured</Status>;
-  if (destination.kind === "webhook") return <span className="font-mono text-xs">{destination.origin}</span>;
+  if (destination.kind === "incoming")
+    return destination.previousUntil === null ? "Secret is set" : "Secret is set; the previous one is still valid";
+  if (destination.kind !== "mail") return <span className="font-mono text-xs">{destination.origin}</span>;
   return destination.domains.includes("*")
     ? "Recipients at any domain"
     : `Recipients at ${destination.domains.join(", ")}`;

@@ -10,7 +10,7 @@ import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
 import { isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
 import { claimOf, sealForTrial } from "../accounts.ts";
-import { admissionProblem } from "../admission.ts";
+import { admissionProblem, defaultPrincipal } from "../admission.ts";
 import { arbitraryOf } from "../arbitraries.ts";
 import { type RequestsOptions, requestsOf } from "../requests.ts";
 import type { TrialRequest } from "../test-kit.ts";
@@ -57,7 +57,8 @@ export function jobOf(
   const declared = operationOf(contract, operation);
   if (!declared) return "the contract has no such operation";
   const caller = contract.users && declared.allow.includes("anonymous") ? ANONYMOUS : PRINCIPAL;
-  const principal = user === undefined ? (request.principal ?? caller) : `user:${user}`;
+  const principal =
+    user === undefined ? (request.principal ?? defaultPrincipal(contract, operation, caller)) : `user:${user}`;
   const refusal = admissionProblem(contract, operation, input, { principal, roles: request.roles });
   if (refusal) return refusal.problem.detail;
   return {

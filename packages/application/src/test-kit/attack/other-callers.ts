@@ -5,6 +5,7 @@
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved, userOf } from "../../data/names.ts";
+import { isSchedulerOnly } from "../../effects/compile-providers.ts";
 import type { Attack } from "./attack.ts";
 import { type ExecutionJob, objectsIn, recordOf } from "./jobs.ts";
 import { at, leavesOf, type Path, pathText, withLeaf } from "./leaves.ts";
@@ -74,6 +75,7 @@ function repeatsOf({ contract, world }: Attack, honest: HonestCase, own: OwnValu
     how,
     job: { ...job, principal, input },
   });
+  if (isSchedulerOnly(operation)) return [];
   if (!contract.users) return [as("as another client", OTHER_CLIENT)];
   if (userOf(job.principal) === undefined || operation.allow.includes("anonymous")) return [];
   const keys = new Set([...objectsIn(world, job.overlay).keys()].flatMap((object) => object.split("/")));

@@ -1,0 +1,189 @@
+/** examples/billing on a real cluster with its mock provider: payments, bad webhooks, outages, and the drills C11 to C13. */
+import { strict as assert } from "node:assert";
+import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll } from "vitest";
+import { MockProvider, stripeSignature } from "../../examples/billing/provider/mock.mjs";
+import { check, step, useCluster } from "../cluster/harness.mjs";
+import { call, callUntilAnswered, send } from "../cluster/http.mjs";
+import { projectRoot, redoubt, redoubtJson } from "../cluster/place.mjs";
+import { ask, poll, soon } from "../torture/administration.mjs";
+
+const LIMIT_MS = 120_000;
+const AMOUNT = 500;
+const PAID = { status: "paid", charges: 1, received: AMOUNT };
+
+const app = join(projectRoot, "examples/billing");
+const { place, caller } = useCluster(["--app", app, "--production", "--degree", "configuration-manager=2"]);
+const provider = new MockProvider({
+  apiKey: `sk_${randomUUID()}`,
+  signingSecret: `whsec_${randomUUID()}`,
+  webhookUrl: "",
+});
+let providerUrl = "";
+afterAll(() => provider.close());
+
+/** Runs an `effects` command whose last flag names a file with this secret. */
+async function withSecret(secret: string, ...words: string[]) {
+  const file = join(place.data, "secrets", "given");
+  writeFileSync(file, secret, { mode: 0o600 });
+  return (await redoubtJson(place, ["effects", ...words, file]).finally(() => rmSync(file))).value;
+}
+
+async function run(key: string | undefined, operation: string, input: object) {
+  const reply = await callUntilAnswered({ url: caller.url, key: key as string }, operation, input, { deadlineMs: LIMIT_MS });
+  assert.equal(reply.status, 200, reply.text);
+  return reply.json;
+}
+
+const shop = step(async () => {
+  provider.settings.webhookUrl = `${caller.url}/webhooks/payments`;
+  providerUrl = await provider.listen(place.portBase + 99);
+  await withSecret(`Bearer ${provider.settings.apiKey}`, "call", "charge", providerUrl, "--credential-file");
+  await withSecret(provider.settings.signingSecret, "secret", "payments", "--secret-file");
+  const register = (email: string) => run(undefined, "register", { email, password: randomUUID() });
+  const [staff, customer] = [await register("sam@example.org"), await register("ada@example.org")];
+  const { id: tenant } = await run(staff.token, "create-tenant", { name: "Acme" });
+  await run(staff.token, "add-member", { tenant, email: customer.email, role: "customer" });
+  return { staff, customer, tenant };
+});
+
+async function issue() {
+  const { staff, customer, tenant } = await shop();
+  const number = randomUUID().slice(0, 18);
+  const { id } = await run(staff.token, "issue", { tenant, customer: customer.id, number, amount: AMOUNT });
+  return {
+    id,
+    pay: (card = "tok_visa") => run(customer.token, "pay", { tenant, id, card }),
+    /** Compares once the outbox is empty, so that nothing can still run a second time. */
+    async endsAs(expected: typeof PAID) {
+      await soon(`the invoice ${JSON.stringify(expected)}`, LIMIT_MS, async () => {
+        for (const name of ["charge", "payments"])
+          assert.equal((await ask(place, "effects.deliveries", { name, state: "pending" })).total, 0);
+        const { status, charges, received } = await run(staff.token, "show", { tenant, id });
+        assert.deepEqual({ status, charges, received }, expected);
+        return true;
+      });
+    },
+  };
+}
+
+const eventFor = (invoice: string, id = randomUUID(), more = {}) =>
+  JSON.stringify({ id, type: "payment.succeeded", data: { invoice, amount: AMOUNT }, ...more });
+const post = async (body: string, signature = stripeSignature(provider.settings.signingSecret, body)) =>
+  (await send(caller, "/webhooks/payments", { body, headers: { "stripe-signature": signature } })).status;
+
+check("a payment runs end to end, and a declined card leaves the invoice open", async () => {
+  const invoice = await issue();
+  await invoice.pay("tok_declined");
+  await invoice.endsAs({ status: "open", charges: 1, received: 0 });
+  await invoice.pay();
+  await invoice.endsAs({ ...PAID, charges: 2 });
+});
+
+check("forged and stale webhooks get 401, and replayed and retried ones do not run again", async () => {
+  const invoice = await issue();
+  const { signingSecret } = provider.settings;
+  const id = randomUUID();
+  const body = eventFor(invoice.id, id);
+  const signature = stripeSignature(signingSecret, body);
+  for (let count = 0; count < 50; count++) assert.equal(await post(body, stripeSignature(`guess ${count}`, body)), 401);
+  assert.equal(await post(body.replace("500", "900"), signature), 401);
+  assert.equal(await post(body, stripeSignature(signingSecret, body, Date.now() - 360_000)), 401);
+  for (const key of [caller.key, (await shop()).staff.token])
+    for (const operation of ["payment-event", "charged"])
+      assert.equal((await call({ url: caller.url, key }, operation, JSON.parse(body))).status, 403);
+  await invoice.endsAs({ status: "open", charges: 0, received: 0 });
+  assert.deepEqual(await Promise.all([1, 2, 3].map(() => post(body, signature))), [200, 200, 200]);
+  await invoice.endsAs({ ...PAID, charges: 0 });
+  const changed = eventFor(invoice.id, id, { data: { invoice: invoice.id, amount: 1 } });
+  assert.deepEqual([await post(body, signature), await post(changed)], [200, 200]);
+  await invoice.endsAs({ ...PAID, charges: 0 });
+});
+
+check("a replaced secret is valid during the overlap only", [shop], async () => {
+  const body = JSON.stringify({ id: "evt_other", type: "other", data: {} });
+  const old = stripeSignature(provider.settings.signingSecret, body);
+  provider.settings.signingSecret = `whsec_${randomUUID()}`;
+  for (const [overlap, status] of [
+    ["1h", 200],
+    ["none", 401],
+  ] as const) {
+    await withSecret(provider.settings.signingSecret, "secret", "payments", "--overlap", overlap, "--secret-file");
+    await soon(`status ${status}`, LIMIT_MS, async () => (await post(body, old)) === status || undefined);
+    assert.equal(await post(body), 200);
+  }
+});
+
+async function killManager(): Promise<void> {
+  const primary = await soon("two managers", LIMIT_MS, async () => {
+    const managers = (await poll(place)).servers.filter(({ component }) => component === "configuration-manager");
+    return managers.every(({ state }) => state === "up") ? managers.find(({ role }) => role === "primary") : undefined;
+  });
+  process.kill(primary.pid as number, "SIGKILL");
+}
+
+check("the follow-up runs once when the manager is killed while the provider is slow", async () => {
+  const invoice = await issue();
+  let requests = 0;
+  provider.beforeResponse = async () => (++requests === 1 ? new Promise(() => undefined) : undefined);
+  await invoice.pay();
+  await soon("the request", LIMIT_MS, async () => requests > 0 || undefined);
+  await killManager();
+  await invoice.endsAs(PAID);
+  assert.ok(requests > 1);
+  assert.equal([...provider.payments.values()].filter(({ charge }) => charge.invoice === invoice.id).length, 1);
+  return `${requests} requests, one charge`;
+});
+
+check("the follow-up runs once when the manager is killed while the provider is down", async () => {
+  const invoice = await issue();
+  await provider.close();
+  await invoice.pay();
+  await soon("a failed attempt", LIMIT_MS, async () => {
+    const { deliveries } = await ask(place, "effects.deliveries", { name: "charge", state: "pending" });
+    return deliveries[0]?.attempts > 0 || undefined;
+  });
+  await killManager();
+  await provider.listen(Number(new URL(providerUrl).port));
+  await invoice.endsAs(PAID);
+});
+
+check("a discarded call reports its failure to the follow-up", async () => {
+  const invoice = await issue();
+  await redoubtJson(place, ["effects", "unset", "charge"]);
+  await invoice.pay();
+  const failed = () => ask(place, "effects.deliveries", { name: "charge", state: "failed" });
+  await soon("the failure", LIMIT_MS, async () => (await failed()).total === 1 || undefined);
+  await redoubtJson(place, ["effects", "discard", "charge", "--reason", "test"]);
+  await withSecret(`Bearer ${provider.settings.apiKey}`, "call", "charge", providerUrl, "--credential-file");
+  await invoice.endsAs({ status: "unconfirmed", charges: 1, received: 0 });
+});
+
+check("no log, journal or answer contains a secret", [shop], async () => {
+  const secrets = [provider.settings.apiKey, provider.settings.signingSecret];
+  const { stdout } = spawnSync("grep", ["-rlF", ...secrets.flatMap((each) => ["-e", each]), place.data]);
+  const files = stdout.toString().trim().split("\n");
+  assert.ok(files.includes(join(place.data, "secrets/effects.json")));
+  // The manager's database hands the file to its backup.
+  assert.deepEqual(
+    files.filter((file) => !/effects\.json$|manager/.test(file.slice(place.data.length)) || /\/logs\//.test(file)),
+    [],
+  );
+  const shown = JSON.stringify([await ask(place, "effects.show"), await ask(place, "audit.list", { limit: 100 })]);
+  assert.ok(shown.includes("effects.setSecret") && !secrets.some((secret) => shown.includes(secret)));
+});
+
+check("a compromised execution server can neither forge a response or webhook nor read a secret", [shop], async () => {
+  const { stdout } = await redoubt(["drill", "all", "--data", place.data, "--json"], 360_000);
+  const value = JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
+  const drills: { drill: string; verdict: string; detectedInMs: number; evidence?: { measured?: string } }[] =
+    value.drills;
+  const verdicts = drills?.map(({ drill, verdict }) => `${drill} ${verdict}`);
+  assert.deepEqual(verdicts, ["C11 detected", "C12 detected", "C13 detected"], JSON.stringify(value));
+  return drills
+    .map(({ drill, detectedInMs, evidence }) => `${drill}: ${evidence?.measured ?? `${detectedInMs} ms`}`)
+    .join("; ");
+});
