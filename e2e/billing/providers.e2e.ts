@@ -1,8 +1,8 @@
-/** examples/billing on a real cluster with its mock provider: payments, bad webhooks, outages, and the drills C11 to C13. */
+/** examples/billing on a real cluster with its mock provider: payments, bad webhooks, outages, version 2, and the drills C11 to C13. */
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
 import { MockProvider, stripeSignature } from "../../examples/billing/provider/mock.mjs";
@@ -33,7 +33,9 @@ async function withSecret(secret: string, ...words: string[]) {
 }
 
 async function run(key: string | undefined, operation: string, input: object) {
-  const reply = await callUntilAnswered({ url: caller.url, key: key as string }, operation, input, { deadlineMs: LIMIT_MS });
+  const reply = await callUntilAnswered({ url: caller.url, key: key as string }, operation, input, {
+    deadlineMs: LIMIT_MS,
+  });
   assert.equal(reply.status, 200, reply.text);
   return reply.json;
 }
@@ -174,6 +176,27 @@ check("no log, journal or answer contains a secret", [shop], async () => {
   );
   const shown = JSON.stringify([await ask(place, "effects.show"), await ask(place, "audit.list", { limit: 100 })]);
   assert.ok(shown.includes("effects.setSecret") && !secrets.some((secret) => shown.includes(secret)));
+});
+
+check("version 2 totals the invoices of version 1, refuses their numbers, and takes payments", async () => {
+  const { staff, customer, tenant } = await shop();
+  const old = await issue();
+  const folder = join(place.data, "version-2");
+  for (const file of ["contract.ts", "execution.ts", "acceptance.ts"]) cpSync(join(app, file), join(folder, file));
+  const env = { ...process.env, GIT_CEILING_DIRECTORIES: place.data };
+  assert.equal(spawnSync("git", ["apply", join(app, "version-2.patch")], { cwd: folder, env }).status, 0);
+  await redoubtJson(place, ["app", "deploy", folder], { limitMs: 2 * LIMIT_MS });
+  await old.pay();
+  await old.endsAs(PAID);
+  const { invoices }: { invoices: { status: string; number: string }[] } = await run(staff.token, "list", { tenant });
+  const paid = invoices.filter(({ status }) => status === "paid").length;
+  assert.deepEqual(await run(staff.token, "total", { tenant, status: "paid" }), { amount: paid * AMOUNT });
+  const asStaff = { url: caller.url, key: staff.token };
+  const again = { tenant, customer: customer.id, number: invoices[0]?.number, amount: 1 };
+  assert.equal((await call(asStaff, "issue", again)).status, 409);
+  const { text } = await send(asStaff, `/tenants/${tenant}/invoices.csv`, { method: "GET" });
+  assert.equal(text.trim().split("\n").length, invoices.length + 1);
+  assert.deepEqual(await run(undefined, "forgot-password", { email: customer.email }), {});
 });
 
 check("a compromised execution server can neither forge a response or webhook nor read a secret", [shop], async () => {
