@@ -33,6 +33,7 @@ import type { MasterDatabases } from "./master-databases.ts";
 export interface DeploymentPlan {
   readonly name: DeploymentName;
   readonly startMs: number;
+  readonly batchSize: number;
   /** When the manager crashes, counted from the start. */
   readonly crashesMs: readonly number[];
   /** How long its first proposal of the new version takes, which may be longer than the regulator's pause. */
@@ -58,7 +59,6 @@ export function deployedVersions(plan: DeploymentPlan | undefined): string[] {
   return deployment ? [deployment.serving, deployment.builder] : [];
 }
 
-const BATCH_SIZE = 6;
 const CALL_TIMEOUT_MS = 1_500;
 
 type Answer = (value?: unknown) => void;
@@ -127,12 +127,13 @@ export class SimulatedDeployment {
   }
 
   #run(): void {
+    const { batchSize } = this.#plan;
     const { scanned, obsolete, abandoned } = this.#versions.scope;
-    const plan = { progress: this.#progress, now: () => this.#world.time.now, batchSize: BATCH_SIZE };
+    const plan = { progress: this.#progress, now: () => this.#world.time.now, batchSize };
     if (this.#outcome === undefined) this.#advance(buildIndexes({ ...plan, prefixes: scanned }), undefined);
     else {
       const prefixes = this.#outcome === "done" ? obsolete : abandoned;
-      this.#advance(dropIndexes({ ...plan, prefixes, batchSize: 4 * BATCH_SIZE }), undefined);
+      this.#advance(dropIndexes({ ...plan, prefixes, batchSize: 4 * batchSize }), undefined);
     }
   }
 

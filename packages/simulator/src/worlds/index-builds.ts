@@ -32,6 +32,7 @@ function deploying(plan: WorldPlan, fixed: Partial<DeploymentPlan>, thinkMs: num
     startMs: random.between(50, 800),
     crashesMs: Array.from({ length: random.below(3) }, () => random.between(0, 2_000)),
     firstSwitchMs: random.chance(0.15) ? LATE_SWITCH_MS : random.between(0, 30),
+    batchSize: 6,
     ...fixed,
   };
   return {
@@ -56,7 +57,7 @@ export function buildingIndexes(plan: WorldPlan): WorldPlan {
 const calm =
   (fixed: Partial<DeploymentPlan>, attacks: readonly SeededAdversaryFactory[] = []) =>
   (plan: WorldPlan): WorldPlan => ({
-    ...deploying(plan, { name: "reindexed", startMs: 50, firstSwitchMs: 20, ...fixed }, 30, 45),
+    ...deploying(plan, { name: "reindexed", startMs: 50, firstSwitchMs: 60, batchSize: 60, ...fixed }, 30, 30),
     faults: { network: CALM, events: [] },
     executionMs: [1, 20],
     behavioursOf: (server, life) => (server === "execution-server-1" && life === 1 ? attacks : []),
