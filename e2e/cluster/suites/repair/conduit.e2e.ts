@@ -100,7 +100,7 @@ const repaired = check(
 
 /** The values of all objects whose names begin like this, from the replicas and without any index. */
 async function scan<Value>(prefix: string): Promise<Value[]> {
-  const { objects } = await ask(place, "state.list", { prefix, limit: 500 });
+  const objects = await ask(place, "state.list", { prefix, limit: 500 });
   const values: Value[] = [];
   for (const { object } of objects) {
     const [{ number, c1 }] = (await ask(place, "state.show", { object, limit: 1 })).versions;
