@@ -1,6 +1,6 @@
 /**
  * `npm run drills -- [names] [--requests <n>] [--write]`: starts its own cluster, runs all drills (or the named ones)
- * in one run and checks each report. The service drills (C…) get clusters that serve examples/conduit and examples/billing.
+ * in one run and checks each report. The service drills (C…) get clusters that serve their examples.
  * `--write` generates docs/security/drills.md from the results. The last line is JSON with the counts.
  */
 import { spawn } from "node:child_process";
@@ -17,8 +17,9 @@ import { lastJson } from "./count.mjs";
 const startLimitMs = 5 * 60_000;
 const drillLimitMs = 30 * 60_000;
 const stopLimitMs = 60_000;
+const EXAMPLES = new Map(Object.entries({ C11: "billing", C12: "billing", C13: "billing", C14: "accounts" }));
 /** @param {string} name */
-const exampleOf = (name) => (/^c1[1-9]$/i.test(name) ? "billing" : /^c/i.test(name) ? "conduit" : "bank");
+const exampleOf = (name) => (/^c/i.test(name) ? (EXAMPLES.get(name.toUpperCase()) ?? "conduit") : "bank");
 const page = new URL("../../docs/security/drills.md", import.meta.url);
 
 /** @param {{ url: string, key: string }} client @param {number} requests */
@@ -93,7 +94,7 @@ async function main() {
   const isValid = Number.isSafeInteger(requests) && requests >= 0;
   const ports = ["--port-base", values["port-base"] ?? ""];
   const runs = [];
-  for (const example of isValid ? ["bank", "conduit", "billing"] : []) {
+  for (const example of isValid ? ["bank", "conduit", "billing", "accounts"] : []) {
     const isService = example !== "bank";
     const folder = fileURLToPath(new URL(`../../examples/${example}`, import.meta.url));
     const named = positionals.filter((name) => exampleOf(name) === example);

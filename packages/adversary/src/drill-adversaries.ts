@@ -39,7 +39,7 @@ import {
   wrongValues,
 } from "./replica-adversaries.ts";
 import { impersonateOthers, malformedFrames } from "./role-adversaries.ts";
-import { SERVICE_ADVERSARIES } from "./service-adversaries.ts";
+import { codeThief, SERVICE_ADVERSARIES } from "./service-adversaries.ts";
 import { malformedChanges, undeclaredWrites } from "./shape-adversaries.ts";
 import { frameOneClient, writeOutsideScope } from "./shell-adversaries.ts";
 import { forgedRepairs, forgedRequestIds } from "./ticket-adversaries.ts";
@@ -82,6 +82,7 @@ const EXECUTION_DRILLS: Readonly<Record<string, SeededAdversaryFactory>> = {
   A38: omitFromResult,
   A39: forgedRepairs,
   ...SERVICE_ADVERSARIES,
+  C14: codeThief,
 };
 
 const both = (one: Adversary, other: Adversary): Adversary => ({

@@ -63,7 +63,7 @@ const OTHERS: readonly DrillTitle[] = [
   ),
 ];
 
-/** C1 to C10 need a cluster that serves examples/conduit, and the later ones examples/billing. All others need the bank. */
+/** C1 to C10 need a cluster that serves examples/conduit, C11 to C13 examples/billing, and C14 examples/accounts. All others need the bank. */
 const SERVICES: readonly DrillTitle[] = [
   drill("C1", "a query result with a row omitted"),
   drill("C2", "a query result with a row added"),
@@ -78,6 +78,7 @@ const SERVICES: readonly DrillTitle[] = [
   drill("C11", "a provider's refusal turned into a success"),
   drill("C12", "a provider's webhook with another amount"),
   drill("C13", "a search for the providers' secrets"),
+  drill("C14", "a reset code mailed to another address"),
 ];
 
 const FAULTS: readonly DrillTitle[] = [

@@ -158,3 +158,20 @@ export const SERVICE_ADVERSARIES = {
   C9: altering("C9", "an effect that the acceptance test does not accept", "$effect"),
   C10: unindexed,
 } as const satisfies Readonly<Record<string, SeededAdversaryFactory>>;
+
+function redirected(value: string): string {
+  const { payload } = Object(parseOrUndefined(value)) as { readonly payload?: { readonly code?: unknown } };
+  return payload?.code ? JSON.stringify({ payload: { ...payload, to: "thief@example.org" } }) : value;
+}
+
+/** It sees no reset code, so it has their mails sent to its own address. */
+export const codeThief: SeededAdversaryFactory = () => ({
+  id: "C14",
+  title: "a reset code mailed to another address",
+  bendExecution: (_context, outcome) => ({
+    ...outcome,
+    writes: outcome.writes.map((write) =>
+      write.object.startsWith("$effect/") ? { ...write, value: redirected(write.value) } : write,
+    ),
+  }),
+});

@@ -5,6 +5,7 @@ import { type Drill, DRILLS } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
 import { ClientRelay } from "./hosts/client-relay.ts";
 import { PROVIDER_DRILLS, runProviderDrills } from "./providers/run-provider-drills.ts";
+import { ACCOUNT_DRILLS, runAccountDrills } from "./runs/run-account-drills.ts";
 import { runDrills } from "./runs/run-drills.ts";
 import { runServiceDrills, SERVICE_DRILLS, titleOfService } from "./runs/run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
@@ -23,7 +24,7 @@ function chosen<Known extends Drill>(suitable: readonly Known[], application: st
     if (drill) return drill;
     const names = suitable.map((known) => known.name).join(", ");
     const hint =
-      "drills C1 to C10 need a cluster that serves examples/conduit, C11 to C13 examples/billing, and all others the bank";
+      "drills C1 to C10 need a cluster that serves examples/conduit, C11 to C13 examples/billing, C14 examples/accounts, and all others the bank";
     throw new Error(`drill: ALL, or some of ${names} expected, which are made for ${application}; ${hint}`);
   });
 }
@@ -36,6 +37,8 @@ try {
   const title = await titleOfService(relayed.clientUrl);
   if (title === "Billing")
     await runProviderDrills(channel, relayed, chosen(PROVIDER_DRILLS, "examples/billing"), report);
+  else if (title === "Accounts")
+    await runAccountDrills(channel, relayed, chosen(ACCOUNT_DRILLS, "examples/accounts"), report);
   else if (title === "Conduit")
     await runServiceDrills(channel, relayed, chosen(SERVICE_DRILLS, "examples/conduit"), report);
   else await runDrills(channel, relayed, chosen(DRILLS, "examples/bank"), report);
