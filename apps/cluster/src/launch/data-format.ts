@@ -21,6 +21,7 @@ const CHANGES = [
   "journals may continue from a snapshot (20261228000038_horizon), and managers on several hosts share a lease (20261228000040_manager_lease)",
   "the regulator keeps the cause and the sanction of each quarantined request, and end users' password hashes are strengthened as they log in",
   "the manager's database keeps what each quarantined request turned out to be, and the results of releases (20261229000001_review_jobs)",
+  "the cluster may store repairs, index builds, end users' codes and logouts, and the secrets of providers",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;
