@@ -3,7 +3,7 @@
 links:
   - {"from":"regulator","to":"regulator","ports":[{"port":7410,"endPort":7412},{"port":7409}]}
   - {"from":"regulator","to":"execution","ports":[{"port":7416,"endPort":7431},{"port":7409}]}
-  - {"from":"regulator","to":"acceptance","ports":[{"port":7409}]}
+  - {"from":"regulator","to":"acceptance","ports":[{"port":7432,"endPort":7441},{"port":7409}]}
   - {"from":"regulator","to":"replica","ports":[{"port":7442,"endPort":7455},{"port":7409}]}
   - {"from":"regulator","to":"master","ports":[{"port":7456,"endPort":7469},{"port":7409}]}
   - {"from":"regulator","to":"manager","ports":[{"port":7413,"endPort":7415},{"port":7409},{"port":7494}]}
