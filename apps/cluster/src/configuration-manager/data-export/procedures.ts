@@ -21,8 +21,8 @@ export const dataProcedures = (exports: Exports) => ({
     const subject = types?.join(", ").slice(0, 200) ?? "all types";
     return { subject, reason, summary: `Export ${subject}${confidential ? ", with confidential fields" : ""}` };
   }).mutation(({ ctx, input }) => exports.start(input, ctx.actor)),
-  /** The active contract without its initial objects, for an import to check its rows. */
-  contract: read("metadata.read").query(() => ({ ...exports.contract, genesis: [] })),
+  /** The active contract without its initial objects, as JSON text, for an import to check its rows. */
+  contract: read("metadata.read").query(() => JSON.stringify({ ...exports.contract, genesis: [] })),
   exportPage: read("data.export")
     .input(z.object({ id: identifierInput, type: identifierInput, after: z.string().max(2_048) }))
     .query(({ ctx, input }) => exports.page(input, ctx.actor)),

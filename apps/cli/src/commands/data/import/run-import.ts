@@ -43,7 +43,7 @@ interface Saved extends Progress {
 }
 
 async function contractOf({ app, data }: ImportOptions): Promise<ContractJson> {
-  if (app === undefined) return apiOf(data).data.contract.query();
+  if (app === undefined) return JSON.parse(await apiOf(data).data.contract.query()) as ContractJson;
   const out = mkdtempSync(join(tmpdir(), "redoubt-app-"));
   try {
     const made = await bundle(app, out, 1);
