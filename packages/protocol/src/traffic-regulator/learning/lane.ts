@@ -170,7 +170,7 @@ export function reviewLane(regulator: LearningContext): void {
     const isLearned = lane.routes.get(request) === "inside";
     if (state !== "ended" && withheldFor === undefined && (isLearned || state === "shadowing")) continue;
     isFreed = lane.running.delete(request);
-    share.endRequest(start, now, request.hasPassedShadowRun);
+    share.end("lane", start, now);
     const status = isLearned ? regulator.logs.verified(requestId)?.status : undefined;
     if (status === undefined) continue;
     addToScore(regulator, record, 1);

@@ -5,9 +5,7 @@
 
 /** Pause after a probe or a request in the suspect lane, as a multiple of its duration, under heavy traffic. @limit Learning */
 const PAUSE_FACTOR = 8;
-/** The multiple doubles with each further failure in a row in the lane, up to this. @limit Learning */
-const PAUSE_FACTOR_MAX = 32;
-const PAUSE_MAX_MS = 60_000;
+const PAUSE_MAX_MS = 30_000;
 /** The lane and the audits of rejections yield sooner: a flood can keep them busy without end, while probes have a budget. */
 const HEAVY_PER_SECOND = { probe: 10, lane: 5 } as const;
 
@@ -23,7 +21,6 @@ export class MachineShare {
   pausedUntil = 0;
   /** A pause after a probe does not hold for the lane, where clients wait. */
   #probesPausedUntil = 0;
-  #failuresInRow = 0;
 
   get probesPausedUntil(): number {
     return Math.max(this.pausedUntil, this.#probesPausedUntil);
@@ -33,19 +30,12 @@ export class MachineShare {
     return { at: now, verified: this.verified };
   }
 
-  /** A failure is followed by the search for its cause, which starts several processes and slows every client. */
-  endRequest(start: RunStart, now: number, hasPassed: boolean): void {
-    const factor = hasPassed ? PAUSE_FACTOR : Math.min(PAUSE_FACTOR_MAX, PAUSE_FACTOR * 2 ** this.#failuresInRow);
-    this.#failuresInRow = hasPassed ? 0 : this.#failuresInRow + 1;
-    this.end("lane", start, now, factor);
-  }
-
-  end(kind: keyof typeof HEAVY_PER_SECOND, start: RunStart, now: number, factor: number = PAUSE_FACTOR): void {
+  end(kind: keyof typeof HEAVY_PER_SECOND, start: RunStart, now: number): void {
     const durationMs = now - start.at;
     const others = this.verified - start.verified - 1;
     if (others <= (HEAVY_PER_SECOND[kind] * durationMs) / 1_000) return;
     const extended = (until: number): number =>
-      Math.min(now + PAUSE_MAX_MS, Math.max(now, until) + factor * durationMs);
+      Math.min(now + PAUSE_MAX_MS, Math.max(now, until) + PAUSE_FACTOR * durationMs);
     if (kind === "lane") this.pausedUntil = extended(this.pausedUntil);
     else this.#probesPausedUntil = extended(this.#probesPausedUntil);
   }
