@@ -30,6 +30,7 @@ test.each([
   [530, "a backup regulator reuses the number of an attempt that failed on another server"],
   [572, "the second server for a diagnosis is being replaced, and the first frames a client"],
   [859, "a bystander's shadow runs begin while an attack's batch is a survivor"],
+  [1008, "a regulator behind the horizon runs a genesis request again, without effect"],
   [1012, "the third tester's verdict arrives after each of many shadow runs"],
   [1373, "a bystander's shadow runs read an attack's writes before those have failed their test"],
   [1644, "verdicts on the former primary's shadow run arrive before the claim is granted"],

@@ -200,3 +200,12 @@ export function verifiedChanges({ stored, formerlyStored = [], decisions }: Obse
       record: records.get(digest + requestId),
     }));
 }
+
+/**
+ * Behind the retention horizon nobody knows whether a genesis request was verified, so a regulator that still has it
+ * open runs it again. That run must find its objects, and write nothing.
+ */
+export function isRepeatedGenesis({ decisions }: Observation, { slot, record }: VerifiedChange): boolean {
+  if (record?.ticket.body.operation !== "genesis" || record.writes.length > 0) return false;
+  return longestOf(decisions).some((each) => each.slot < slot && each.decisions.some(({ kind }) => kind === "horizon"));
+}

@@ -5,7 +5,13 @@
  */
 import { verifiedRequests } from "@redoubt/shared";
 import type { Account } from "../../bank.ts";
-import { type Checker, type Observation, type Violation, verifiedChanges } from "../../observation/observation.ts";
+import {
+  type Checker,
+  isRepeatedGenesis,
+  type Observation,
+  type Violation,
+  verifiedChanges,
+} from "../../observation/observation.ts";
 import { footprintOf } from "./serializability.ts";
 
 export const checkOneEffect: Checker = (observation) => [...checkStamps(observation), ...checkEveryMaster(observation)];
@@ -39,8 +45,10 @@ function checkStamps(observation: Observation): Violation[] {
 }
 
 /** No two masters, in any of their incarnations, verified different changes of one request. */
-function checkEveryMaster({ decisions }: Observation): Violation[] {
+function checkEveryMaster(observation: Observation): Violation[] {
+  const { decisions } = observation;
   const violations: Violation[] = [];
+  const repeats = verifiedChanges(observation).filter((change) => isRepeatedGenesis(observation, change));
   const chosen = new Map<string, string>();
   for (const [master, stream] of decisions) {
     const verified = stream
@@ -48,6 +56,7 @@ function checkEveryMaster({ decisions }: Observation): Violation[] {
       .flatMap((decision) => (decision.kind === "verified" ? verifiedRequests(decision) : []));
     for (const { change } of verified) {
       const { requestId, digest } = change;
+      if (repeats.some((repeat) => repeat.requestId === requestId && repeat.digest === digest)) continue;
       const other = chosen.get(requestId);
       if (other !== undefined && other !== digest)
         violations.push({ invariant: "I4", detail: `${master}: ${requestId} has another verified change elsewhere` });

@@ -6,6 +6,7 @@ import { INDEX_PRINCIPAL } from "@redoubt/shared";
 import {
   type Checker,
   type ClientOperation,
+  isRepeatedGenesis,
   type Observation,
   type Violation,
   verifiedChanges,
@@ -14,8 +15,9 @@ import {
 export const checkRequests: Checker = (observation) => {
   const violations: Violation[] = [];
   const verified = new Map<string, string>();
-  for (const { requestId, replyDigest } of verifiedChanges(observation)) {
-    if (verified.has(requestId))
+  for (const change of verifiedChanges(observation)) {
+    const { requestId, replyDigest } = change;
+    if (verified.has(requestId) && !isRepeatedGenesis(observation, change))
       violations.push({ invariant: "I4", detail: `request ${requestId} has two verified changes` });
     verified.set(requestId, replyDigest);
   }
