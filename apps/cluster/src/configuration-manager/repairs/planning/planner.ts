@@ -1,5 +1,5 @@
 /**
- * Computes the state that history would have led to without some of its changes (ADR 0050). It is a function of the changes
+ * Computes the state that history would have led to without some of its changes (ADR 0048). It is a function of the changes
  * that it is given and of what its ports answer: it has no clock, and it stores and writes nothing.
  */
 import { type ContractJson, isIndexObject, operationOf, type RepairInput } from "@redoubt/application";
