@@ -83,8 +83,9 @@ const archived = check("segments wait while the archive folder is missing, and t
   renameSync(beside("unmounted"), beside("archive"));
   await when("all are archived", ({ replicas }) => replicas.every((each) => !each.unarchivedSegments && !each.problem));
   const files = readdirSync(beside("archive"), { recursive: true, encoding: "utf8" });
-  const firsts = files.filter((name) => /\/0000000001-[0-9a-f]{16}\.segment$/.test(name));
-  expect(firsts.map((name) => statSync(join(beside("archive"), name)).size > 0.9 * SEGMENT_BYTES)).toEqual([
+  // The first segment was full, and has been compressed if later ones closed before it was dropped.
+  const firsts = files.filter((name) => /\/0000000001-[0-9a-f]{16}\.(segment|archive)$/.test(name));
+  expect(firsts.map((name) => statSync(join(beside("archive"), name)).size > 0.2 * SEGMENT_BYTES)).toEqual([
     true,
     true,
     true,
