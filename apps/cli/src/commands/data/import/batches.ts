@@ -3,7 +3,7 @@
  * so a resumed import repeats the same request. A refused batch is halved until the refused rows are found.
  */
 import { CommandFailure } from "../../../failure.ts";
-import { RowProblem } from "./cells.ts";
+import { RowProblem } from "./notation.ts";
 import type { SourceRow } from "./source.ts";
 import type { Row, Target } from "./target.ts";
 

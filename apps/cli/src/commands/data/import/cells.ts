@@ -1,17 +1,7 @@
 /** Converts the cell of a CSV file to the value that a schema expects. What is ambiguous is an error. Pure. */
 import { alternativesOf, type JsonSchema, typesOf } from "@redoubt/application";
 import { NULL_CELL, unescapeCell } from "@redoubt/shared";
-
-/** The reason for rejecting one row. */
-export class RowProblem extends Error {}
-
-export interface Notation {
-  readonly decimal?: "point" | "comma" | undefined;
-  readonly dateOrder?: "dmy" | "mdy" | undefined;
-  /** The file is an export, whose text is taken exactly. */
-  readonly isExport: boolean;
-  readonly delimiter: string;
-}
+import { dateOf, exactNumber, type Notation, numberOf, RowProblem } from "./notation.ts";
 
 export interface Field {
   readonly name: string;
@@ -58,33 +48,6 @@ function otherOf(text: string, types: ReadonlySet<string>, notation: Notation): 
   return parseExactly(text);
 }
 
-const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
-const GROUPED = {
-  point: /^[+-]?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?$/,
-  comma: /^[+-]?[1-9]\d{0,2}([.'\s]\d{3})+(,\d*)?$/,
-};
-const ASK_DECIMAL = "give --decimal point or --decimal comma";
-
-function numberOf(text: string, isInteger: boolean, { decimal, delimiter, isExport }: Notation): number {
-  if (!decimal && /^[+-]?[\d.,'\s]+$/.test(text)) {
-    const mayBeThousands = !isExport && (isInteger || delimiter !== ",") && /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(text);
-    if (mayBeThousands || !PLAIN_NUMBER.test(text)) throw new RowProblem(`is ambiguous; ${ASK_DECIMAL}`);
-  }
-  let plain =
-    decimal && GROUPED[decimal].test(text) ? text.replace(decimal === "point" ? /[,'\s]/g : /[.'\s]/g, "") : text;
-  if (decimal === "comma") plain = plain.includes(".") ? "" : plain.replace(",", ".");
-  if (!PLAIN_NUMBER.test(plain)) throw new RowProblem(`is not a number${decimal ? ` with a decimal ${decimal}` : ""}`);
-  return exactNumber(plain);
-}
-
-const significantOf = (text: string): string => text.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
-
-function exactNumber(text: string): number {
-  const value = Number(text);
-  if (Number.isFinite(value) && significantOf(text) === significantOf(String(value))) return value;
-  throw new RowProblem(`would be rounded to ${value}`);
-}
-
 /** Like `JSON.parse`, but it does not round numbers. */
 export function parseExactly(text: string): unknown {
   let value: unknown;
@@ -102,7 +65,7 @@ function textOf(text: string, { format, pattern }: JsonSchema, notation: Notatio
   if (format === "date") return dateOf(text.trim(), notation);
   if (format !== "date-time") return text;
   const fits = (each: string): boolean => typeof pattern !== "string" || new RegExp(pattern).test(each);
-  const [, day, time, zone = ""] = /^(\S+?)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?$/.exec(text) ?? [];
+  const [, day, time, zone = ""] = /^(.+?),?[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?$/.exec(text) ?? [];
   if (day === undefined) return text;
   const written = `${dateOf(day, notation)}T${time}${zone.replace(/(\d\d)(\d\d)/, "$1:$2")}`;
   if (fits(written)) return written;
@@ -112,14 +75,4 @@ function textOf(text: string, { format, pattern }: JsonSchema, notation: Notatio
   const isExact = new Date(written.slice(0, 10)).getUTCDate() === Number(written.slice(8, 10)) && !/\.\d{4}/.test(text);
   if (!isExact || Number.isNaN(instant.getTime())) return text;
   return [instant.toISOString().replace(".000Z", "Z"), instant.toISOString()].find(fits) ?? text;
-}
-
-function dateOf(text: string, { dateOrder }: Notation): string {
-  const [, first = "", second = "", third = ""] = /^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})$/.exec(text) ?? [];
-  const iso = (year: string, month: string, day: string): string =>
-    `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
-  if (first.length === 4) return iso(first, second, third);
-  if (third.length !== 4) throw new RowProblem("is not a date such as 2026-01-31");
-  if (!dateOrder) throw new RowProblem("needs --date-order dmy or --date-order mdy");
-  return dateOrder === "dmy" ? iso(third, second, first) : iso(third, first, second);
 }

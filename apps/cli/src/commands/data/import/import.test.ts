@@ -65,13 +65,37 @@ test.each<[string | Buffer, SourceOptions]>([
 
 test.each([
   ["id;amount\na;1.234", "--decimal"],
-  ['id,amount\na,"1,5"', "--decimal"],
+  ['id,amount\na,"1,500"', "--decimal"],
+  ["id,amount\na,$1\nb,€1", "not a number"],
+  ["id,amount\na,1 kg", "not a number"],
+  ["id,amount,dueOn\na,1,13/02/2026\nb,1,02/13/2026", "--date-order"],
   ["id,amount\na,1,5", "3 cells"],
   ["id,amount,dueOn\na,1,01/02/2026", "--date-order"],
   ["id,amount\na,9007199254740993", "rounded"],
   ['{"id":"a","amount":9007199254740993}', "rounded"],
 ])("does not guess in %j", async (content, reason) => {
   expect(await importOf(content)).toEqual({ stored: [], rejected: expect.stringContaining(reason) });
+});
+
+test.each([
+  ['a,"1,234",01/02/2026\nb,-7.5,15/03/2026'],
+  ['a,"1.234",2/1/2026\nb,"−7,5",3/15/2026'],
+  ["a,$1234,1 Feb 2026\nb,($7.50),15-Mar-2026"],
+  ['a,１２３４,"February 1, 2026"\nb,7.5-,2026/3/15'],
+  ['a,"1 234,00 €",1.2.2026\nb,"-7,50 €",15.3.2026\nTotal,"1 226,50 €",'],
+])("a column's other cells settle how %j is read", async (rows) => {
+  const expected = [
+    { id: "a", amount: 1234, dueOn: "2026-02-01" },
+    { id: "b", amount: -7.5, dueOn: "2026-03-15" },
+  ];
+  expect((await importOf(`id,amount,dueOn\n${rows}`)).stored).toEqual(expected);
+});
+
+test("a last row is data unless it holds the totals or closes a code block", async () => {
+  expect((await importOf("id,amount\na,1\nTotal,5")).stored).toHaveLength(2);
+  expect((await importOf("id,amount\na,1\nb,1")).stored).toHaveLength(2);
+  const { stored, rejected } = await importOf("```csv\nid,amount\na,1\n```\n");
+  expect([stored, rejected.includes("line")]).toEqual([[{ id: "a", amount: 1 }], false]);
 });
 
 test("an export's text is taken exactly", async () => {

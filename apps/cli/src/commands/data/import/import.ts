@@ -19,8 +19,13 @@ export function registerImport(data: Command): void {
     .option("--set <field=value...>", "fields of the input that are the same for all rows")
     .addOption(choice("--format <format>", "file format (default: by the file's name)", ["jsonl", "csv"]))
     .option("--encoding <name>", "encoding of a file without a byte-order mark, such as windows-1252 (default: UTF-8)")
-    .addOption(choice("--decimal <mark>", "decimal mark; also allows thousands separators", ["point", "comma"]))
-    .addOption(choice("--date-order <order>", "order in dates such as 01/02/2026", ["dmy", "mdy"]))
+    .addOption(choice("--decimal <mark>", "decimal mark (default: as the column shows)", ["point", "comma"]))
+    .addOption(
+      choice("--date-order <order>", "order in dates such as 01/02/2026 (default: as the column shows)", [
+        "dmy",
+        "mdy",
+      ]),
+    )
     .option("--key-file <file>", "file that contains the client key (default: the key of the client default)")
     .option("--client-url <url>", "http:// address of the client API (default: this machine's)")
     .option("--dry-run", "check the rows and print the inputs, but send nothing", false)

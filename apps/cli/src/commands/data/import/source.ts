@@ -4,7 +4,9 @@ import { pipeline, Readable } from "node:stream";
 import { parse } from "csv-parse";
 import { parse as parseAll } from "csv-parse/sync";
 import { CommandFailure } from "../../../failure.ts";
-import { cellReader, type Notation, parseExactly, RowProblem } from "./cells.ts";
+import { cellReader, type Field, parseExactly } from "./cells.ts";
+import { type Notation, RowProblem } from "./notation.ts";
+import { type Cells, ColumnSurvey, isTotalRow } from "./survey.ts";
 import type { Target, Values } from "./target.ts";
 
 /** One row of a file that is imported. @limit Sizes */
@@ -12,6 +14,7 @@ const ROW_CHARACTERS_MAX = 1024 * 1024;
 const HEADER_ROWS_MAX = 30;
 const ERROR_COLUMN = "$error";
 const OBJECT_COLUMN = "$object";
+const FENCE = "```";
 
 export interface SourceRow {
   readonly line: number;
@@ -77,7 +80,7 @@ function headerOf(start: string, { fields }: Target): { delimiter: string; index
   );
 }
 
-function columnsOf(names: readonly string[], { fields }: Target, notation: Notation) {
+function columnsOf(names: readonly string[], { fields }: Target): { field: Field; at: number }[] {
   return fields.flatMap((field) => {
     const exact = names.flatMap((name, at) => (name === field.name ? at : []));
     const isAlike = (name: string): boolean =>
@@ -89,22 +92,76 @@ function columnsOf(names: readonly string[], { fields }: Target, notation: Notat
         `the file has no column ${field.name}${field.isInRow ? "" : `; add it, or give --set ${field.name}=VALUE`}`,
         2,
       );
-    return at === undefined
-      ? []
-      : { name: field.name, at, read: cellReader(field, notation), isSecret: field.schema.writeOnly === true };
+    return at === undefined ? [] : { field, at };
   });
+}
+
+interface CsvRecord {
+  readonly line: number;
+  readonly cells: Cells;
+  readonly text: string;
+}
+
+/** The rows below the header that are not empty. */
+async function* recordsOf(
+  file: string,
+  { encoding }: SourceOptions,
+  { delimiter, index }: ReturnType<typeof headerOf>,
+): AsyncGenerator<CsvRecord, void> {
+  const cast = (cell: string, { quoting }: { quoting: boolean }) => (cell === "" && !quoting ? null : cell);
+  const parser = parse({ ...DIALECT, delimiter, raw: true, cast, max_record_size: ROW_CHARACTERS_MAX });
+  // An error reaches the loop, because it destroys the parser.
+  pipeline(Readable.from(textOf(file, encoding)), parser, () => undefined);
+  let [count, next] = [0, 1];
+  for await (const { record, raw } of parser as AsyncIterable<{ record: Cells; raw: string }>) {
+    const text = raw.replace(/^[\r\n]+|[\r\n]+$/g, "");
+    const line = next;
+    next += text.split(/\r\n?|\n/).length;
+    if (count++ > index && record.some(Boolean)) yield { line, cells: record, text };
+  }
+}
+
+/** Returns the line of a last row that holds no data: totals, or the end of a Markdown code block. */
+async function surveyRecords(
+  records: AsyncIterable<CsvRecord>,
+  surveys: ReadonlyMap<number, ColumnSurvey>,
+  isFenced: boolean,
+): Promise<number | undefined> {
+  let last: CsvRecord | undefined;
+  for await (last of records) for (const [at, survey] of surveys) survey.see(last.cells[at]?.trim() ?? "");
+  return last && (isFenced ? last.text.trim() === FENCE : isTotalRow(last.cells, surveys)) ? last.line : undefined;
+}
+
+function notesOn(name: string, { decimal, dateOrder, currency }: Notation, given: SourceOptions): string[] {
+  return [
+    ...(decimal === "comma" && !given.decimal ? [`column ${name} has decimal commas`] : []),
+    ...(dateOrder && !given.dateOrder ? [`column ${name} has dates in the order ${dateOrder}`] : []),
+    ...(currency ? [`${currency} in column ${name} is ignored`] : []),
+  ];
 }
 
 export async function openCsv(file: string, target: Target, options: SourceOptions): Promise<Source> {
   let start = "";
   for await (start of textOf(file, options.encoding)) break;
-  const { delimiter, index, names } = headerOf(start, target);
-  const columns = columnsOf(names, target, { ...options, delimiter, isExport: names.includes(OBJECT_COLUMN) });
-  const unread = names.filter((name, at) => /^[^$]/.test(name) && !columns.some((column) => column.at === at));
+  const header = headerOf(start, target);
+  const { delimiter, index, names } = header;
+  const given: Notation = { ...options, delimiter, isExport: names.includes(OBJECT_COLUMN) };
+  const found = columnsOf(names, target);
+  const surveys = new Map(given.isExport ? [] : found.map(({ field, at }) => [at, new ColumnSurvey(field, given)]));
+  const footer = given.isExport
+    ? undefined
+    : await surveyRecords(recordsOf(file, options, header), surveys, start.startsWith(FENCE));
+  const unread = names.filter((name, at) => /^[^$]/.test(name) && !found.some((column) => column.at === at));
   const notes = new Set(unread.map((name) => `column ${name} is ignored`));
   if (index > 0) notes.add(`${index} row(s) above the header are ignored`);
+  if (footer !== undefined) notes.add(`line ${footer} ends the table and is ignored`);
+  const columns = found.map(({ field, at }) => {
+    const notation = surveys.get(at)?.notation ?? given;
+    for (const text of notesOn(field.name, notation, options)) notes.add(text);
+    return { name: field.name, at, read: cellReader(field, notation), isSecret: field.schema.writeOnly === true };
+  });
   const width = names.findLastIndex((name) => name !== "") + 1;
-  const valuesOf = (cells: readonly (string | null)[]): Values => {
+  const valuesOf = (cells: Cells): Values => {
     if (cells.length < width || cells.slice(width).some(Boolean))
       throw new RowProblem(`the row has ${cells.length} cells, and the header ${width}`);
     const values: Values = {};
@@ -120,18 +177,9 @@ export async function openCsv(file: string, target: Target, options: SourceOptio
     return values;
   };
   async function* rows(): AsyncGenerator<SourceRow, void> {
-    const cast = (cell: string, { quoting }: { quoting: boolean }) => (cell === "" && !quoting ? null : cell);
-    const parser = parse({ ...DIALECT, delimiter, raw: true, cast, max_record_size: ROW_CHARACTERS_MAX });
-    // An error reaches the loop, because it destroys the parser.
-    pipeline(Readable.from(textOf(file, options.encoding)), parser, () => undefined);
-    let [count, next] = [0, 1];
-    for await (const { record, raw } of parser as AsyncIterable<{ record: (string | null)[]; raw: string }>) {
-      const text = raw.replace(/^[\r\n]+|[\r\n]+$/g, "");
-      const line = next;
-      next += text.split(/\r\n?|\n/).length;
-      if (count++ <= index || !record.some(Boolean)) continue;
-      yield { line, values: () => valuesOf(record), rejected: (reason) => `${quoted(reason)}${delimiter}${text}\r\n` };
-    }
+    for await (const { line, cells, text } of recordsOf(file, options, header))
+      if (line !== footer)
+        yield { line, values: () => valuesOf(cells), rejected: (reason) => `${quoted(reason)}${delimiter}${text}\r\n` };
   }
   return { rows, notes, rejectedHeader: `\ufeff${[ERROR_COLUMN, ...names].map(quoted).join(delimiter)}\r\n` };
 }

@@ -9,7 +9,8 @@ import {
   publicUrlFields,
 } from "@redoubt/application";
 import { CommandFailure } from "../../../failure.ts";
-import { cellReader, type Field, RowProblem } from "./cells.ts";
+import { cellReader, type Field } from "./cells.ts";
+import { RowProblem } from "./notation.ts";
 
 export type Values = Record<string, unknown>;
 

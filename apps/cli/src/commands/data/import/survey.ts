@@ -1,0 +1,75 @@
+/** A first pass over a CSV file, which finds what single cells leave open: each column's notation, and a last row of totals. Pure. */
+import { alternativesOf, typesOf } from "@redoubt/application";
+import type { Field } from "./cells.ts";
+import { currencyOf, dateOrderOf, decimalOf, type Notation, numberOf, RowProblem } from "./notation.ts";
+
+export type Cells = readonly (string | null)[];
+
+const TOTAL_LABEL = /^(grand )?(totals?|sum):?$/i;
+/** A spreadsheet shows its cells and their sum rounded. */
+const TOTAL_TOLERANCE = 1e-3;
+
+/** The value, if the cells show exactly one. */
+const only = <Value>(seen: ReadonlySet<Value | undefined>): Value | undefined => {
+  const [value, another] = [...seen].filter((each) => each !== undefined);
+  return another === undefined ? value : undefined;
+};
+
+export class ColumnSurvey {
+  readonly isNumeric: boolean;
+  readonly #isDate: boolean;
+  readonly #given: Notation;
+  readonly #decimals = new Set<Notation["decimal"]>();
+  readonly #dateOrders = new Set<Notation["dateOrder"]>();
+  readonly #currencies = new Set<string | undefined>();
+  /** For each reading, because the notation is known only at the end. */
+  readonly #sums = { point: 0, comma: 0 };
+
+  constructor({ schema }: Field, given: Notation) {
+    const types = typesOf(schema);
+    this.isNumeric = (types.has("number") || types.has("integer")) && !types.has("string");
+    this.#isDate = alternativesOf(schema).some(({ format }) => format === "date" || format === "date-time");
+    this.#given = given;
+  }
+
+  see(cell: string): void {
+    if (this.#isDate) this.#dateOrders.add(dateOrderOf(cell));
+    if (!this.isNumeric) return;
+    this.#decimals.add(decimalOf(cell));
+    this.#currencies.add(currencyOf(cell));
+    for (const decimal of ["point", "comma"] as const) this.#sums[decimal] += this.#valueOf(cell, decimal);
+  }
+
+  /** What the user gave wins. */
+  get notation(): Notation {
+    const { decimal = only(this.#decimals), dateOrder = only(this.#dateOrders) } = this.#given;
+    return { ...this.#given, decimal, dateOrder, currency: only(this.#currencies) };
+  }
+
+  /** Whether the last cell that was seen is the sum of those before it. */
+  endsInTotal(last: string): boolean {
+    const { decimal = "point" } = this.notation;
+    const total = this.#valueOf(last, decimal);
+    return total !== 0 && Math.abs(this.#sums[decimal] - 2 * total) <= TOTAL_TOLERANCE * Math.abs(total);
+  }
+
+  #valueOf(cell: string, decimal: "point" | "comma"): number {
+    try {
+      return numberOf(cell, false, { ...this.#given, decimal, currency: currencyOf(cell) });
+    } catch (error) {
+      if (error instanceof RowProblem) return 0;
+      throw error;
+    }
+  }
+}
+
+/** It has a label such as "Total" and otherwise only numbers, of which one is the sum of its column. */
+export function isTotalRow(last: Cells, surveys: ReadonlyMap<number, ColumnSurvey>): boolean {
+  const filled = [...last.entries()].filter((entry): entry is [number, string] => Boolean(entry[1]));
+  const numbers = filled.filter(([, cell]) => !TOTAL_LABEL.test(cell));
+  return (
+    numbers.length === filled.length - 1 &&
+    numbers.every(([at]) => surveys.get(at)?.isNumeric !== false) &&
+    numbers.some(([at, cell]) => surveys.get(at)?.endsInTotal(cell))
+  );
+}
