@@ -1,10 +1,13 @@
 /** `redoubt data import` and `export` on real clusters: what one cluster exports, an empty one imports without loss. */
+import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, describe, expect } from "vitest";
+import { serversOf, status } from "../../cluster.mjs";
 import { check, countFrom, useCluster } from "../../harness.mjs";
-import { type Place, redoubtJson } from "../../place.mjs";
+import { type Place, projectRoot, redoubtJson } from "../../place.mjs";
 
 const ROWS = countFrom("E2E_ROWS", 100_000);
 const LIMIT_MS = 900_000;
@@ -60,18 +63,56 @@ const load = (place: Place, name: string) =>
   redoubtJson(place, ["data", "import", path(name), "--operation", "load"], { limitMs: LIMIT_MS, mayFail: true });
 const save = (place: Place, name: string) => redoubtJson(place, ["data", "export", path(name)], { limitMs: LIMIT_MS });
 
+const PRINT_PEAK = 'data:text/javascript,process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024))';
+
+async function measure(place: Place, ...words: string[]) {
+  const command = [join(projectRoot, "apps/cli/bin/redoubt.mjs"), "data", ...words, "--data", place.data, "--json"];
+  const startedAt = performance.now();
+  const { stdout } = await promisify(execFile)(process.execPath, ["--import", PRINT_PEAK, ...command]);
+  const [result = "", peak] = stdout.split("\n");
+  return { result: JSON.parse(result), seconds: (performance.now() - startedAt) / 1_000, megabytes: Number(peak) };
+}
+
+/** Imports the first rows and exports them. The command and the manager, which reads the snapshot, must both stream. */
+async function roundTrip(place: Place, name: string, count: number) {
+  const some = items.slice(0, count);
+  writeFileSync(path(`${name}-in.jsonl`), some.map((item) => `${JSON.stringify(item)}\n`).join(""));
+  const imported = await measure(place, "import", path(`${name}-in.jsonl`), "--operation", "load");
+  expect(imported.result).toMatchObject({ accepted: count, rejected: 0 });
+  const exported = await measure(place, "export", path(`${name}.jsonl`));
+  const rows = read(`${name}.jsonl`).trimEnd().split("\n");
+  expect(rows.map((row) => JSON.parse(row))).toEqual(some.map((item) => ({ $object: `item/${item.id}`, ...item })));
+  const { pid } = serversOf(await status(place)).find(({ component }: any) => component === "configuration-manager");
+  const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1")) ?? [];
+  return {
+    "import s": imported.seconds,
+    "export s": exported.seconds,
+    "import MB": imported.megabytes,
+    "export MB": exported.megabytes,
+    "manager MB": Number(peak) / 1024,
+  };
+}
+
+let small: Record<string, number> = {};
+
+describe("a small cluster", () => {
+  const { place } = useCluster(flags, "small");
+
+  check("imports a tenth of the rows, and exports the same", async () => {
+    small = await roundTrip(place, "small", ROWS / 10);
+  });
+});
+
 describe("the first cluster", () => {
   const { place } = useCluster(flags, "first");
 
-  check("imports JSON Lines, and exports the same rows", async () => {
-    writeFileSync(path("in.jsonl"), items.map((item) => `${JSON.stringify(item)}\n`).join(""));
-    const imported = await load(place, "in.jsonl");
-    expect(imported.value).toMatchObject({ accepted: ROWS, rejected: 0 });
-    const exported = await save(place, "first.jsonl");
+  check("ten times the rows take at most ten times as long, and twice the memory", async () => {
+    const large = Object.entries(await roundTrip(place, "first", ROWS));
     await save(place, "first.csv");
-    const rows = read("first.jsonl").trimEnd().split("\n");
-    expect(rows.map((row) => JSON.parse(row))).toEqual(items.map((item) => ({ $object: `item/${item.id}`, ...item })));
-    return `${ROWS} rows imported in ${imported.seconds.toFixed(1)} s, exported in ${exported.seconds.toFixed(1)} s`;
+    const figures = large.map(([name, value]) => `${name} ${small[name]?.toFixed(1)} → ${value.toFixed(1)}`).join(", ");
+    for (const [name, value] of large)
+      expect(value / Number(small[name]), figures).toBeLessThanOrEqual(name.endsWith("MB") ? 2 : 10);
+    return figures;
   });
 
   check("rejects a duplicate and an invalid row, and imports the others", async () => {
