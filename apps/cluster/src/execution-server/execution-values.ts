@@ -1,7 +1,7 @@
 /** Converts between the stored bytes that the core handles and the schema-versioned values that workers handle. */
 import { type ContractJson, normalizedInput, objectContractOf, storedOutput } from "@redoubt/application";
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
-import { FIRST_SCHEMA_VERSION, parseStored } from "@redoubt/shared";
+import { FIRST_SCHEMA_VERSION, isDryRunId, parseStored } from "@redoubt/shared";
 import { parseInput } from "../applications/parsing/parsed-inputs.ts";
 import type { ExecutionOutput } from "../workers/index.ts";
 
@@ -44,6 +44,7 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
     provided,
     deadlineMs: effect.deadlineMs,
     disposable: effect.disposable,
+    isDryRun: isDryRunId(effect.requestId),
   };
   return others.length > 0 ? { schemas: Object.fromEntries(others), ...start } : start;
 };

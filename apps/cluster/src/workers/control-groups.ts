@@ -28,6 +28,7 @@ export interface ControlGroup {
   add(pid: number): void;
   /** Total CPU time of all its processes so far, in milliseconds; undefined if the kernel does not report it. */
   cpuMs(): number | undefined;
+  setLowPriority(isLow: boolean): void;
   /** Call after its processes have exited. */
   remove(): void;
 }
@@ -38,6 +39,7 @@ const REQUIRED = ["memory", "pids"];
 const OPTIONAL = ["cpu"];
 /** Servers have 100. */
 const CPU_WEIGHT = 50;
+const LOW_CPU_WEIGHT = 1;
 const NAME = /^redoubt-worker-(\d+)-\d+$/;
 
 /** The kernel's files about this process. Tests use other paths. */
@@ -93,6 +95,9 @@ export function makeControlGroup(parent: string, { memoryBytes, tasks }: Control
   return {
     add: (pid) => write("cgroup.procs", pid),
     cpuMs: () => cpuMsOf(folder),
+    setLowPriority(isLow) {
+      if (existsSync(join(folder, "cpu.weight"))) write("cpu.weight", isLow ? LOW_CPU_WEIGHT : CPU_WEIGHT);
+    },
     remove: () => removeGroup(folder),
   };
 }

@@ -327,3 +327,16 @@ describe("limits", () => {
     await vi.waitFor(() => expect(pids.some(isAlive)).toBe(false), 10_000);
   });
 });
+
+test("a worker has a session of its own, in which it starts at the lowest priority and runs at the normal one", async () => {
+  const { pool, probe } = poolOf(open);
+  const proc = (name: string, pid: unknown = pool.status().workers[0]?.pid): string =>
+    existsSync(`/proc/${pid}/${name}`) ? readFileSync(`/proc/${pid}/${name}`, "latin1") : "";
+  const sessionIn = (stat: string): string | undefined => stat.split(") ")[1]?.split(" ")[3];
+  // Only root's change takes effect at once.
+  const isLowered = process.getuid?.() === 0 && proc("autogroup") !== "" && !sandboxInForce().controlGroup;
+  if (isLowered) expect(proc("autogroup")).toContain("nice 19");
+  await probe("return null;");
+  if (process.platform === "linux") expect(sessionIn(proc("stat"))).not.toBe(sessionIn(proc("stat", "self")));
+  await vi.waitFor(() => expect(proc("autogroup")).not.toContain("nice 19"), { timeout: 10_000 });
+});

@@ -77,6 +77,7 @@ export interface ExecutionStart {
   /** CPU time with all threads; default: the operation's in the contract, else one and a half times the deadline. */
   readonly cpuMs?: number;
   readonly disposable?: boolean;
+  readonly isDryRun?: boolean;
 }
 
 export interface ExecutionPool {
@@ -180,6 +181,7 @@ class Pool implements ExecutionPool {
     member.running.set(execution, running);
     this.#memberOf.set(execution, member);
     if (member.ready) this.#arm(member, running);
+    else member.worker.needed(start.isDryRun === true);
     member.worker.send({
       kind: "start",
       execution,
@@ -248,6 +250,7 @@ class Pool implements ExecutionPool {
       () => this.#lost(member, "timeout", "the worker process did not start in time"),
     );
     this.#members.add(member);
+    if (role === "regular") worker.needed(false);
     return member;
   }
 
@@ -256,6 +259,7 @@ class Pool implements ExecutionPool {
     const spare = [...this.#members].find((member) => member.role === "spare");
     if (!spare) return this.#spawn(role);
     spare.role = role;
+    if (role === "regular") spare.worker.needed(false);
     this.#keepSpare();
     return spare;
   }

@@ -15,6 +15,7 @@ import { parseWorkerFrame } from "./execution-frames.ts";
 import { processCpuMs } from "./process-cpu.ts";
 import { causeIn } from "./probe/sandbox-probe.ts";
 import type { Sandbox } from "./sandbox.ts";
+import { StartPriority } from "./start-priority.ts";
 
 export interface ExecutionWorkerOptions {
   readonly application: LoadedApplication;
@@ -38,6 +39,8 @@ export interface ExecutionWorker {
   readonly pid: number | undefined;
   /** CPU time of the process and all its threads so far; undefined if it has exited or this is unavailable. */
   cpuMs(): number | undefined;
+  /** Until this is called, the worker starts only as fast as spare CPU time allows. */
+  needed(isForDryRun: boolean): void;
   send(frame: ShellFrame): void;
   /** Kills the process without calling `onGone`. Resolves when it has exited. */
   end(): Promise<void>;
@@ -53,7 +56,13 @@ const CLOSE_TIMEOUT_MS = 2_000;
 /** How much of the error output of a starting worker is searched for the cause of its failure. */
 const ERROR_OUTPUT_LENGTH_MAX = 8_192;
 
-export function startExecutionWorker(options: ExecutionWorkerOptions): ExecutionWorker {
+interface SandboxedProcess {
+  readonly child: ChildProcess;
+  readonly group: ControlGroup | undefined;
+  readonly priority: StartPriority;
+}
+
+function spawnSandboxed(options: ExecutionWorkerOptions): SandboxedProcess {
   const directory = realpathSync(options.application.directory);
   const {
     command,
@@ -72,12 +81,20 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     cwd: directory,
     env: APPLICATION_ENVIRONMENT,
     stdio: [stdin, "ignore", "pipe", "pipe"],
+    detached: true,
   });
   const group = options.sandbox.group(options.memoryMegabytes);
   hold(group, child.pid);
+  const priority = new StartPriority(child.pid, group);
+  child.once("exit", () => priority.exited());
   // A process that failed to start reads nothing; its exit is reported separately.
   child.stdin?.on("error", () => {});
   child.stdin?.end(input);
+  return { child, group, priority };
+}
+
+export function startExecutionWorker(options: ExecutionWorkerOptions): ExecutionWorker {
+  const { child, group, priority } = spawnSandboxed(options);
   const socket = child.stdio[SHELL_DESCRIPTOR] as Socket;
   let live = true;
   let ownPid: number | undefined;
@@ -133,6 +150,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
       if (frame.kind === "ready" && child.pid !== undefined) {
         ownPid = innermost(child.pid);
         hold(group, ownPid);
+        priority.restore();
       }
       options.onFrame(frame);
       if (frame.kind === "ready") {
@@ -147,6 +165,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
       return ownPid ?? child.pid;
     },
     cpuMs: () => group?.cpuMs() ?? processCpuMs(ownPid ?? child.pid),
+    needed: (isForDryRun) => priority.needed(isForDryRun),
     send(frame) {
       if (!live) return;
       // Work waits until the worker is ready. A handler that spins would hold back that frame, and so escape its limits.
@@ -155,6 +174,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     },
     end() {
       live = false;
+      priority.restore();
       endInnermost(child);
       return Promise.all([exited, closed]).then(() => undefined);
     },

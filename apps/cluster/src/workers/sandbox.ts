@@ -53,7 +53,7 @@ export interface SandboxedScript {
 
 export interface Sandbox {
   readonly inForce: SandboxInForce;
-  /** The command line that runs a script confined. */
+  /** The command line that runs a script confined. Start it `detached`: in a new session, it cannot reach a terminal. */
   command(script: SandboxedScript): SandboxedCommand;
   /** A cgroup that limits one worker, if cgroups are available. The caller must add the process to it. */
   group(memoryMegabytes: number): ControlGroup | undefined;
@@ -258,7 +258,7 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
   const ownLibraries = nodeLibraries().filter((path) => !libraries.some((folder) => path.startsWith(`${folder}/`)));
   const files = new Set([process.execPath, ...ownLibraries, ...nodeDataFolders(), ...readable]);
   return [
-    ...["--unshare-all", "--die-with-parent", "--new-session", "--as-pid-1", "--cap-drop", "ALL", "--clearenv"],
+    ...["--unshare-all", "--die-with-parent", "--as-pid-1", "--cap-drop", "ALL", "--clearenv"],
     ...["--uid", "65534", "--gid", "65534", "--hostname", "worker"],
     ...Object.entries(APPLICATION_ENVIRONMENT).flatMap(([name, value]) => ["--setenv", name, value]),
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),

@@ -1,0 +1,59 @@
+/**
+ * Loading an application takes a core for a few tenths of a second, and one failed request starts several workers. So a
+ * starting worker gets only the CPU time that the servers leave. That needs a cgroup or the kernel's scheduling by session
+ * (autogroups): a process's own nice value counts only within its session, and cannot be lowered again.
+ */
+import { writeFileSync } from "node:fs";
+import type { ControlGroup } from "./control-groups.ts";
+
+/** How long a starting worker keeps its low priority once it is needed. @limit Execution */
+const YIELD_MS = 750;
+/** The same for a dry run, on which no successful reply depends. @limit Execution */
+const DRY_RUN_YIELD_MS = 2_000;
+/** The kernel allows unprivileged users one change in 100 ms. */
+const RETRY_MS = 110;
+const LOWEST_NICE = 19;
+
+export class StartPriority {
+  readonly #group: ControlGroup | undefined;
+  #pid: number | undefined;
+  #isLow = true;
+  #limit: NodeJS.Timeout | undefined;
+  #retry: NodeJS.Timeout | undefined;
+
+  /** `pid` must lead a session of its own. */
+  constructor(pid: number | undefined, group: ControlGroup | undefined) {
+    this.#pid = pid;
+    this.#group = group;
+    this.#apply();
+  }
+
+  /** Somebody waits for the worker, so a busy machine must not starve it. */
+  needed(isForDryRun: boolean): void {
+    if (this.#isLow)
+      this.#limit ??= setTimeout(() => this.restore(), isForDryRun ? DRY_RUN_YIELD_MS : YIELD_MS).unref();
+  }
+
+  restore(): void {
+    if (!this.#isLow) return;
+    this.#isLow = false;
+    this.#apply();
+  }
+
+  exited(): void {
+    this.#pid = undefined;
+  }
+
+  #apply(): void {
+    clearTimeout(this.#retry);
+    if (this.#pid === undefined) return;
+    try {
+      if (this.#group) this.#group.setLowPriority(this.#isLow);
+      else writeFileSync(`/proc/${this.#pid}/autogroup`, String(this.#isLow ? LOWEST_NICE : 0), { flag: "r+" });
+    } catch (error) {
+      // Any other error means that the process is gone, or that this system has no autogroups.
+      if ((error as NodeJS.ErrnoException).code === "EAGAIN")
+        this.#retry = setTimeout(() => this.#apply(), RETRY_MS).unref();
+    }
+  }
+}
