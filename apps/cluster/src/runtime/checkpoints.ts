@@ -43,6 +43,8 @@ export interface CheckpointOptions {
   readonly fewestRecords?: number;
   /** A checkpoint is taken when the journal has grown by 1/growthShare; default 32. */
   readonly growthShare?: number;
+  /** After a large checkpoint, the interval is at least its size divided by this, up to `everyRecords`. */
+  readonly bytesPerRecord?: number;
   readonly companion?: Companion;
   /** When this count changes, the core has dropped data: the segment ends and a checkpoint is taken at once. */
   readonly erasures?: () => number;
@@ -55,6 +57,7 @@ export class Checkpoints {
   readonly #journal: Journal;
   readonly #options: CheckpointOptions;
   #last = 0;
+  #lastBytes = 0;
   #erasures = 0;
   /** The record count, and the bytes appended in this run, at which the next checkpoint is due. */
   #dueAt = Number.POSITIVE_INFINITY;
@@ -109,7 +112,8 @@ export class Checkpoints {
   #dueAfter(records: number): number {
     const { everyRecords = CHECKPOINT_RECORDS, growthShare = GROWTH_SHARE } = this.#options;
     const { fewestRecords = CHECKPOINT_RECORDS_FIRST } = this.#options;
-    return records + Math.min(everyRecords, Math.max(fewestRecords, Math.floor(records / growthShare)));
+    const forSize = this.#lastBytes / (this.#options.bytesPerRecord ?? Number.POSITIVE_INFINITY);
+    return records + Math.floor(Math.min(everyRecords, Math.max(fewestRecords, records / growthShare, forSize)));
   }
 
   /** Takes the final checkpoint at a clean stop. Call between steps. */
@@ -137,6 +141,8 @@ export class Checkpoints {
     return this.#journal.saveCheckpoint(owner, { through, parts }).then(
       () => {
         this.#last = through;
+        this.#lastBytes = bytes;
+        this.#dueAt = this.#dueAfter(through);
         onSaved?.({ through, bytes, ms: performance.now() - startedAt });
       },
       (error: Error) => onFailure?.(error),

@@ -105,7 +105,7 @@ afterEach(async () => {
   }
 });
 
-async function start(options: Partial<JournalOptions> = {}, everyRecords = 1_000) {
+async function start(options: Partial<JournalOptions> = {}, everyRecords = 1_000, more: object = {}) {
   const journal = await openJournal({ directory, segmentBytes: 65_536, ...options });
   const core = new Adder();
   const told: number[] = [];
@@ -120,6 +120,7 @@ async function start(options: Partial<JournalOptions> = {}, everyRecords = 1_000
     checkpoints: {
       owner: "adder 1",
       everyRecords,
+      ...more,
       companion: {
         recorded: (record) => {
           companion.sum += (record as Entry).value;
@@ -186,6 +187,18 @@ describe("Driver of a core that makes checkpoints", () => {
     const fourth = await start();
     expect(fourth.core).toMatchObject({ sum: 1_910, restored: undefined, replayed: 1_910, started: true });
     expect(fourth.companion).toEqual({ sum: 1_910, restored: false });
+  });
+
+  it("waits longer after a checkpoint that is large for its records", async () => {
+    const saved: { through: number; bytes: number }[] = [];
+    const driver = await start({}, 10_000, { bytesPerRecord: 1 / 64, onSaved: (each: never) => saved.push(each) });
+    await driver.add(600);
+    await waitUntil(() => saved.length === 1, "the first checkpoint");
+    for (let round = 0; round < 4; round++) await driver.add(600);
+    await waitUntil(() => saved.length > 1, "the second checkpoint");
+    await driver.stop();
+    const [first, second] = saved as [(typeof saved)[0], (typeof saved)[0]];
+    expect(second.through - first.through).toBeGreaterThanOrEqual(64 * first.bytes);
   });
 
   it("reports corrupt records to the core and keeps the numbers of the others", async () => {

@@ -12,6 +12,8 @@ const CHECKPOINT_RECORDS = 16_000;
 const CHECKPOINT_RECORDS_MIN = 4_000;
 /** A checkpoint holds all cached replies and pauses requests, so the interval grows with the journal. */
 const CHECKPOINT_GROWTH_SHARE = 8;
+/** Large replies make a checkpoint large early on. This keeps its cost near that of the records. */
+const CHECKPOINT_BYTES_PER_RECORD = 1024;
 
 export const checkpointOptions = (
   { log }: Pick<ServerProcess, "log">,
@@ -23,6 +25,7 @@ export const checkpointOptions = (
   everyRecords: CHECKPOINT_RECORDS,
   fewestRecords: CHECKPOINT_RECORDS_MIN,
   growthShare: CHECKPOINT_GROWTH_SHARE,
+  bytesPerRecord: CHECKPOINT_BYTES_PER_RECORD,
   onSaved: (saved) => {
     log.info(saved, "checkpoint");
     cutter?.saved(saved.through);

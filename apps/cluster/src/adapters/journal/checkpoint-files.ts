@@ -12,6 +12,7 @@
 import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { crc32c } from "./crc32c.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
@@ -79,7 +80,17 @@ export async function removeCheckpoints(disk: JournalDisk, directory: string, th
     if (number <= through) await disk.remove(join(directory, fileName(number)));
 }
 
-function* pieces(header: Buffer, parts: Iterable<Uint8Array>): Generator<Uint8Array> {
+/** A part can have a hundred megabytes, and requests must not wait for all of it. */
+async function checksumOf(part: Uint8Array): Promise<number> {
+  let checksum = 0;
+  for (let from = 0; from < part.length; from += PIECE_BYTES) {
+    if (from > 0) await nextTurn();
+    checksum = crc32c(part, from, Math.min(part.length, from + PIECE_BYTES), checksum);
+  }
+  return checksum;
+}
+
+async function* pieces(header: Buffer, parts: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield header;
   let count = 0;
   for (const part of parts) {
@@ -87,7 +98,7 @@ function* pieces(header: Buffer, parts: Iterable<Uint8Array>): Generator<Uint8Ar
     count++;
     const head = Buffer.alloc(PART_HEADER_BYTES);
     head.writeUInt32LE(part.length, 0);
-    head.writeUInt32LE(crc32c(part), 4);
+    head.writeUInt32LE(await checksumOf(part), 4);
     yield head;
     yield part;
   }

@@ -7,20 +7,17 @@ import { type JournalDisk, writeFully } from "./disk.ts";
 
 const PIECE_BYTES = 1_048_576;
 
+type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
 /** Rejects with system errors, and then leaves no temporary file. */
-export async function publishFile(
-  disk: JournalDisk,
-  directory: string,
-  name: string,
-  pieces: Iterable<Uint8Array>,
-): Promise<void> {
+export async function publishFile(disk: JournalDisk, directory: string, name: string, pieces: Pieces): Promise<void> {
   const draft = join(directory, `${name}.draft`);
   await disk.remove(draft);
   const descriptor = await disk.open(draft, "wx+");
   let isOpen = true;
   try {
     let position = 0;
-    for (const piece of inPieces(pieces)) {
+    for await (const piece of inPieces(pieces)) {
       await writeFully(disk, descriptor, piece, piece.length, position);
       position += piece.length;
     }
@@ -37,10 +34,10 @@ export async function publishFile(
 }
 
 /** Regroups the bytes into chunks of equal size, because a write costs more than copying small buffers together. */
-function* inPieces(sources: Iterable<Uint8Array>): Generator<Uint8Array> {
+async function* inPieces(sources: Pieces): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let used = 0;
-  for (const bytes of sources) {
+  for await (const bytes of sources) {
     for (let from = 0; from < bytes.length; ) {
       const taken = bytes.subarray(from, from + PIECE_BYTES - used);
       piece.set(taken, used);
