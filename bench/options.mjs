@@ -7,7 +7,7 @@ import { programOf } from "./systems.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
-       npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 40] [--json]
+       npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 90] [--json]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -151,7 +151,7 @@ export function readOptions() {
     // A cluster's processes keep compiling their code during the first 10 000 requests, which cost up to three times as much.
     clusterWarmUpSeconds: number(
       "warm-up",
-      flags["warm-up"] || (flags.quick ? "1" : flags.conduit ? "40" : "25"),
+      flags["warm-up"] || (flags.quick ? "1" : flags.conduit ? "90" : "25"),
       INTEGER,
       3_600,
     ),

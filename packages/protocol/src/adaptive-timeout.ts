@@ -38,6 +38,10 @@ export class AdaptiveTimeout {
     this.#deviationMs += (Math.abs(error) - this.#deviationMs) * DEVIATION_SHARE;
   }
 
+  get meanMs(): number {
+    return this.#meanMs;
+  }
+
   /** The multiplier of the idle timeout, 1 to 10, while `underWay` responses are outstanding. */
   stretch(underWay: number): number {
     const timeoutMs = this.#meanMs + DEVIATIONS * this.#deviationMs;

@@ -75,7 +75,13 @@ export interface DataPort {
     read: ReadBytes,
   ):
     | DataFailure
-    | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly ObjectWrite[] };
+    | {
+        readonly kind: "derived";
+        readonly reads: readonly string[];
+        readonly writes: readonly ObjectWrite[];
+        /** While some of `reads` are missing: pages that the next splits will create, which are worth the same fetch. */
+        readonly upcoming?: readonly string[];
+      };
   /** Runs a part of a repair, whose input {@link ApplicationPort.evaluateAccess} has accepted. Index writes are left out. */
   repair(
     inputText: string,

@@ -8,6 +8,7 @@ import { fail, isNestedWithin, LIMITS, ok } from "@redoubt/shared";
 import { withBuiltIns } from "../data/built-ins.ts";
 import { compileIndexes, withIndexObjects } from "../data/compile-indexes.ts";
 import { compileScope, isScoped } from "../data/compile-scope.ts";
+import { withUncounted } from "../data/indexes/uncounted.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
 import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
 import { readersOf } from "../rules/contract-readers.ts";
@@ -103,9 +104,10 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   const genesis = withIndexObjects(contract, first, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
   if (problems.length === 0) reportUnsatisfiable({ ...withUsers, genesis }, reportIn);
-  // The genesis is laid out without it, so that every release compiles the same initial pages.
+  // The genesis is laid out without these choices, so that every release compiles the same initial pages.
   const layout = Object.values(objects).some(({ indexes }) => indexes) ? { compactIndexes: true } : {};
-  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, ...layout, genesis });
+  if (problems.length > 0) return fail(problems);
+  return ok(withUncounted({ ...withUsers, ...http, ...effects, ...layout, genesis }));
 }
 
 /** Only built-in features may define or access what begins with `$`. */

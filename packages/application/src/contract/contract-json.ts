@@ -59,6 +59,8 @@ export interface IndexContract {
   readonly order: readonly string[];
   /** Integer fields whose total is kept for each group. */
   readonly sum?: readonly string[];
+  /** No query counts its groups, so their sizes are not stored. */
+  readonly uncounted?: true;
 }
 
 /** One line of an operation's access list. */

@@ -28,10 +28,12 @@ export function checkScope(request: ScopedRequest, record: AcceptanceRecord): Sc
   const own = record.writes.filter(({ object }) => !isIndexObject(object));
   const wrongWrite = checkRights(request, scope, record.writes, own);
   if (wrongWrite) return wrongWrite;
+  // A past change was verified with the indexes of its time, which may since have been rebuilt.
+  if (record.isPast) return scope;
   const failureIn = (layout?: PageLayout): CheckFailure | undefined =>
     checkIndexes(name, record, scope, own.length, deriveIndexWrites(request.contract, own, read, layout));
   const failure = failureIn();
-  // During a rolling upgrade, an execution server of an older release splits pages by their count alone.
+  // During a rolling upgrade, an execution server of an older release splits pages by their count alone, and counts every group.
   return failure && failureIn(BY_COUNT) ? failure : scope;
 }
 

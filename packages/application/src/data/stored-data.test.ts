@@ -48,3 +48,31 @@ test("requests that share a seed, as shadow runs do, each get their own scope", 
   expect(firstOf('{"id":"b"}', "user:bo")).toBe("note/bo/b");
   expect(firstOf("{", "user:bo")).toBe("the input is not JSON");
 });
+
+test("a split whose new page is missing names the next pages too, so that later splits need no fetch", () => {
+  const note = { key: "{id}", schema: z.object({ rank: z.int() }), indexes: { all: { by: [], order: ["rank"] } } };
+  const add = { title: "Add", input: z.object({}), output: z.null(), access: [] };
+  const indexed = compileContract({
+    name: "notes",
+    title: "Notes",
+    version: 1,
+    objects: { note },
+    operations: { add },
+  });
+  if (!indexed.ok) throw new Error(JSON.stringify(indexed.error));
+  const data = new StoredData(indexed.value);
+  const cache = new Map<string, string | null>();
+  let fetches = 0;
+  for (let rank = 0; rank < 1_000; ) {
+    const object = `note/${rank}`;
+    const read = (name: string) => (name === object ? null : cache.get(name));
+    const derived = data.deriveIndexWrites([{ object, value: JSON.stringify({ rank }) }], read);
+    if (derived.kind === "failed") throw new Error(derived.detail);
+    for (const name of [...derived.reads, ...(derived.upcoming ?? [])]) if (!cache.has(name)) cache.set(name, null);
+    for (const write of derived.writes) cache.set(write.object, write.value);
+    if (derived.upcoming) fetches++;
+    else rank++;
+  }
+  expect(Number(cache.get("$index/note.all/last"))).toBeGreaterThan(30);
+  expect(fetches).toBeLessThan(8);
+});

@@ -7,6 +7,7 @@ import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { FieldProblem } from "../contract/template.ts";
 import { declareRepair, type RepairInput, type RepairOutput, runRepair } from "../repair/repair-operation.ts";
+import { upcomingPages } from "./indexes/index-tree.ts";
 import { type DataFailure, deriveIndexWrites, failureOf } from "./indexes/index-writes.ts";
 import { QueryCache } from "./indexes/query-cache.ts";
 import { type KnownRequest, KnownRequests, type TicketFacts } from "./known-requests.ts";
@@ -28,6 +29,13 @@ interface Declared {
 type Declaration = Result<readonly Declared[], string>;
 type Failed = { readonly kind: "failed"; readonly reason: "oversize" | "thrown"; readonly detail: string };
 type Write = { readonly object: string; readonly value: string };
+
+interface DerivedWrites {
+  readonly kind: "derived";
+  readonly reads: readonly string[];
+  readonly writes: readonly Write[];
+  readonly upcoming?: readonly string[];
+}
 
 export class StoredData {
   readonly #contract: ContractJson;
@@ -99,10 +107,7 @@ export class StoredData {
   }
 
   /** The index writes that follow from a handler's writes. They are complete once `read` has all of `reads`. */
-  deriveIndexWrites(
-    writes: readonly Write[],
-    read: ReadBytes,
-  ): Failed | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly Write[] } {
+  deriveIndexWrites(writes: readonly Write[], read: ReadBytes): Failed | DerivedWrites {
     const reader = this.#reader(read);
     try {
       const changes = writes.map(({ object, value }) => ({
@@ -112,9 +117,12 @@ export class StoredData {
       }));
       const derived = deriveIndexWrites(this.#contract, changes, reader);
       if (derived.kind === "failed") return failed(derived);
-      const complete = derived.missing.length === 0 ? derived.writes : [];
-      const stored = complete.map(({ object, value }) => ({ object, value: canonicalJson(value) }));
-      return { kind: "derived", reads: derived.reads, writes: stored };
+      if (derived.missing.length === 0) {
+        const stored = derived.writes.map(({ object, value }) => ({ object, value: canonicalJson(value) }));
+        return { kind: "derived", reads: derived.reads, writes: stored };
+      }
+      const upcoming = derived.writes.flatMap(({ object, value }) => upcomingPages(object, value));
+      return { kind: "derived", reads: derived.reads, writes: [], upcoming };
     } catch (error) {
       return failed(failureOf(error));
     }

@@ -14,8 +14,13 @@ import {
 import { summarize } from "../digests.ts";
 import type { CommittedEntry, Engine, Execution, OpenBatch, Step } from "./engine.ts";
 
-/** How long a batch waits for requests that are still running or fetching, so that a slow one delays the others little. */
-const OPEN_MS = 15;
+/**
+ * A batch waits for requests that are still running or fetching about as long as the replicas take to acknowledge one. So a slow
+ * request delays the others little, and busy replicas get fewer batches.
+ */
+const OPEN_MIN_MS = 15;
+const OPEN_MAX_MS = 100;
+const OPEN_SHARE = 1.5;
 
 export function addToBatch(engine: Engine, step: Step, entry: CommittedEntry, isAlone: boolean): void {
   const { body } = entry.ticket;
@@ -33,7 +38,7 @@ export function addToBatch(engine: Engine, step: Step, entry: CommittedEntry, is
     requests: new Set(),
     written: new Set(),
     size: 0,
-    closeAt: step.now + OPEN_MS,
+    closeAt: step.now + Math.min(OPEN_MAX_MS, Math.max(OPEN_MIN_MS, OPEN_SHARE * engine.outgoing.acknowledgedMs)),
   };
   const batch = open[kind];
   batch.entries.push(entry);

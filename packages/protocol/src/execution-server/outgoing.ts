@@ -216,6 +216,11 @@ export class Outgoing {
     return RETRY_MS * this.#adaptiveTimeout.stretch(this.#weight);
   }
 
+  /** The recent time from sending a batch to its acknowledgement. */
+  get acknowledgedMs(): number {
+    return this.#adaptiveTimeout.meanMs;
+  }
+
   get size(): number {
     return this.#byDigest.size;
   }

@@ -70,3 +70,14 @@ it("sends the open batch ahead of a fetch whose scope rests on it", () => {
   expect(kinds(3)).toEqual(["fetch"]);
   expect(kinds(1)).toEqual(["change", "fetch"]);
 });
+
+it("fetches upcoming index pages together with a missing one, and does not list them as reads", () => {
+  const deriveIndexWrites = () => ({ kind: "derived", reads: ["page/1"], writes: [], upcoming: ["page/2"] });
+  const server = new Server({ ...linked, data: { ...linked.data, deriveIndexWrites } } as ApplicationPort);
+  server.dispatch(request(1, 1));
+  server.answerFetches();
+  server.finish(server.executions()[0]?.execution as string, { "row/1": 5 });
+  expect(fetched(server).slice(-2)).toEqual(["page/1", "page/2"]);
+  server.answerFetches();
+  expect(server.changes()[0]?.reads.map(({ object }) => object)).toEqual(["row/1", "page/1"]);
+});

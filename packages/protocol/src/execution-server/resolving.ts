@@ -3,7 +3,7 @@
  * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
  * the same index do not conflict.
  */
-import { epochOf, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
+import { epochOf, LIMITS, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
 import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
 import type { Effects, Engine, Execution } from "./engine.ts";
 
@@ -53,7 +53,10 @@ export function withIndexWrites(
 ): DataFailure | { readonly kind: "incomplete" } | { readonly kind: "complete"; readonly effects: Effects } {
   const derived = data.deriveIndexWrites(writes, readerOf(engine, execution));
   if (derived.kind === "failed") return derived;
-  execution.objects = [...new Set([...execution.declared.map(({ object }) => object), ...derived.reads])];
+  const needed = new Set([...execution.declared.map(({ object }) => object), ...derived.reads]);
+  const upcoming = execution.shadow ? [] : (derived.upcoming ?? []);
+  for (const object of upcoming) if (needed.size < LIMITS.versionsPerChangeMax) needed.add(object);
+  execution.objects = [...needed];
   const snapshot = new Map(execution.snapshot);
   for (const object of derived.reads) {
     const version = knownVersion(engine, execution, object);

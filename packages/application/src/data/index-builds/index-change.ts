@@ -3,7 +3,7 @@
  * gives the others new names, under which a build fills them while the active version goes on using its own.
  */
 import { canonicalJson } from "@redoubt/shared";
-import type { ContractJson, ObjectContract, OperationContract } from "../../contract/contract-json.ts";
+import type { ContractJson, IndexContract, ObjectContract, OperationContract } from "../../contract/contract-json.ts";
 import { changedFields } from "../compare-data.ts";
 import { buildOf, type IndexPart, partsOf, storedAs } from "../indexes/stored-names.ts";
 
@@ -62,16 +62,23 @@ function withStoredNames(old: ObjectContract, declared: ObjectContract, build: n
     ({ stored, fields }) =>
       !fields.some((field) => changed.has(field)) && (old.recordedBuilds?.[buildOf(stored)] ?? 0) <= declared.version,
   );
-  const definitionOf = ({ indexes }: ObjectContract, { kind, stored, fields }: IndexPart): string =>
-    canonicalJson(kind === "index" ? indexes?.[stored] : fields);
+  const indexOf = ({ indexes }: ObjectContract, { kind, stored }: IndexPart): IndexContract | undefined =>
+    kind === "index" ? indexes?.[stored] : undefined;
+  const definitionOf = (type: ObjectContract, part: IndexPart): string => {
+    const { by = [], order = [], sum = [] } = indexOf(type, part) ?? {};
+    return canonicalJson([part.kind, part.fields, by, order, sum]);
+  };
+  // An index that has counts keeps them, because the active version may go on reading them.
+  const serves = (kept: IndexPart, part: IndexPart): boolean =>
+    definitionOf(old, kept) === definitionOf(declared, part) &&
+    (!indexOf(old, kept)?.uncounted || indexOf(declared, part)?.uncounted === true);
   const parts = partsOf(declared).map((part) => {
-    const at = usable.findIndex((each) => definitionOf(old, each) === definitionOf(declared, part));
+    const at = usable.findIndex((each) => serves(each, part));
     const [kept] = at < 0 ? [] : usable.splice(at, 1);
-    return { ...part, name: part.stored, stored: kept?.stored ?? storedAs(part.stored, build) };
+    const index = kept ? indexOf(old, kept) : indexOf(declared, part);
+    return { ...part, index, name: part.stored, stored: kept?.stored ?? storedAs(part.stored, build) };
   });
-  const indexes = parts.flatMap(({ kind, name, stored }) =>
-    kind === "index" ? [[stored, declared.indexes?.[name]]] : [],
-  );
+  const indexes = parts.flatMap(({ index, stored }) => (index ? [[stored, index]] : []));
   const uniqueNames = parts.flatMap(({ kind, name, stored }) =>
     kind === "unique" && stored !== name ? [[name, stored]] : [],
   );

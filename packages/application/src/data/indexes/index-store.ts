@@ -94,6 +94,7 @@ export function updateIndex(
   const update = (entry: Entry, isPresent: boolean, isKept: boolean): void => {
     if (isKept && !index.sum) return;
     if (!isKept) store.attempt(() => void tree.update(entry, isPresent));
+    if (index.uncounted && !store.layout.countsAll) return;
     store.attempt(() => {
       const counter = store.counterOf(type, name, entry.slice(0, index.by.length));
       const row = isPresent ? change.after : change.before;

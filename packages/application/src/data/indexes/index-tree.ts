@@ -38,6 +38,16 @@ export interface PageStore {
   set(object: string, value: unknown): void;
 }
 
+const LAST = "last";
+const UPCOMING_PAGES = 15;
+
+/** If this is a write of a tree's highest page number, the pages from that number on. */
+export function upcomingPages(object: string, value: unknown): string[] {
+  if (!object.startsWith("$index/") || !object.endsWith(`/${LAST}`)) return [];
+  const tree = object.slice(0, -LAST.length);
+  return Array.from({ length: 1 + UPCOMING_PAGES }, (_, step) => tree + (Number(value) + step));
+}
+
 function split(
   { entries, children, height }: Page,
   middle: number,
@@ -155,7 +165,7 @@ export class IndexTree {
 
   /** Saves a page under the next free number. */
   #add(page: Page): number {
-    const counter = `${this.#name}last`;
+    const counter = this.#name + LAST;
     const id = Number(this.#store.get(counter) ?? ROOT) + 1;
     this.#store.set(counter, id);
     this.#save(id, page);

@@ -9,6 +9,8 @@ export const INNER_SIZE_MAX = 64;
 const SIZE_MIN = 8;
 
 export interface PageLayout {
+  /** Counts are written for `uncounted` indexes too, as by the releases that know no other layout. */
+  readonly countsAll: boolean;
   isOverfull(page: Page): boolean;
   isUnderfull(page: Page): boolean;
   /** Where to split a page of `length` entries, of which the one at `changed` is new. */
@@ -19,6 +21,7 @@ const sizeOf = (page: Page): number => (page.children ?? page.entries).length;
 
 /** For contracts without `compactIndexes`. */
 export const BY_COUNT: PageLayout = {
+  countsAll: true,
   isOverfull: (page) => sizeOf(page) > (page.children ? INNER_SIZE_MAX : LEAF_SIZE_MAX),
   isUnderfull: (page) => sizeOf(page) < SIZE_MIN,
   cutOf: (length) => length >> 1,
@@ -37,6 +40,7 @@ function charactersOf({ entries }: Page): number {
 
 /** Every insert rewrites a leaf, so leaves of long entries are kept short. */
 export const COMPACT: PageLayout = {
+  countsAll: false,
   isOverfull(page) {
     const scale = page.children ? 2 : 1;
     const isLong = sizeOf(page) > scale * LEAF_SPLIT_FROM && charactersOf(page) > scale * LEAF_CHARACTERS_MAX;

@@ -7,12 +7,12 @@ import { type BaseContext, sendTo } from "../context.ts";
 import type { Attempt } from "../logs/index.ts";
 
 /**
- * A dispatch holds up the next until its first reply, but at most for this share of the recent response time. That keeps
- * about two in flight, so the servers work in parallel and slow handlers do not leave workers idle.
+ * A dispatch holds up the next until its first reply, but at most for this multiple of the recent response time,
+ * so that slow handlers do not leave workers idle.
  */
-const WAIT_SHARE = 0.75;
+const WAIT_SHARE = 1.5;
 const WAIT_MIN_MS = 5;
-const WAIT_MAX_MS = 100;
+const WAIT_MAX_MS = 200;
 /** The weight of a new response time in the mean. */
 const MEAN_SHARE = 1 / 8;
 /** Characters of input in one dispatch. A character takes up to three bytes of its frame. */

@@ -27,7 +27,7 @@ describe("requests that arrive while their server is busy", () => {
     expect(new Set(stage.dispatches.slice(1).map(({ ticket }) => ticket.body.testers.join())).size).toBe(1);
   });
 
-  test("wait longer behind a server that has been slow, but never more than 100 ms", () => {
+  test("wait longer behind a server that has been slow, but never more than 200 ms", () => {
     const stage = new Stage();
     for (let round = 0; round < 20; round++) {
       const slow = stage.dispatch("alice", { object: `slow ${round}` });
@@ -38,9 +38,9 @@ describe("requests that arrive while their server is busy", () => {
     stage.dispatch("alice", { object: "a" });
     stage.sent.length = 0;
     stage.admit("bob", { object: "b" });
-    stage.pass(50);
+    stage.pass(100);
     expect(dispatchSizes(stage)).toEqual([]);
-    stage.pass(50);
+    stage.pass(100);
     expect(stage.dispatches.at(-1)?.ticket.body.principal).toBe("bob");
   });
 
