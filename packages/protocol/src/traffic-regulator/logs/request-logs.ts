@@ -13,13 +13,13 @@ import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
 import { VerifiedInputs } from "./verified-inputs.ts";
-import { nameOfKey, type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
+import { ReplyCache } from "./reply-cache.ts";
+import { nameOfKey, type VerifiedEntry } from "./verified-log.ts";
 
 /** Quarantined requests in the regulator's log L1. @limit Retention */
 const MALFORMED_MAX = 10_000;
 const MALFORMED_BYTES_MAX = 64 * 1024 * 1024;
 const INVALID_MAX = 1_000;
-const VERIFIED_BYTES_MAX = 128 * 1024 * 1024;
 
 export class RequestLogs {
   readonly seen = new SeenFilter();
@@ -35,9 +35,8 @@ export class RequestLogs {
   readonly held = new HeldRequests();
   /** Calls of {@link eraseBefore} since the start. */
   erasures = 0;
-  readonly #verifiedMax: number;
   readonly #pending = new Map<RequestId, PendingRequest>();
-  readonly #verified: VerifiedLog;
+  readonly #verified: ReplyCache;
   readonly #malformed = new Map<RequestId, MalformedEntry>();
   readonly #unqualified: InvalidRequestRecord[] = [];
   /** Client and idempotency key → request ID, for L1 and L3. Distinguishes a reused key from a retry. */
@@ -50,8 +49,7 @@ export class RequestLogs {
 
   constructor(hasher: Hasher, verifiedMax: number, windowMs: number) {
     this.evictedKeys = new KeyIndex(hasher, windowMs);
-    this.#verified = new VerifiedLog(hasher);
-    this.#verifiedMax = verifiedMax;
+    this.#verified = new ReplyCache(hasher, verifiedMax);
   }
 
   which(requestId: RequestId): LogName | undefined {
@@ -130,8 +128,11 @@ export class RequestLogs {
   /** Evicts up to `countMax` replies of requests admitted before this time. Their IDs stay in the seen filter. */
   forgetBefore(admittedAt: number, countMax: number): void {
     this.evictedKeys.forgetBefore(admittedAt);
-    for (let count = 0; count < countMax && (this.#verified.oldest?.admittedAt ?? admittedAt) < admittedAt; count++)
-      this.#evictVerified();
+    for (let count = 0; count < countMax; count++) {
+      const evicted = this.#verified.forgetOneBefore(admittedAt);
+      if (!evicted) return;
+      this.seen.add(evicted.requestId);
+    }
   }
 
   /** Evicts all that is older, except pending and held requests. */
@@ -207,16 +208,10 @@ export class RequestLogs {
   }
 
   #trimVerified(): void {
-    while (this.#verified.size > this.#verifiedMax || this.#verified.bytes > VERIFIED_BYTES_MAX) {
-      const evicted = this.#evictVerified();
-      if (evicted && !evicted.readOnly) this.evictedKeys.add(evicted, evicted.admittedAt);
+    for (let evicted = this.#verified.forgetExcess(); evicted; evicted = this.#verified.forgetExcess()) {
+      this.seen.add(evicted.requestId);
+      if (!evicted.readOnly) this.evictedKeys.add(evicted, evicted.admittedAt);
     }
-  }
-
-  #evictVerified(): VerifiedEntry | undefined {
-    const oldest = this.#verified.forgetOldest();
-    if (oldest) this.seen.add(oldest.requestId);
-    return oldest;
   }
 
   #evictMalformed(oldest = this.#malformed.values().next().value): void {
@@ -290,7 +285,7 @@ export class RequestLogs {
 
   /** Newest first. */
   newestVerified(limit: number, clientId?: string): VerifiedEntry[] {
-    return clientId === undefined ? this.#verified.newest(limit) : this.#verified.newestOf(clientId, limit);
+    return this.#verified.newest(limit, clientId);
   }
 
   newestMalformed(limit: number, clientId?: string): MalformedEntry[] {

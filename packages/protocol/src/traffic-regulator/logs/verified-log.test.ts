@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter, type RequestId } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
+import { READS_BYTES_MAX, ReplyCache } from "./reply-cache.ts";
 import { type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
 /** Each ID prefix is shared by ten entries. */
@@ -28,7 +29,7 @@ function logOf(added: readonly VerifiedEntry[], forgotten = 0): VerifiedLog {
 }
 
 function saved(log: VerifiedLog): Uint8Array {
-  const writer = new ByteWriter();
+  const writer = new ByteWriter().u32(log.size);
   log.save(writer);
   return writer.finish();
 }
@@ -37,7 +38,7 @@ test.each([0, 1, 63, 64, 65, 399, 400])(
   "with %i evicted the others are found by id and by key, after a checkpoint too",
   (forgotten) => {
     const log = logOf(entries, forgotten);
-    const restored = logOf([]);
+    const restored = new ReplyCache(nodeHasher, 1_000);
     restored.restore(new ByteReader(saved(log)));
     const expected = entries.map((entry, index) => (index < forgotten ? undefined : entry));
     for (const each of [log, restored]) {
@@ -46,16 +47,16 @@ test.each([0, 1, 63, 64, 65, 399, 400])(
         expected.map((entry) => entry?.requestId),
       );
       expect(each.newest(3)).toEqual(entries.slice(forgotten).slice(-3).reverse());
-      expect(each.oldest).toEqual(entries[forgotten]);
       expect(each.bytes).toBe(saved(log).length - 4);
     }
+    expect(log.oldest).toEqual(entries[forgotten]);
   },
 );
 
 test("a checkpoint with many entries per string is read completely", () => {
   const writer = new ByteWriter();
   writer.list([entries.slice(0, 399), entries.slice(399)], (some) => writer.text(JSON.stringify(some)));
-  const log = logOf([]);
+  const log = new ReplyCache(nodeHasher, 1_000);
   log.restore(new ByteReader(writer.finish()));
   expect(log.newest(1_000).reverse()).toEqual(entries);
 });
@@ -84,4 +85,23 @@ test("a search by client finds its newest entries across pages, but none that wa
     expect(log.newestOf(client, 500)).toEqual(expected);
     expect(log.newestOf(client, 3)).toEqual(expected.slice(0, 3));
   }
+});
+
+test("large replies of reads evict each other and no write, and both kinds are listed and saved together", () => {
+  const cache = new ReplyCache(nodeHasher, 1_000);
+  const bodyText = "x".repeat(READS_BYTES_MAX / 10);
+  const added = entries
+    .slice(1, 41)
+    .map((entry, at) => (at % 2 ? { ...entry, bodyText, readOnly: true as const } : entry));
+  const evicted = added.flatMap((entry) => {
+    cache.add(entry);
+    return cache.forgetExcess() ?? [];
+  });
+  expect(evicted.map(({ at, readOnly }) => readOnly && at)).toEqual([3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23]);
+  const writer = new ByteWriter();
+  cache.save(writer);
+  const restored = new ReplyCache(nodeHasher, 1_000);
+  restored.restore(new ByteReader(writer.finish()));
+  const kept = added.map(({ at }) => at).filter((at) => !evicted.some((entry) => entry.at === at));
+  expect(restored.newest(100).map(({ at }) => at)).toEqual(kept.reverse());
 });

@@ -1,5 +1,5 @@
 /**
- * The in-memory part of L2: the most recent replies, oldest first. Few are ever requested again, but all go into every
+ * Recent replies, oldest first. Few are ever requested again, but all go into every
  * checkpoint, so each is kept in its checkpoint encoding and decoded on demand.
  */
 import { ByteReader, ByteWriter, isSystemPrincipal, numberInDigest, type RequestId } from "@redoubt/shared";
@@ -24,7 +24,6 @@ export interface VerifiedEntry {
 const ENTRIES_PER_PAGE = 64;
 /** The most hexadecimal digits that a double holds exactly. */
 const FINGERPRINT_DIGITS = 13;
-const ENTRIES_MAX = 10_000_000;
 
 /** Consecutive entries, each encoded as a string that holds a one-element JSON array. */
 interface Page {
@@ -110,20 +109,20 @@ export class VerifiedLog {
     });
   }
 
-  idOfKey(clientId: string, key: string): RequestId | undefined {
-    return this.#byKey.find(this.#fingerprintOfKey(clientId, key), (position) => {
+  idOfKey(clientId: string, key: string, fingerprint = this.fingerprintOfKey(clientId, key)): RequestId | undefined {
+    return this.#byKey.find(fingerprint, (position) => {
       const entry = this.#read(position);
       return entry.clientId === clientId && entry.key === key ? entry.requestId : undefined;
     });
   }
 
   /** A digest, since clients choose their keys. */
-  #fingerprintOfKey(clientId: string, key: string): number {
+  fingerprintOfKey(clientId: string, key: string): number {
     return fingerprintOf(digestText(this.#hasher, "key", nameOfKey(clientId, key)));
   }
 
   add(entry: VerifiedEntry, text: string = JSON.stringify([entry])): void {
-    this.#byKey.add(this.#fingerprintOfKey(entry.clientId, entry.key));
+    this.#byKey.add(this.fingerprintOfKey(entry.clientId, entry.key));
     const position = this.#byId.add(fingerprintOf(entry.requestId));
     if (position % ENTRIES_PER_PAGE === 0)
       this.#pages.set(position / ENTRIES_PER_PAGE, { bytes: new Uint8Array(), offsets: [0], clientTags: [] });
@@ -150,22 +149,13 @@ export class VerifiedLog {
     return oldest;
   }
 
+  /** Writes the entries without their number. */
   save(writer: ByteWriter): void {
-    writer.u32(this.size);
     let forgotten = this.#byId.first % ENTRIES_PER_PAGE;
     for (const { bytes, offsets } of this.#pages.values()) {
       writer.raw(bytes.subarray(offsets[forgotten], offsets.at(-1)));
       forgotten = 0;
     }
-  }
-
-  /** Checkpoints of earlier versions have many entries per string. */
-  restore(reader: ByteReader): void {
-    reader.list(() => {
-      const text = reader.text();
-      const entries = JSON.parse(text) as VerifiedEntry[];
-      for (const entry of entries) this.add(entry, entries.length === 1 ? text : undefined);
-    }, ENTRIES_MAX);
   }
 
   #pageOf(position: number): Page {
