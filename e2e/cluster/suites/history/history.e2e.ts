@@ -20,6 +20,7 @@ import { builtRelease } from "../../release.mjs";
 const TRANSFERS = countFrom("E2E_TRANSFERS", 10_000);
 const CALLERS = 32;
 const MEASURED_MS = 4_000;
+const WARM_UP_TURNS = 3;
 const LIMIT_MS = 180_000;
 
 const run = promisify(execFile);
@@ -59,12 +60,12 @@ const written = step(async () => {
   const caller: Caller = (await old("up", "--detach", "--port-base", String(place.portBase), "--app", app)).client;
   const beforeAttack = new Date().toISOString();
   const attacks = [await exploit(caller, 2)];
-  await transfers(caller, (count) => count < TRANSFERS);
+  const oldRate = await transfers(caller, (count) => count < TRANSFERS);
   await old("down");
   closeConnections();
   await start(place);
   const halfway = new Date().toISOString();
-  const rate = await transfers(caller, (count) => count < TRANSFERS);
+  const rate = 2 / (1 / oldRate + 1 / (await transfers(caller, (count) => count < TRANSFERS)));
   attacks.push(await exploit(caller, 3));
   await until("the last change is verified", LIMIT_MS, async () => {
     const { changes } = await ask(place, "history.search", { filter: { requestId: attacks[1], since: halfway } });
@@ -112,11 +113,13 @@ check("a search finds a change, and shows it and the object before it", async ()
 });
 
 check("checks beside live traffic", async () => {
-  const [{ caller }, { version }] = [await written(), await checked()];
+  const [{ caller, rate: served }, { version }] = [await written(), await checked()];
   const alone = (): Promise<number> => {
     const endsAt = performance.now() + MEASURED_MS;
     return transfers(caller, () => performance.now() < endsAt);
   };
+  // The cluster has been idle, and is slow at first.
+  for (let turn = 0; turn < WARM_UP_TURNS; turn++) await alone();
   const before = await alone();
   let isChecking = true;
   const beside = transfers(caller, () => isChecking);
@@ -127,7 +130,7 @@ check("checks beside live traffic", async () => {
   const [during, after] = [await beside, await alone()];
   expect(report).toMatchObject({ state: "finished", counts: { failed: 2 } });
   const [rate, speed] = [(before + after) / 2, (1_000 * report.counts.checked) / report.durationMs];
-  return `alone ${before.toFixed(0)}/s and ${after.toFixed(0)}/s, beside a check ${during.toFixed(0)}/s (${(during / rate).toFixed(2)}); checked ${speed.toFixed(0)}/s (${(speed / rate).toFixed(1)} times)`;
+  return `alone ${before.toFixed(0)}/s and ${after.toFixed(0)}/s, beside a check ${during.toFixed(0)}/s (${(during / rate).toFixed(2)}); checked ${speed.toFixed(0)}/s (${(speed / served).toFixed(1)} times as fast as served)`;
 });
 
 check("the manual's lines keep a SQL copy, also across a restart of theirs", async () => {

@@ -17,7 +17,7 @@ import { type NeededVersion, type RecordSources, VerifiedRecords } from "./verif
 /** A page takes no further batch once it has this many changes. */
 const PAGE_CHANGES = 1_024;
 /** While the cluster serves requests, a reader pauses after each page for this share of the time that the page took. */
-const PAUSE_SHARE = 0.5;
+const PAUSE_SHARE = 0.4;
 const PAUSE_MS_MAX = 1_000;
 
 export interface HistoryParts extends RecordSources {
@@ -65,11 +65,12 @@ export class HistoryReader implements History {
     try {
       const { from, to } = await this.#placesOf(range);
       const values = new ChangeValues(this.#records, range);
+      const yields = (): boolean => !range.isUrgent && this.#hasTraffic();
       let startedAt = performance.now();
-      for await (const { placed, next } of readAhead(this.#recordsBetween(from, to))) {
+      for await (const { placed, next } of readAhead(this.#recordsBetween(from, to), yields)) {
         range.signal?.throwIfAborted();
         yield { changes: await values.changesOf(placed), cursor: cursorOf(next.slot, next.index) };
-        if (comparePlaces(next, to) < 0 && !range.isUrgent && this.#hasTraffic())
+        if (comparePlaces(next, to) < 0 && yields())
           await pause(Math.min(PAUSE_MS_MAX, PAUSE_SHARE * (performance.now() - startedAt)));
         startedAt = performance.now();
       }
@@ -181,13 +182,16 @@ function pageOf(batches: readonly DecidedBatch[]): DecidedBatch[] {
   return page;
 }
 
-/** Asks for the next item while the caller works on this one. */
-async function* readAhead<Item>(items: AsyncIterator<Item, void>): AsyncGenerator<Item, void> {
+/** Asks for the next item while the caller works on this one, unless that would fill a pause. */
+async function* readAhead<Item>(
+  items: AsyncIterator<Item, void>,
+  isPausing: () => boolean = () => false,
+): AsyncGenerator<Item, void> {
   for (let item = await items.next(); !item.done; ) {
-    const next = items.next();
+    const next = isPausing() ? undefined : items.next();
     // The caller may leave before it needs the item.
-    next.catch(() => undefined);
+    next?.catch(() => undefined);
     yield item.value;
-    item = await next;
+    item = await (next ?? items.next());
   }
 }

@@ -42,3 +42,7 @@ export function unpackPayload(payload: Uint8Array): PackedSlot {
   const decisions = unpackGeneral(inflateRawSync(payload.subarray(1), { dictionary: DICTIONARY })) as Decision[];
   return { decisions, rows: { versions: [], dead: [] } };
 }
+
+/** Much cheaper than {@link unpackPayload}, which builds a row for every version. */
+export const decisionsIn = (payload: Uint8Array): PackedSlot["decisions"] =>
+  (isReduced(payload) ? unpackPayload(payload) : (unpackGeneral(payload) as PackedSlot)).decisions;

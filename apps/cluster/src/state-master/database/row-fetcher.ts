@@ -4,7 +4,7 @@
  */
 import type { MasterStore } from "@redoubt/database";
 import type { RowsMessage, ServerName } from "@redoubt/shared";
-import { unpackSlot } from "./master-rows.ts";
+import { decisionsIn } from "./reduced-slots.ts";
 
 const ANSWER_MS = 2_000;
 const ROWS_MAX = 512;
@@ -77,7 +77,7 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
       slots: found.rows.map(({ slot, at, payload }) => ({
         slot,
         at,
-        decisions: unpackSlot(slot, at, payload).decisions,
+        decisions: decisionsIn(payload),
       })),
       through: found.through,
       // Compacted rows keep every decision that a follower needs. Only the horizon removes some.
