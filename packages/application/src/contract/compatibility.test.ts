@@ -160,3 +160,16 @@ test.each<[z.ZodType, z.ZodType, string]>([
   );
   expect(problems).toEqual([{ where: "operation deposit", field: "output", message }]);
 });
+
+test("a built-in operation that changed with the release does not stop a deployment", () => {
+  const withBuiltIn = (contract: ContractJson, source: ContractJson): ContractJson => ({
+    ...contract,
+    operations: {
+      ...contract.operations,
+      "$outbox-read": { ...source.operations.deposit, name: "$outbox-read" } as never,
+    },
+  });
+  const changed = withDeposit({ output: z.string() });
+  expect(compareContracts(before, changed).problems).not.toEqual([]);
+  expect(compareContracts(withBuiltIn(before, before), withBuiltIn(compiled(), changed)).problems).toEqual([]);
+});

@@ -47,11 +47,13 @@ export function compareContracts(
   for (const operation of Object.values(before.operations)) {
     const next = Object.hasOwn(after.operations, operation.name) ? after.operations[operation.name] : undefined;
     const where = `operation ${operation.name}`;
+    // Only Redoubt calls these, and each release can call those of earlier ones.
+    if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
     if (next) {
       compareOperation(operation, next, where, problem, note);
       if (!isAllLinked(after, next)) compareHome(operation, next, where, problem, note);
-    } else if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
-    else if (isInUse(operation.name)) problem(where, "", "was removed, but clients have called it within the last day");
+    } else if (isInUse(operation.name))
+      problem(where, "", "was removed, but clients have called it within the last day");
     else note(where, "", "was removed; no client has called it within the last day");
   }
   for (const object of Object.values(before.objects)) {
