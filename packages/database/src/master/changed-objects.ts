@@ -12,6 +12,11 @@ export interface ChangedSearch {
   readonly limit: number;
 }
 
+interface ChangedHead {
+  readonly object: string;
+  readonly slot: bigint;
+}
+
 export const prefixPattern = (prefix: string): string => `${prefix.replace(/[\\%_]/g, "\\$&")}%`;
 
 /** By name. It covers at least the slots up to `appliedSlot`. */
@@ -19,24 +24,24 @@ export async function changedObjects(
   client: PrismaClient,
   { prefix, since, after, limit }: ChangedSearch,
   appliedSlot: bigint,
-): Promise<string[]> {
+): Promise<ChangedHead[]> {
   const pattern = prefixPattern(prefix);
   if (since > 0n && appliedSlot - since <= RECENT_SLOTS_MAX) {
-    const rows = await client.$queryRaw<{ object: string }[]>`
-      SELECT "object" FROM "ObjectHead"
+    const rows = await client.$queryRaw<ChangedHead[]>`
+      SELECT "object", "slot" FROM "ObjectHead"
        WHERE "object" = ANY (ARRAY(SELECT name FROM "DecidedSlot", unnest("objects") name
                                     WHERE "slot" > ${since}::bigint AND name LIKE ${pattern}))
          AND "object" > ${after}
        ORDER BY "object" LIMIT ${limit}`;
     // Rows that were reduced or dropped no longer name their objects.
     const { reducedThrough, droppedThrough = 0n } = await readRetention(client);
-    if (since >= reducedThrough && since >= droppedThrough) return rows.map(({ object }) => object);
+    if (since >= reducedThrough && since >= droppedThrough) return rows;
   }
-  const rows = await client.$queryRaw<{ object: string }[]>`
-    SELECT "object" FROM "ObjectHead"
+  const rows = await client.$queryRaw<ChangedHead[]>`
+    SELECT "object", "slot" FROM "ObjectHead"
      WHERE "object" LIKE ${pattern} AND "object" > ${after} AND "slot" > ${since}::bigint
      ORDER BY "object" LIMIT ${limit}`;
-  return rows.map(({ object }) => object);
+  return rows;
 }
 
 export async function countObjects(client: PrismaClient, prefix: string): Promise<number> {

@@ -156,8 +156,9 @@ export class MasterStore {
     const head = await this.#client.objectHead.findUnique({ where: { object: marker }, select: { number: true } });
     const slot = await this.appliedSlot();
     const markerVersion = Number(head?.number ?? 0);
-    const objects = markerVersion < wanted ? [] : await changedObjects(this.#client, search, slot);
-    return { markerVersion, slot: Number(slot), objects };
+    const heads = markerVersion < wanted ? [] : await changedObjects(this.#client, search, slot);
+    const [objects, slots] = [heads.map(({ object }) => object), heads.map((each) => Number(each.slot))];
+    return { markerVersion, slot: Number(slot), objects, slots };
   }
 
   async countObjects(prefix: string): Promise<number> {

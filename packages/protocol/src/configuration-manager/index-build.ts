@@ -57,6 +57,8 @@ export interface IndexBuildPlan {
 export const DUPLICATES_LISTED_MAX = 100;
 const BATCH_SIZE = 200;
 const BATCHES_PER_PAGE = 5;
+/** Hashed names spread a page over the whole journal, so pages are as large as a message allows. */
+const DROP_BATCHES_PER_PAGE = 35;
 /** Less than the regulator allows, so that the switch fits in too. */
 const PAUSE_MS = 3_000;
 /** Requests run for at least this long between two pauses. */
@@ -112,7 +114,7 @@ class Build {
   }
 
   *drop(): BuildSteps {
-    yield* this.#pass((yield* this.#call([])).reply.serial);
+    yield* this.#pass((yield* this.#call([])).reply.serial, DROP_BATCHES_PER_PAGE);
     // The batch object must not keep the last names.
     yield* this.#call([]);
     return { kind: "done" };
@@ -157,12 +159,12 @@ class Build {
   }
 
   /** Covers every change before the step with this serial, unless it resumes a pass. Returns the number of objects. */
-  *#pass(serial: number): BuildSteps<number> {
-    const limit = BATCHES_PER_PAGE * this.#sizeMax;
+  *#pass(serial: number, batchesPerPage = BATCHES_PER_PAGE): BuildSteps<number> {
+    const limit = batchesPerPage * this.#sizeMax;
     while (this.#progress.at < this.#plan.prefixes.length) {
       const { since, through, at, after, done } = this.#progress;
       const prefix = this.#plan.prefixes[at] as string;
-      const { slot, objects } = yield* this.#list({
+      const { slot, objects, slots } = yield* this.#list({
         kind: "changed",
         prefix,
         since,
@@ -170,7 +172,7 @@ class Build {
         limit,
         markerVersion: serial,
       });
-      yield* this.#process(objects);
+      yield* this.#process(inWriteOrder(objects, slots));
       const place = objects.length < limit ? { at: at + 1, after: "" } : { at, after: objects.at(-1) as string };
       this.#progress = { since, through: through || slot, ...place, done: done + objects.length };
       yield { kind: "progress", progress: this.#progress };
@@ -222,6 +224,13 @@ class Build {
     if (this.#plan.now() > (this.#pauseUntil ?? Number.POSITIVE_INFINITY)) throw new Stop("pause-over");
   }
 }
+
+/** A replica reads a whole journal record for each object that is not in its cache, so a step should need few records. */
+const inWriteOrder = (objects: readonly string[], slots: readonly number[] = []): string[] =>
+  objects
+    .map((object, at) => ({ object, slot: slots[at] ?? 0 }))
+    .sort((one, other) => one.slot - other.slot)
+    .map(({ object }) => object);
 
 const rangeOf = (names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`(among the objects from ${names[0]} to ${names.at(-1)})`];

@@ -45,4 +45,6 @@ export type ChangedObjects = {
   /** The list covers at least the slots up to this one, which include the marker's version. */
   readonly slot: Slot;
   readonly objects: readonly string[];
+  /** The slot that last wrote each. */
+  readonly slots?: readonly Slot[] | undefined;
 };

@@ -89,7 +89,8 @@ export class MasterDatabases {
     const changed = versions.filter(({ object, slot }) => slot > since && object.startsWith(prefix) && object > after);
     const objects = [...new Set(changed.map(({ object }) => object))].sort().slice(0, limit);
     const markerVersion = versions.findLast(({ object }) => object === marker)?.number ?? 0;
-    return isUp ? { markerVersion, slot: rows.at(-1)?.slot ?? 0, objects } : undefined;
+    const slots = objects.map((name) => changed.findLast(({ object }) => object === name)?.slot ?? 0);
+    return isUp ? { markerVersion, slot: rows.at(-1)?.slot ?? 0, objects, slots } : undefined;
   }
 
   lookUp(server: ServerName, { to, after, limit }: Lookup): void {

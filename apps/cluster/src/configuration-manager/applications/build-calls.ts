@@ -24,7 +24,12 @@ export interface BuildLinks {
   readonly regulator: Pick<RegulatorLink, "readLog">;
 }
 
-const pageSchema = z.object({ markerVersion: z.int(), slot: z.int(), objects: z.array(z.string()) });
+const pageSchema = z.object({
+  markerVersion: z.int(),
+  slot: z.int(),
+  objects: z.array(z.string()),
+  slots: z.array(z.int()).optional(),
+});
 const countSchema = z.object({ count: z.int() });
 const DETAIL_MAX = 500;
 
