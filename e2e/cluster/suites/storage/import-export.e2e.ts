@@ -82,7 +82,7 @@ async function roundTrip(place: Place, name: string, count: number) {
   const exported = await measure(place, "export", path(`${name}.jsonl`));
   const rows = read(`${name}.jsonl`).trimEnd().split("\n");
   expect(rows.map((row) => JSON.parse(row))).toEqual(some.map((item) => ({ $object: `item/${item.id}`, ...item })));
-  const { pid } = serversOf(await status(place)).find(({ component }: any) => component === "configuration-manager");
+  const pid = serversOf(await status(place)).find(({ component }) => component === "configuration-manager")?.pid;
   const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1")) ?? [];
   return {
     "import s": imported.seconds,
