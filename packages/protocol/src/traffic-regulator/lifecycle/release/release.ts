@@ -88,7 +88,8 @@ function whenFirstInChain(
 ): ReleaseJudgement {
   const { changeDigest } = failed;
   const group = groups.find((each) => each.changeDigest === changeDigest && each.votes.length >= needed);
-  if (!group) return failed;
+  // Acceptance test servers can answer before the members, who alone know what the change follows.
+  if (!group) return { kind: "needVerdicts" };
   if (!question.readOnly && !isPassedBefore(verdictsOf(group), group.index, needed)) return { kind: "needVerdicts" };
   const ancestors = group.follows.filter((digest) => !question.isSettled(digest));
   return ancestors.length > 0 ? { kind: "needAncestors", changeDigest, ancestors } : failed;
