@@ -39,7 +39,7 @@ export interface ExecutionWorker {
   readonly pid: number | undefined;
   /** CPU time of the process and all its threads so far; undefined if it has exited or this is unavailable. */
   cpuMs(): number | undefined;
-  /** Until this is called, the worker starts only as fast as spare CPU time allows. */
+  /** Shortens the time in which the worker starts only as fast as spare CPU time allows. */
   needed(isForDryRun: boolean): void;
   send(frame: ShellFrame): void;
   /** Kills the process without calling `onGone`. Resolves when it has exited. */

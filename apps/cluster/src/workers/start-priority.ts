@@ -10,6 +10,8 @@ import type { ControlGroup } from "./control-groups.ts";
 const YIELD_MS = 750;
 /** The same for a dry run, on which no successful reply depends. @limit Execution */
 const DRY_RUN_YIELD_MS = 2_000;
+/** The same in any case. While a worker waits for a CPU, its server counts as starved and is not replaced. @limit Execution */
+const YIELD_MAX_MS = 3_000;
 /** The kernel allows unprivileged users one change in 100 ms. */
 const RETRY_MS = 110;
 const LOWEST_NICE = 19;
@@ -26,6 +28,7 @@ export class StartPriority {
     this.#pid = pid;
     this.#group = group;
     this.#apply();
+    setTimeout(() => this.restore(), YIELD_MAX_MS).unref();
   }
 
   /** Somebody waits for the worker, so a busy machine must not starve it. */
