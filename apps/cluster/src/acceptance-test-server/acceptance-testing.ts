@@ -133,16 +133,17 @@ function mergedContract(applications: readonly LoadedApplication[]): ContractJso
   return { ...first.contract, objects };
 }
 
-/** Identifies the inputs of the confidential index. If it changes, the index is rebuilt from the journal. */
-export const confidentialDigest = (applications: ServedApplications): string =>
-  sha256(
-    JSON.stringify(
-      Object.values(mergedContract(applications.all).objects).map(({ type, confidential }) => [
-        type,
-        confidential.map(({ field }) => field).sort(),
-      ]),
-    ),
+/**
+ * Identifies the inputs of the confidential index. If they change, a replica replays its whole journal to rebuild it. `former` is
+ * how release 0.1.0 named the same inputs; it changed with every new type.
+ */
+export function confidentialDigests(applications: readonly LoadedApplication[]): { current: string; former: string } {
+  const fields = Object.values(mergedContract(applications).objects).map(
+    ({ type, confidential }) => [type, confidential.map(({ field }) => field).sort()] as const,
   );
+  const watched = fields.filter(([, names]) => names.length > 0);
+  return { current: sha256(JSON.stringify(watched)), former: sha256(JSON.stringify(fields)) };
+}
 
 function watchReply(
   contract: ContractJson,

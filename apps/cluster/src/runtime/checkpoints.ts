@@ -37,6 +37,8 @@ export interface Companion {
 export interface CheckpointOptions {
   /** Identifies the state and its format; checkpoints of other owners are ignored. */
   readonly owner: string;
+  /** The name under which an earlier release wrote the same state. */
+  readonly formerOwner?: string;
   /** The maximum interval in records; it is shorter while the journal is short. */
   readonly everyRecords?: number;
   /** The minimum interval in records, unless {@link CHECKPOINT_BYTES} is reached; default 500. */
@@ -72,8 +74,9 @@ export class Checkpoints {
 
   /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
   async load(after = -1): Promise<Checkpoint | undefined> {
-    const { owner, companion } = this.#options;
-    const found = await this.#journal.loadCheckpoint(owner);
+    const { owner, formerOwner, companion } = this.#options;
+    let found = await this.#journal.loadCheckpoint(owner);
+    if (found === undefined && formerOwner !== undefined) found = await this.#journal.loadCheckpoint(formerOwner);
     const [head, ...parts] = found?.parts ?? [];
     if (found === undefined || head === undefined || found.through <= after) return undefined;
     const coreParts = Buffer.from(head).readUInt32LE(0);

@@ -189,6 +189,17 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(fourth.companion).toEqual({ sum: 1_910, restored: false });
   });
 
+  it("starts from a checkpoint under its former name, and from no other owner's", async () => {
+    const first = await start();
+    await first.add(400);
+    await first.stop();
+    const renamed = await start({}, 1_000, { owner: "adder 2", formerOwner: "adder 1" });
+    expect(renamed.counts).toMatchObject({ records: 400, replayed: 0 });
+    await renamed.stop();
+    const other = await start({}, 1_000, { owner: "adder 3", formerOwner: "adder 2" });
+    expect(other.counts).toMatchObject({ records: 400, replayed: 400 });
+  });
+
   it("waits longer after a checkpoint that is large for its records", async () => {
     const saved: { through: number; bytes: number }[] = [];
     const driver = await start({}, 10_000, { bytesPerRecord: 1 / 64, onSaved: (each: never) => saved.push(each) });

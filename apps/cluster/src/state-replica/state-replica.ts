@@ -19,7 +19,7 @@ import type { RefusalReportMessage, ToStateReplica } from "@redoubt/shared";
 import { z } from "zod";
 import {
   type AcceptanceTesting,
-  confidentialDigest,
+  confidentialDigests,
   createAcceptanceTesting,
 } from "../acceptance-test-server/acceptance-testing.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
@@ -106,11 +106,12 @@ function noteStored(testing: AcceptanceTesting, record: StateReplicaDurable): vo
 }
 
 const checkpointOptions = (
-  index: string,
+  index: ReturnType<typeof confidentialDigests>,
   testing: AcceptanceTesting,
   log: ServerProcess["log"],
 ): CheckpointOptions => ({
-  owner: `${CHECKPOINT_OWNER} ${index}`,
+  owner: `${CHECKPOINT_OWNER} ${index.current}`,
+  formerOwner: `${CHECKPOINT_OWNER} ${index.former}`,
   fewestRecords: CHECKPOINT_RECORDS_MIN,
   growthShare: CHECKPOINT_GROWTH_SHARE,
   companion: {
@@ -198,7 +199,7 @@ export async function runStateReplica(
     },
     onStepped: () => history.stepped(core),
     isInternal: (effect) => effect.kind === "test" || effect.kind === "derive",
-    checkpoints: checkpointOptions(confidentialDigest(applications), testing, server.log),
+    checkpoints: checkpointOptions(confidentialDigests(applications.all), testing, server.log),
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {
     if (news.kind === "failed") server.log.warn({ reason: news.reason }, "the journal scrub did not finish");
@@ -224,6 +225,7 @@ export async function runStateReplica(
     applications: testing.versions(),
     counters: {
       steps: driver.steps,
+      appliedThrough: core.appliedThrough,
       tests: testing.started(),
       ...journalCounters(journal),
       ...scrubCounters(core),
