@@ -10,6 +10,27 @@ groups:
         annotations:
           summary: The configuration manager of {{ $labels.instance }} does not answer
           description: Requests may still be served; run `redoubt status` on the machine.
+      # Service discovery drops a target that is gone, so `up` does not become 0. The first half notices one missing
+      # Helm release among several, for a day.
+      - alert: RedoubtAbsent
+        expr: |
+          (
+            group by (job, namespace, service) (last_over_time(up{job="redoubt"}[1d]))
+            unless group by (job, namespace, service) (up{job="redoubt"})
+          )
+          or on () absent(up{job="redoubt"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus finds no configuration manager to scrape
+          description: No other Redoubt alert can fire meanwhile. In Kubernetes, check the managers' pods.
+      # A server that is down has no other series, such as that of a master's database.
+      - alert: RedoubtServerDown
+        expr: redoubt_server_up == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} on {{ $labels.node }} is down"
       - alert: RedoubtNodeDown
         expr: redoubt_node_up == 0
         for: 30s
@@ -71,6 +92,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The agent of {{ $labels.node }} cannot read {{ $labels.file }}
+      - alert: RedoubtTraceExportFails
+        expr: redoubt_trace_export_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} cannot export its spans"
+          description: Its log names the cause.
       - alert: RedoubtDetectorMissesLines
         expr: increase(redoubt_detector_unparsed_lines_total[1h]) > 0
         labels: { severity: warning }

@@ -22,9 +22,12 @@ function samplesOf(page: string): Map<string, string> {
   return new Map([...page.matchAll(/^([a-z].*) (\S+)$/gm)].map(([, series = "", value = ""]) => [series, value]));
 }
 
+/** Prometheus adds `up` to a page of Redoubt's metrics. */
+const withUp = (page: string): string => (/^redoubt_/m.test(page) ? `${page}\nup{job="redoubt"} 1\n` : page);
+
 /** The names of the alerts that fire at the last of these consecutive scrapes, sorted. */
 export function firingAlerts(pages: readonly string[]): string[] {
-  const scrapes = pages.map(samplesOf);
+  const scrapes = pages.map(withUp).map(samplesOf);
   const names = new Set(scrapes.flatMap((samples) => [...samples.keys()]));
   const alerts = [...readFileSync(RULES, "utf8").matchAll(/alert: (\w+)/g)].map(([, name = ""]) => name);
   // The test expects that nothing fires, so promtool names each alert that does.
