@@ -38,6 +38,8 @@ jobs:
         exclude:
           # It needs a Debian 12 host (e2e/kubernetes/README.md).
           - part: kubernetes
+          # It needs micromamba.
+          - part: tracing
     uses: ./.github/workflows/suite.yml
     with:
       node: "24"

@@ -78,6 +78,7 @@ await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
 await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "scrub", "scrub-thread.js")] });
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });
 await bundle("kubernetes-client.cjs", { entryPoints: [join(dist, "adapters", "kubernetes", "client.js")] });
+await bundle("otlp-export.cjs", { entryPoints: [join(dist, "adapters", "tracing", "otlp-export.js")] });
 const programs = [
   ...Object.entries(components).map(([name, run]) => ({ name, run, from: name, component: name })),
   // A run of all drills starts it some sixty times.

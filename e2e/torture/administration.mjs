@@ -3,7 +3,7 @@ import { until } from "../cluster/place.mjs";
 import { administer } from "../cluster/scenes.mjs";
 
 /** @typedef {import("../cluster/place.mjs").Place} Place */
-/** @typedef {{ name: string, pid: number | null, state: string, component: string, role: string, node: string }} ServerNow */
+/** @typedef {{ name: string, pid: number | null, state: string, component: string, role: string, node: string, unready?: string }} ServerNow */
 /** @typedef {{ servers: ServerNow[], nodes: { name: string, pid: number | null, state: string }[], processes: { name: string, pid: number }[], short: string[] }} ClusterNow */
 
 const ANSWER_LIMIT_MS = 5_000;

@@ -2,6 +2,7 @@
  * The parts of the test suite, in order. Each has its own timeout and returns a count. A part whose program is missing
  * fails, because a suite that silently skips something proves nothing.
  */
+import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,6 +24,7 @@ import { countTorture } from "./torture.mjs";
 /** @typedef {{ name: string, group?: string, limitMs: number, run: (limitMs: number) => Promise<Count> }} Part */
 
 const minuteMs = 60_000;
+const LAST_RELEASE = "ff5652bd";
 const playwright = "node_modules/@playwright/test/cli.js";
 const playwrightConfig = "e2e/playwright.config.ts";
 
@@ -173,6 +175,15 @@ function runLongUnitTests(files, limitMs) {
   return runVitest({ args: files, limitMs, environment: { ...process.env, REDOUBT_LONG_TESTS: "yes" } });
 }
 
+/** Upgrades a running cluster of the last release, which is built from the repository's history. @type {Part["run"]} */
+async function runShortUpgrade(limitMs) {
+  const isAtHand = spawnSync("git", ["cat-file", "-e", `${LAST_RELEASE}^{commit}`], { cwd: projectRoot }).status === 0;
+  if (!isAtHand && !process.env.E2E_RELEASE_FOLDER)
+    return { passed: 0, failed: 0, reason: `skipped, because the Git history lacks the release ${LAST_RELEASE}` };
+  const options = { E2E_RELEASE: LAST_RELEASE, E2E_UPGRADE: "running" };
+  return clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", options)(limitMs);
+}
+
 /** @type {Part[]} what `npm test` runs */
 export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
@@ -184,11 +195,12 @@ export const usualParts = [
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
   hostPart("hosts-short", "short", 5),
+  { name: "upgrade-short", limitMs: 8 * minuteMs, run: runShortUpgrade },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
-  { name: "health", limitMs: 9 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
+  { name: "health", limitMs: 11 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
   { name: "failures", limitMs: 6 * minuteMs, run: clusterTests("e2e/conduit/failures.e2e.ts", "failures") },
   { name: "reads", limitMs: 8 * minuteMs, run: clusterTests("e2e/conduit/reads.e2e.ts", "reads") },
   { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
@@ -200,7 +212,13 @@ export const furtherParts = [
   { name: "unit-more", limitMs: 20 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "remote", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/access/remote.e2e.ts", "remote") },
   { name: "join", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/join.e2e.ts", "join") },
+  {
+    name: "settings",
+    limitMs: 8 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/hosts/settings.e2e.ts", "settings"),
+  },
   { name: "moves", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/hosts/moves.e2e.ts", "moves") },
+  { name: "tracing", limitMs: 25 * minuteMs, run: clusterTests("e2e/tracing/tracing.e2e.ts", "tracing") },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },
   {
     name: "history",

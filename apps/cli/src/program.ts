@@ -15,6 +15,7 @@ import { registerDev } from "./commands/application/dev.ts";
 import { registerEffects } from "./commands/application/effects.ts";
 import { registerNew } from "./commands/application/new.ts";
 import { registerBackup } from "./commands/cluster/backup.ts";
+import { registerConfig } from "./commands/cluster/config.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
 import { registerJoin } from "./commands/cluster/join.ts";
 import { registerMasters } from "./commands/cluster/masters.ts";
@@ -58,6 +59,7 @@ export function buildProgram(): Command {
     registerUp,
     registerJoin,
     registerNode,
+    registerConfig,
     registerBackup,
     registerRetention,
     registerStatus,

@@ -1,7 +1,14 @@
+import { COMPONENTS } from "@redoubt/shared";
 import { afterEach, expect, test, vi } from "vitest";
 import { inheritedEnvironment, readDatabaseEnvironment } from "./env.ts";
 
 afterEach(() => vi.unstubAllEnvs());
+
+test("only regulators and their agents get the headers for the receiver of traces", () => {
+  vi.stubEnv("OTEL_EXPORTER_OTLP_HEADERS", "authorization=secret");
+  const getting = ["", ...COMPONENTS].filter((each) => "OTEL_EXPORTER_OTLP_HEADERS" in inheritedEnvironment(each));
+  expect(getting.sort()).toEqual(["node-agent", "traffic-regulator"]);
+});
 
 /** The URL that is saved for the servers, which see none of the shell's variables. */
 function saved(url: string, shell: Readonly<Record<string, string>>): string | undefined {

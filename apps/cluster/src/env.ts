@@ -205,6 +205,8 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
     ...(INSIDE_ALONE.includes(component)
       ? []
       : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES, ...API_SERVER_VARIABLES]),
+    // It may hold the credentials of the receiver of traces. Agents pass it on to regulators.
+    ...(["node-agent", "traffic-regulator"].includes(component) ? ["OTEL_EXPORTER_OTLP_HEADERS"] : []),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

@@ -9,6 +9,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { shellWord, withManualPaths } from "@redoubt/shared";
+import { tryOr } from "./adapters/try-or.ts";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
 import {
@@ -25,12 +26,15 @@ import { settleDatabases } from "./launch/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
 import { type HostCommand, join as joinHost, upJoined } from "./launch/join/commands.ts";
 import { awaitFirstHost } from "./launch/join/first-host.ts";
-import { firstHostFlags } from "./launch/join/host-options.ts";
 import { joinedStatus } from "./launch/join/node-status.ts";
+import { awaitFlags, firstHostStart } from "./launch/join/start-flags.ts";
 import { checkOptions } from "./launch/options.ts";
 import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
+import { CrashLoopError } from "./launch/readiness/crash-watch.ts";
+import { awaitTakeoverReadiness } from "./launch/readiness/takeover.ts";
+import { RunningCluster } from "./launch/running-cluster.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
 import { warnAboutSeparation } from "./launch/separation-warning.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
@@ -41,6 +45,7 @@ import { type ClusterFile, readClusterFile } from "./runtime/configuration/clust
 import { publicUrl } from "./runtime/configuration/listener-settings.ts";
 import { readNodeFile } from "./runtime/configuration/node-file.ts";
 import { remoteUrl } from "./runtime/configuration/remote-file.ts";
+import { writeFlagsFile } from "./runtime/configuration/setting-changes.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
@@ -74,8 +79,7 @@ async function status({ data }: Request): Promise<unknown> {
 async function up(request: Request, interrupted: AbortSignal): Promise<unknown> {
   const data = resolve(request.data);
   const options = checkOptions({ ...request.options, data });
-  if (readNodeFile(data))
-    return upJoined(hostCommand(request, interrupted), options.host, firstHostFlags({ ...options }));
+  if (readNodeFile(data)) return upJoined(hostCommand(request, interrupted), options);
   const databases = readDatabaseEnvironment();
   dropPostgresEnvironment();
   // Fails before anything is written if the value is invalid.
@@ -95,26 +99,32 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     if (!agent) await endDeadCluster(data, print);
     interrupted.throwIfAborted();
     print("preparing the cluster");
+    const { saved, flags } = await firstHostStart(options, print);
     const cluster = await whileReporting("preparing the cluster", print, () =>
-      prepareCluster(options, async (planned, isNew) => {
+      prepareCluster(saved, async (planned, isNew) => {
         interrupted.throwIfAborted();
         checkFreeSpace(data, isNew);
         const running = agent && readClusterFile(data)?.host;
         if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
           throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
-        if (!agent) await checkPorts(planned, isNew);
+        // Shared settings may be outdated here, or name another host's address.
+        if (!agent)
+          await checkPorts(flags.isSettled ? planned : { ...planned, door: undefined, remote: undefined }, isNew);
         await settleDatabases(data, planned, isNew, databases, print);
         await settlePostgres(data, planned, print, interrupted);
       }),
     );
+    writeFlagsFile(data, flags);
     for (const migration of migrations) print(migration);
     const administrator = firstAdministrator(data, readAdministratorEnvironment());
     const logLevel = request.debug ? "debug" : "info";
     if (agent) await replaceRunning({ data, cluster, logLevel, print, interrupted });
+    if (agent && !flags.isSettled) await awaitFlags(data, print, interrupted);
     const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
     warnAboutNpmBuild(data, cluster, print);
     await warnAboutSeparation(data, cluster, print);
     const ports = portsOf(cluster.portBase);
+    const { door, remote } = readClusterFile(data) ?? cluster;
     return {
       data,
       wasRunning: agent !== undefined,
@@ -122,11 +132,11 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       address: cluster.host?.address,
       waiting,
       clientUrl: `http://127.0.0.1:${ports.clientApi}`,
-      publicUrl: publicUrl(cluster.door, ports.clientApi) ?? null,
+      publicUrl: tryOr(() => publicUrl(door, ports.clientApi), undefined) ?? null,
       consoleUrl: `http://127.0.0.1:${ports.console}`,
-      remote: cluster.remote && {
-        url: remoteUrl(cluster.remote, ports.remoteAdministration),
-        caFile: cluster.remote.tls ? null : join(dataLayout(data).authority, "certificate.pem"),
+      remote: remote && {
+        url: remoteUrl(remote, ports.remoteAdministration),
+        caFile: remote.tls ? null : join(dataLayout(data).authority, "certificate.pem"),
       },
       administrator: administrator ?? null,
       example: exampleRequest(servingContract(data, cluster)) ?? null,
@@ -149,9 +159,11 @@ async function startStopped(
     await startAgents(data, cluster, logLevel, interrupted);
     if (cluster.host) return await awaitFirstHost(cluster, data, print, interrupted);
     await awaitReady(cluster, data, print, interrupted);
+    await awaitTakeoverReadiness(new RunningCluster(data, cluster), print, interrupted);
     return undefined;
   } catch (error) {
-    const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
+    const isExplained = interrupted.aborted || error instanceof UsageError || error instanceof CrashLoopError;
+    const cause = isExplained ? undefined : startFailureCause(data, startedAt);
     print("stopping what was started");
     await stopCluster(data);
     if (cause === undefined) throw error;

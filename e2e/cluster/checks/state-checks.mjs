@@ -38,7 +38,7 @@ export function checkStatus(place, profile, transferred) {
     for (const server of servers) {
       assertKeys(server, [
         ...expected,
-        ...["hosts", "transfer", "confinement", "separation"].filter((key) => server[key] !== undefined),
+        ...["hosts", "transfer", "confinement", "separation", "unready"].filter((key) => server[key] !== undefined),
       ]);
       assert.match(server.name, new RegExp(`^${server.component}-\\d+$`));
       if (server.component === "execution-server") assert.match(server.confinement.sentence, /permission model/);

@@ -25,9 +25,10 @@ import { recordedProcesses, serversOf, status } from "../cluster.mjs";
 import { usePlace } from "../harness.mjs";
 import { call, callUntilAnswered } from "../http.mjs";
 import { projectRoot, redoubt, redoubtJson, until } from "../place.mjs";
-import { addSubscription, administer, incidents, verifySubscription } from "../scenes.mjs";
+import { addSubscription, administer, clusterStatus, incidents, verifySubscription } from "../scenes.mjs";
 
 const LIMIT_MS = 30_000;
+const LOAD_MS = 20_000;
 const RECOVERY_MS = 90_000;
 const YEAR_MS = 365 * 86_400_000;
 const MIB = 1024 * 1024;
@@ -47,6 +48,8 @@ let scraper: NodeJS.Timeout | undefined;
 
 const secret = (name: string): string => readFileSync(join(place.data, "secrets", name), "utf8").trim();
 const pidOf = (name: string): number => recordedProcesses(place).find((each) => each.name === name)?.pid ?? Number.NaN;
+const controlFileOf = (name: string): string =>
+  `/proc/${up.pid}/root${readlinkSync(`/proc/${pidOf(name)}/cwd`)}/global/pg_control`;
 const healthCheck = () => administer(place, "monitoring.check", null, "GET");
 const subjects = (): string => receiver.received.map(({ subject }) => subject).join("\n");
 const eventually = (what: string, limitMs: number, assertion: () => Promise<unknown>) =>
@@ -179,10 +182,27 @@ test("a healthy cluster has no findings and fires no rule", async () => {
   expect(firingAlerts(pages).filter((alert) => mounts || alert !== "RedoubtDiskLow")).toEqual([]);
 });
 
+test("the check stays ok under load", async () => {
+  const endsAt = Date.now() + LOAD_MS;
+  const deposit = async (customer: number): Promise<void> => {
+    while (Date.now() < endsAt)
+      await callUntilAnswered(caller, "deposit", { customer, account: "checking", amount: 1 });
+  };
+  const load = Promise.all(Array.from({ length: 8 }, (_, index) => deposit(index + 1)));
+  const problems = new Set<string>();
+  // The idle time afterwards is longer than a server may lag.
+  await until("the end of the load", 4 * LOAD_MS, async () => {
+    for (const problem of (await healthCheck()).problems) problems.add(problem);
+    return Date.now() > endsAt + LOAD_MS || undefined;
+  });
+  await load;
+  expect([...problems]).toEqual([]);
+});
+
 test("a database that cannot restart and one that hangs show, and the alert leaves without the outbox", async ({
   annotate,
 }) => {
-  const controlFile = `/proc/${up.pid}/root${readlinkSync(`/proc/${pidOf("postgres-master-2")}/cwd`)}/global/pg_control`;
+  const controlFile = controlFileOf("postgres-master-2");
   const postmaster = pidOf("postgres-manager");
   const children = execFileSync("pgrep", ["-P", String(postmaster)], { encoding: "utf8" })
     .trim()
@@ -207,6 +227,32 @@ test("a database that cannot restart and one that hangs show, and the alert leav
     expect(subjects()).toContain("[resolved] The manager's database"),
   );
   expect(subjects().match(/^\[(critical|resolved)\] .*database/gm)).toHaveLength(2);
+});
+
+test("a master that is back without its database is up, and no fault is tolerated", async () => {
+  const controlFile = controlFileOf("postgres-master-3");
+  const [master, postgres] = [pidOf("state-master-3"), pidOf("postgres-master-3")];
+  renameSync(controlFile, `${controlFile}.away`);
+  try {
+    for (const pid of [master, postgres]) process.kill(pid, "SIGKILL");
+    const { server, degrees, health } = await until("the new master", LIMIT_MS, async () => {
+      const now = await clusterStatus(place);
+      const server = serversOf(now).find(({ name }: { name: string }) => name === "state-master-3");
+      return server?.state === "up" && server.pid !== master ? { ...now, server } : undefined;
+    });
+    expect([server.unready, health.state]).toEqual(["its database is not open yet", "degraded"]);
+    expect(degrees["state-master"]).toMatchObject({ live: 3, faultsToleratedNow: 0 });
+    const { value, code } = await redoubtJson(place, ["status", "--check"], { mayFail: true });
+    expect([code, value.problems.join()]).toEqual([1, expect.stringContaining("state-master-3 is not ready to take")]);
+    await scrape();
+    expect(scrapes.at(-1)?.page).toContain('redoubt_faults_tolerated{component="state-master"} 0');
+    expect(scrapes.at(-1)?.page).toMatch(/^redoubt_server_ready\{server="state-master-3".* 0$/m);
+    const stop = administer(place, "servers.end", { server: "state-master-1", reason: "test" }, "POST", 2 * LIMIT_MS);
+    await expect(stop).rejects.toThrow("state-master-3 is not ready");
+  } finally {
+    renameSync(`${controlFile}.away`, controlFile);
+  }
+  await recovered();
 });
 
 test("with a mismatched key the regulator is not rejuvenated, and comes back after a crash", async () => {

@@ -1,7 +1,7 @@
 /**
  * Upgrades from an earlier release: a running cluster under load, one that was killed under load, a stopped one, and a backup.
- * Each takes one `up` and keeps all its
- * data. E2E_RELEASE names the commit, which is built from this repository's history unless E2E_RELEASE_FOLDER names a built checkout.
+ * Each takes one `up` and keeps all its data; E2E_UPGRADE chooses one of them. E2E_RELEASE names the commit, which is built from
+ * this repository's history unless E2E_RELEASE_FOLDER names a built checkout.
  */
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
@@ -209,5 +209,6 @@ const release = step(async () => builtRelease(RELEASE, join(root.data, "release"
 check(`the release ${RELEASE} builds`, release);
 for (const [name, upgrade] of Object.entries(upgrades)) {
   if (name === "backed-up" && RELEASE === FIRST_RELEASE) continue;
+  if (name !== (process.env.E2E_UPGRADE ?? name)) continue;
   describe(`a ${name} cluster`, () => checkUpgrade(name, release, upgrade));
 }

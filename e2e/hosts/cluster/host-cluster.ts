@@ -162,6 +162,7 @@ export class HostCluster {
       const now = await poll(this.place);
       const unwell = [...now.nodes, ...now.servers].filter(({ state }) => state !== "up");
       const problems = [...unwell.map(({ name, state }) => `${name} is ${state}`), ...now.short];
+      for (const { name, unready } of now.servers) if (unready) problems.push(`${name} is not ready: ${unready}`);
       if (!now.servers.some(({ component, role }) => component === "traffic-regulator" && role === "primary"))
         problems.push("no regulator is the primary");
       if (problems.length > 0) throw new Error(problems.join(", "));

@@ -19,6 +19,16 @@ async function against(
   return { client, service };
 }
 
+test("every attempt and lookup carries the traceparent, and an invalid one does not fail the call", async () => {
+  const traceparent = `00-${"a".repeat(32)}-${"b".repeat(16)}-01`;
+  const { client, service } = await against((_call, response, number) => reply(response, number === 1 ? 503 : 200, {}));
+  await client.call("transfer", {}, { deadlineMs: 5_000, traceparent });
+  await client.lookUp("ab".repeat(32), { deadlineMs: 5_000, traceparent });
+  const broken = await client.call("transfer", {}, { deadlineMs: 5_000, traceparent: `${traceparent}\r\nx: y` });
+  expect(broken).toMatchObject({ status: 200, attempts: 1 });
+  expect(service.calls.map((call) => call.traceparent)).toEqual([traceparent, traceparent, traceparent, undefined]);
+});
+
 describe("a request that is held for review", () => {
   const requestId = "ab".repeat(32);
 

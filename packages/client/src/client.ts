@@ -4,9 +4,10 @@
  * other response is returned as it is, including refusals and rejections. A 202 means that the request is held for
  * review until {@link Answer.held}; retry with the same key, or use {@link Client.lookUp}, to get the outcome.
  */
-import { setTimeout as pause } from "node:timers/promises";
+
 import { randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
 import { isRequestId, LIMITS } from "@redoubt/shared";
 import { exchange, type HttpAnswer, openEndpoint } from "./http.ts";
 import { isRetried, pauseBefore } from "./retry.ts";
@@ -28,6 +29,8 @@ export interface CallOptions {
   readonly deadlineMs: number;
   /** Visible ASCII, at most 256 bytes; absent = a fresh one. */
   readonly idempotencyKey?: string;
+  /** The caller's span as a W3C `traceparent` header, which every attempt carries. An invalid one is ignored. */
+  readonly traceparent?: string | undefined;
 }
 
 /**
@@ -122,13 +125,14 @@ export interface Client<Known extends Service = Service> {
    * `GET /v1/requests/{id}`. After 200 the body is a {@link RequestStatus}. Unknown requests and those of other clients
    * both get 404; 403 means that the client is blocked and the request is no longer held.
    */
-  lookUp(requestId: string, options: Pick<CallOptions, "deadlineMs">): Promise<Outcome>;
+  lookUp(requestId: string, options: Pick<CallOptions, "deadlineMs" | "traceparent">): Promise<Outcome>;
   /** Closes the kept-alive connections. */
   close(): void;
 }
 
 const CONNECTIONS_MAX = 64;
 const ATTEMPT_LIMIT_MS = 10_000;
+const TRACEPARENT = /^[\x21-\x7e]{55,256}$/;
 const OPERATION = /^[A-Za-z0-9._~-]{1,100}$/;
 
 /** Throws RangeError naming the option at fault. */
@@ -143,18 +147,20 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
     // JSON.stringify returns undefined for undefined and for functions.
     if (typeof bodyText !== "string") throw new RangeError(`input is ${String(bodyText)}, expected a JSON value`);
     const idempotencyKey = checkKey(call.idempotencyKey ?? randomUUID());
-    return repeat(`/v1/operations/${operation}`, bodyText, idempotencyKey, call.deadlineMs);
+    return repeat(`/v1/operations/${operation}`, bodyText, idempotencyKey, call);
   }
 
   async function repeat(
     path: string,
     bodyText: string | undefined,
     idempotencyKey: string,
-    deadlineMs: number,
+    { deadlineMs, traceparent }: CallOptions,
   ): Promise<Outcome> {
     if (Number.isNaN(deadlineMs) || typeof deadlineMs !== "number")
       throw new RangeError(`deadlineMs is ${String(deadlineMs)}, expected milliseconds`);
     const headers: Record<string, string> = bodyText === undefined ? {} : { "idempotency-key": idempotencyKey };
+    // A value that is not allowed in a header would fail the call.
+    if (typeof traceparent === "string" && TRACEPARENT.test(traceparent)) headers.traceparent = traceparent;
     const startedAt = performance.now();
     const elapsed = (): number => performance.now() - startedAt;
     for (let attempts = 1; ; attempts++) {
@@ -183,10 +189,10 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
   return {
     callText,
     call: async (operation, input, call) => withReply(await callText(operation, JSON.stringify(input), call)),
-    lookUp(requestId, { deadlineMs }) {
+    lookUp(requestId, call) {
       if (!isRequestId(requestId))
         throw new RangeError(`requestId is ${JSON.stringify(requestId)}, expected 64 hexadecimal digits`);
-      return repeat(`/v1/requests/${requestId}`, undefined, "", deadlineMs);
+      return repeat(`/v1/requests/${requestId}`, undefined, "", call);
     },
     close: () => endpoint.agent.destroy(),
   };

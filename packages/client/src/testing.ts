@@ -7,6 +7,7 @@ export interface ReceivedCall {
   readonly path: string;
   readonly key: string;
   readonly authorization: string;
+  readonly traceparent?: string;
   readonly remoteAddress: string;
   readonly body: string;
 }
@@ -31,6 +32,7 @@ export async function startTestService(
         path: request.url ?? "",
         key: String(request.headers["idempotency-key"]),
         authorization: String(request.headers.authorization),
+        ...(request.headers.traceparent !== undefined && { traceparent: String(request.headers.traceparent) }),
         remoteAddress: request.socket.remoteAddress ?? "",
         body,
       };

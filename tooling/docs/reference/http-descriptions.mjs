@@ -22,6 +22,7 @@ export const ROUTES = {
 export const REQUEST_HEADERS = {
   Authorization:
     "`Bearer` and a client key, or an end user's token. Operations that allow anonymous callers need none.",
+  Traceparent: "The caller's span, for [distributed tracing](../operate/tracing.md). An invalid value is ignored.",
   "Idempotency-Key":
     "Makes a retry safe: requests of one client with the same key take effect at most once. Visible ASCII characters. Without it, every attempt is a new request.",
   "Content-Type": "`application/json`. The charset, if given, must be UTF-8.",

@@ -35,7 +35,6 @@ import { LogInAudit } from "./people/log-in-audit.ts";
 import { People } from "./people/people.ts";
 import { ConsoleSessions } from "./people/sessions.ts";
 import { SingleSignOnProvider } from "./people/single-sign-on.ts";
-import { serveRemote } from "./remote/serve-remote.ts";
 import { addRetentionMetrics } from "./retention/retention-metrics.ts";
 import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
@@ -117,10 +116,13 @@ async function awaitLease(
   { hasLock, url, reach }: { readonly hasLock: boolean } & Pick<TermParts, "url" | "reach">,
 ): Promise<ManagerStorage> {
   const { server, cluster, lock } = standby;
-  const term = await standBy(standby, async () => {
+  let candidate: Candidate | undefined;
+  const counters = (): Record<string, number> => (candidate ? { canClaimLease: Number(candidate.canClaimLease) } : {});
+  const term = await standBy({ ...standby, counters }, async () => {
     if (!hasLock) await lock.take();
     publishEndpoint(server, cluster);
-    return new Candidate({ server, cluster, url, reach }).awaitTerm();
+    candidate = new Candidate({ server, cluster, url, reach });
+    return candidate.awaitTerm();
   });
   // The connections that were used for the warm-up do not carry the epoch.
   standby.database.stop().catch(() => undefined);
@@ -151,11 +153,13 @@ function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock
 
 interface Standby extends BaseParts<"server" | "cluster" | "database"> {
   readonly lock: LeaderLock;
+  readonly counters?: () => Record<string, number>;
 }
 
 /** Resolves when this manager becomes the primary. */
-async function standBy<Result>({ server, cluster, database }: Standby, wait: () => Promise<Result>): Promise<Result> {
-  const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
+async function standBy<Result>(standby: Standby, wait: () => Promise<Result>): Promise<Result> {
+  const { server, cluster, database, counters = () => ({}) } = standby;
+  const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: counters(), processes: [] }));
   server.log.info("waiting as a backup");
   const takeover = new AbortController();
   void warmUp(database, server.environment.data, cluster, takeover.signal);
@@ -260,14 +264,19 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   });
   server.onStop(() => manager.traffic.history.save(Date.now()));
   await serveClusterMetrics(manager);
-  if (cluster.remote) {
-    const { remote: settings, portBase } = cluster;
-    const consoleOrigin = (): string => consoleAddress.url;
-    await serveRemote({ server, settings, portBase, authority, tokens, consoleOrigin });
-  }
+  const { remotePort } = manager.configuration;
+  server.onStop(() => remotePort.close());
+  await remotePort.open({
+    server,
+    portBase: cluster.portBase,
+    authority,
+    tokens,
+    consoleOrigin: () => consoleAddress.url,
+  });
   await opened;
   logInAudit.start();
   manager.joining.start(audit);
+  manager.configuration.start(audit);
   manager.moves.open(audit);
   manager.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");

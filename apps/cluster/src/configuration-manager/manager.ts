@@ -64,15 +64,16 @@ import { silentMachineOf } from "./placement/layout.ts";
 import { Moves } from "./placement/moves.ts";
 import type { FactIntake } from "./quarantine/facts.ts";
 import { Quarantine } from "./quarantine/quarantine.ts";
-import { AgentRenewal } from "./rejuvenation/agent-renewal.ts";
-import { Rejuvenation, REJUVENATION_PERIOD_MS } from "./rejuvenation/rejuvenation.ts";
-import { restartProblemOf } from "./rejuvenation/restart-check.ts";
+import type { Rejuvenation } from "./rejuvenation/rejuvenation.ts";
+import { rejuvenationOf } from "./rejuvenation-wiring.ts";
 import type { Repairs } from "./repairs/repairs.ts";
 import { repairsOf } from "./repairs-wiring.ts";
 import { Rules } from "./rules/rules.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./senders/console-address.ts";
 import { takeServerMessage } from "./server-messages.ts";
 import { ProcessControl } from "./servers/process-control.ts";
+import { restoreSettings } from "./settings/cluster-settings.ts";
+import { type Configuration, configurationOf } from "./settings-wiring.ts";
 import { Signatures } from "./signatures/signatures.ts";
 import type { ManagerDatabase, ManagerStorage } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
@@ -126,6 +127,7 @@ export class Manager {
   readonly monitoring: Monitoring;
   readonly longActions: LongActions;
   readonly storedData: StoredData;
+  readonly configuration: Configuration;
   readonly #memory: MemoryFile;
   readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
@@ -150,6 +152,7 @@ export class Manager {
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
     this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);
     const memory = this.#memory;
+    restoreSettings(environment.data, cluster, memory);
     this.certificates = new CertificateIssuer(authority, memory);
     this.feed = new ManagerFeed(this.database, log);
     this.incidents = new Incidents(this.database, this.feed, log);
@@ -177,12 +180,12 @@ export class Manager {
     const { regulator, certificates } = this;
     this.control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
     this.state = new StateLink(server, membership, registry);
-    this.holders = new LeaseHolders(this.state);
+    this.holders = new LeaseHolders(this.state, () => registry.of("state-replica").some(({ unready }) => unready));
     this.traffic = new TrafficView(feed, database);
     this.admission = new MemberAdmission({ server, membership, registry, regulator, state: this.state });
     this.moves = new Moves(this, memory);
     this.degrees = new Degrees({ ...common, admission: this.admission, isMoving: () => this.moves.isRunning });
-    const { degrees, admission } = this;
+    const { degrees } = this;
     this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
     this.failures = new Failures({
       database,
@@ -190,21 +193,11 @@ export class Manager {
       onCounted: () => this.advice.evaluateSoon(),
       onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
     });
-    const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
-    const agents = new AgentRenewal({ registry, periodMs, send: (node, order) => server.send(node, order) });
-    this.rejuvenation = new Rejuvenation({
-      ...common,
-      self: environment.server,
-      degrees,
-      admission,
-      agents,
-      periodMs,
-      restartProblem: (target) => restartProblemOf(this, target, memory.value.applications?.known),
-    });
+    this.rejuvenation = rejuvenationOf(this, memory);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
     const folder = layout.applications;
     this.applications = new ApplicationVersions({ ...common, folder, regulator, state: this.state, request });
-    this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
+    this.blocks = new Blocks({ database, regulator, exemptAddresses: () => neverBlocked(cluster) });
     this.rules = new Rules(this);
     this.signatures = new Signatures(this);
     this.clients = new Clients(database, regulator, this.blocks, server);
@@ -228,6 +221,7 @@ export class Manager {
     this.quarantine = new Quarantine(this);
     this.repairs = repairsOf(this);
     this.facts = factIntakeOf(this);
+    this.configuration = configurationOf(this, memory);
   }
 
   /**

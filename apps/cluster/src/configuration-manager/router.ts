@@ -52,6 +52,7 @@ import { ruleProcedures } from "./rules/procedures.ts";
 import { reachedRoute, senderProcedures } from "./senders/procedures.ts";
 import { serverProcedures } from "./servers/procedures.ts";
 import { Servers } from "./servers/servers.ts";
+import { configProcedures } from "./settings/procedures.ts";
 import { Checklist } from "./setup/checklist.ts";
 import { setupProcedures } from "./setup/procedures.ts";
 import { signatureProcedures } from "./signatures/procedures.ts";
@@ -90,6 +91,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     backups: backupProcedures(backups),
     clients: clientProcedures(manager.clients),
     cluster: clusterProcedures(new ClusterView(manager, backups), manager.traffic, manager.feed),
+    config: configProcedures(manager.configuration.settings),
     convictions: convictionProcedures(manager.convictions),
     data: dataProcedures(exports),
     degrees: degreeProcedures(manager.advice, manager.degrees),

@@ -5,6 +5,7 @@
 
 import { LIMITS, SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { z } from "zod";
+import { checkPeriods } from "../configuration-manager/settings/values.ts";
 import { UsageError } from "../runtime/command-errors.ts";
 import { idempotencyWindowOf, WINDOW_MS_MIN } from "../runtime/configuration/idempotency-window.ts";
 import { listenerOptionsSchema } from "../runtime/configuration/listener-file.ts";
@@ -27,11 +28,6 @@ const SETTINGS = [
   "exactSignaturesOnly",
   "idempotencyWindowMs",
 ] as const;
-/** Masters' clocks may differ by this much, so slot times are no more accurate than this. */
-const METADATA_RETENTION_MS_MIN = 60_000;
-
-/** The period in which all server processes are replaced, one after the other. */
-const REJUVENATION_MS_MIN = 10 * 60_000;
 
 const oneOf = (names: readonly string[]): string => `one of ${names.join(", ")} expected`;
 
@@ -115,14 +111,7 @@ export function checkOptions(given: unknown): LaunchOptions {
     checkDegree(component, count);
   }
   const settings: LaunchOptions["settings"] = options.settings;
-  const retentionMs = Number(settings.metadataRetentionMs ?? 0);
-  if (retentionMs > 0 && retentionMs < METADATA_RETENTION_MS_MIN)
-    throw new UsageError(
-      `--setting metadataRetentionMs: 0 (keeps everything) or at least ${METADATA_RETENTION_MS_MIN} expected`,
-    );
-  const rejuvenationMs = Number(settings.rejuvenationMs ?? 0);
-  if (rejuvenationMs > 0 && rejuvenationMs < REJUVENATION_MS_MIN)
-    throw new UsageError(`--setting rejuvenationMs: 0 (never) or at least ${REJUVENATION_MS_MIN} expected`);
+  checkPeriods(settings);
   const windowMs = idempotencyWindowOf(settings);
   if (windowMs < WINDOW_MS_MIN || windowMs > LIMITS.idempotencyWindowMs)
     throw new UsageError(`--setting idempotencyWindowMs: ${WINDOW_MS_MIN} to ${LIMITS.idempotencyWindowMs} expected`);

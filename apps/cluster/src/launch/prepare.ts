@@ -28,10 +28,11 @@ import { signMembership, writeMembership } from "../runtime/membership-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { DATA_FORMAT } from "./data-format.ts";
 import { withHost } from "./join/host-options.ts";
-import { listenerOf } from "./listener-options.ts";
+import { sharesSettings } from "./join/start-flags.ts";
+import { listenerOf } from "../configuration-manager/settings/listener-options.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
-import { remoteOf } from "./remote/remote-options.ts";
+import { remoteOf } from "../configuration-manager/settings/remote-options.ts";
 
 export const MEMBERSHIP_KEY = "membership-key.pem";
 
@@ -47,8 +48,10 @@ export async function prepareCluster(
 ): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
-  const door = listenerOf(previous?.door, given.door);
-  const remote = remoteOf(previous?.remote, given.remote);
+  // The files of an outdated setting may be gone.
+  const readsFiles = !sharesSettings(given.data, previous) || previous?.kubernetes !== undefined;
+  const door = listenerOf(previous?.door, given.door, { readsFiles });
+  const remote = remoteOf(previous?.remote, given.remote, { readsFiles });
   const {
     door: _door,
     remote: _remote,

@@ -65,6 +65,14 @@ export function startFailureCause(data: string, since: number): string | undefin
   return worst?.text;
 }
 
+/** A process's last fatal log entry since the start, else its last error. */
+export function lastErrorOf(data: string, name: string, since: number): string | undefined {
+  if (freeBytes(data) < FREE_BYTES_MIN) return fullDiskText(data);
+  const file = join(dataLayout(data).logs, `${name}.log`);
+  const complaints = existsSync(file) ? complaintsIn(file, since) : [];
+  return (complaints.findLast(({ isFatal }) => isFatal) ?? complaints.at(-1))?.text;
+}
+
 function complaintsIn(file: string, since: number): Complaint[] {
   const { text, changedAt } = tailOf(file);
   if (changedAt < since) return [];

@@ -17,13 +17,16 @@ import {
   stop,
 } from "../adapters/supervisor/index.ts";
 import { agentStart, keeperStart } from "../node-agent/agent-start.ts";
+import { SavedReports } from "../node-agent/saved-reports.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { readNodeFile } from "../runtime/configuration/node-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { buildFile, recordBuild } from "./build.ts";
+import { CrashLoopError, CrashWatch } from "./readiness/crash-watch.ts";
 import { probe } from "./readiness/probe.ts";
+import { lastErrorOf } from "./start-failure.ts";
 import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 /** The recorded agents of a data folder, and their keeper. */
@@ -102,6 +105,17 @@ const READY_LIMIT_MS = 240_000;
 const POLL_MS = 150;
 const KILL_ROUNDS_MAX = 5;
 
+function failOnCrashLoop(watch: CrashWatch, data: string, cluster: ClusterFile): void {
+  const layout = dataLayout(data);
+  const reports = cluster.nodes.flatMap(({ name }) => [...new SavedReports(layout.nodeFolder(name)).read().values()]);
+  const loop = watch.look(reports, Date.now(), cluster.host === undefined);
+  if (!loop) return;
+  const error = lastErrorOf(data, loop.server, cluster.startedAt) ?? "it has logged no error";
+  throw new CrashLoopError(
+    `${loop.server} has crashed ${loop.crashes} times in a row (${loop.cause}): ${error} (see ${layout.logs})`,
+  );
+}
+
 /** Waits until clients, administrators and the console's users would be served. Rejects naming what is missing. */
 export async function awaitReady(
   cluster: ClusterFile,
@@ -117,6 +131,7 @@ export async function awaitReady(
     { what: "console", url: `http://127.0.0.1:${ports.console}/login` },
   ];
   let used = 0;
+  const crashes = new CrashWatch(cluster.startedAt);
   for (const { what, url } of waiting.filter((each) => only?.includes(each.what) ?? true)) {
     // A monotonic clock, because the wall clock may be changed during the wait.
     const startedAt = performance.now();
@@ -125,6 +140,7 @@ export async function awaitReady(
     for (let answer = await probe(url, interrupted); answer !== 200; answer = await probe(url, interrupted)) {
       interrupted.throwIfAborted();
       if (runningAgents(data).length === 0) throw new RefusedError("all node agents exited");
+      failOnCrashLoop(crashes, data, cluster);
       await pause(POLL_MS);
       const now = performance.now();
       const pressure = processorPressure();

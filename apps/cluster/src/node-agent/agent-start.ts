@@ -20,7 +20,7 @@ function startOf(agent: Omit<ServerEnvironment, "component" | "server" | "settin
     command: process.execPath,
     arguments: [...engineFlags("node-agent"), join(import.meta.dirname, "..", SERVER_ENTRY), "node-agent"],
     environment: {
-      ...inheritedEnvironment(),
+      ...inheritedEnvironment("node-agent"),
       REDOUBT_SEPARATION: readSeparationSetting(),
       ...writeServerEnvironment({ ...agent, component: "node-agent", server: agent.node, settings: {} }),
     },

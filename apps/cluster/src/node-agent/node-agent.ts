@@ -39,6 +39,7 @@ import { stopDatabaseOf } from "./removed-database.ts";
 import { SavedReports } from "./saved-reports.ts";
 import { ServerRunner } from "./server-runner.ts";
 import { ServerStarts } from "./server-starts.ts";
+import { passOnStartFlags } from "./start-flags.ts";
 import { Supplies } from "./supplies.ts";
 
 const SUPPLIES_REFRESH_MS = 15_000;
@@ -121,6 +122,9 @@ class NodeAgent {
     this.#server.regularly(() => this.#renewIdentities(), IDENTITY_POLL_MS);
     this.#server.regularly(() => this.#limitLogs(), LOGS_POLL_MS);
     if (this.#host.hasOthers) this.#server.regularly(() => void this.#supplies.refresh(), SUPPLIES_REFRESH_MS);
+    passOnStartFlags({ server: this.#server, host: this.#host, calls: this.#calls }).catch((error: unknown) =>
+      this.#server.log.error({ error: String(error) }, "the flags of redoubt up could not be passed on"),
+    );
     const keeper = this.#keepAgents();
     this.#server.onStop(async () => {
       keeper?.close();

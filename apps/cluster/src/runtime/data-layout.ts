@@ -5,6 +5,8 @@ export const dataLayout = (data: string) => ({
   clusterFile: join(data, "cluster.json"),
   /** Takes the place of cluster.json on a joined host. */
   nodeFile: join(data, "node.json"),
+  /** The cluster settings among the flags of the last `redoubt up`. */
+  startFlags: join(data, "start-flags.json"),
   /** The private key by which the manager recognises a joined host, or a node of the first host. */
   nodeKey: join(data, "node-key.pem"),
   localNodeKey: (node: string) => join(data, "nodes", node, node, "tls", "node-key.pem"),

@@ -158,6 +158,7 @@ async function run(basis: ComponentBasis): Promise<void> {
       appliedSlot: metadata.appliedSlot,
       backlog: metadata.backlog,
       databaseUp: database.store() ? 1 : 0,
+      databaseAnswers: Number(metadata.isConnected),
       ...coreCounters(core),
       ...rebuild.counters(),
       ...retention.counters(),

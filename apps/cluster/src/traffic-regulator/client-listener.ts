@@ -21,6 +21,7 @@ import { OperationCounts } from "./operation-counts.ts";
 import type { PrimaryRegulator } from "./primary.ts";
 import { NO_PRIMARY, type RelayClient, type RelayServer } from "./relay.ts";
 import { ResponseCounts } from "./response-counts.ts";
+import type { RequestTracer } from "./tracing/request-tracer.ts";
 
 /** How long requests are queued before they get 503. */
 const EARLY_MS = 3_000;
@@ -53,6 +54,8 @@ export class ClientListener implements ClientApiPorts {
   operations = new OperationCounts(performance.now());
   /** Set while a primary is cut off from the cluster or has been replaced. */
   isSuspended = false;
+  /** Set while tracing is on. */
+  tracer: RequestTracer | undefined;
   readonly #parts: ClientListenerParts;
   #relay: RelayClient | undefined;
   #relayed: RelayServer | undefined;

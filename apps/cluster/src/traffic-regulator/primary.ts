@@ -3,6 +3,7 @@ import {
   type AdmitRequest,
   problemResponse,
   type RegulatedApplication,
+  type SendEffect,
   type TrafficRegulator,
   type TrafficRegulatorEffect,
   type TrafficRegulatorInput,
@@ -22,6 +23,7 @@ import type { LookUpRequest } from "./http/client-api.ts";
 import { LogServer } from "./log-server.ts";
 import { OutboxLink } from "./outbox-link.ts";
 import type { OwnStatus } from "./regulator-peers.ts";
+import { HOP_READER, HopReader, type ReadHops } from "./tracing/hop-reader.ts";
 
 /** Exit code after losing the lease. The node agent restarts the process as a backup. */
 const PASSED_OVER = 0;
@@ -53,6 +55,9 @@ export class PrimaryRegulator {
   readonly #logs: LogServer;
   readonly #outbox: OutboxLink;
   readonly #listener: ClientListener;
+  /** Both change at the first traced request, so that messages cost nothing more while tracing is off. */
+  #hops: HopReader | undefined;
+  #send = (effect: SendEffect): void => this.#server.deliver(effect);
 
   private constructor(
     { server, listener, takeover, effectsOf, onReady }: PrimaryParts,
@@ -73,7 +78,7 @@ export class PrimaryRegulator {
       core,
       journal,
       codec: { ...recordCodec, encode: (record) => this.#encode(record) },
-      send: (effect) => server.deliver(effect),
+      send: (effect) => this.#send(effect),
       onPressure: (isHigh) => server.holdBack(isHigh),
       onStepped: () => {
         this.#logs.stepped();
@@ -146,6 +151,15 @@ export class PrimaryRegulator {
   clientOf(credentialDigest: string): string | undefined {
     return this.#core.clientOf(credentialDigest);
   }
+
+  readonly readHops: ReadHops = (requestId, take) => {
+    if (!this.#hops) {
+      const hops = new HopReader(this.#core, (message) => this.onMessage(HOP_READER, message));
+      this.#hops = hops;
+      this.#send = (effect) => void (hops.take(effect) || this.#server.deliver(effect));
+    }
+    this.#hops.read(requestId, take);
+  };
 
   isReady(): boolean {
     return this.#core.ready && !this.#core.isBelowQuorum && !this.#journal.shortage;

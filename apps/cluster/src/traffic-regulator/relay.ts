@@ -7,6 +7,8 @@ import { randomUUID } from "node:crypto";
 import { type AdmitRequest, type KnownRegulator, problemResponse } from "@redoubt/protocol";
 import type { RelayReplyMessage, RelayRequestMessage, ServerName } from "@redoubt/shared";
 import type { Answer, LookUpRequest } from "./http/client-api.ts";
+import type { Sender } from "./http/sender.ts";
+import type { RequestTracer } from "./tracing/request-tracer.ts";
 
 type Send = (to: ServerName, message: RelayRequestMessage | RelayReplyMessage) => void;
 
@@ -88,13 +90,14 @@ export interface RelayTarget {
   admit(request: AdmitRequest): void;
   lookUp(request: LookUpRequest): void;
   abandon(exchange: string): void;
+  readonly tracer?: Pick<RequestTracer, "observeRelayed"> | undefined;
 }
 
 /** The primary's side. */
 export class RelayServer {
   readonly #send: Send;
   readonly #target: RelayTarget;
-  readonly #open = new Map<string, { readonly from: ServerName; readonly id: string }>();
+  readonly #open = new Map<string, { readonly from: ServerName; readonly id: string; readonly send: Send }>();
 
   constructor(send: Send, target: RelayTarget) {
     this.#send = send;
@@ -112,7 +115,9 @@ export class RelayServer {
       if (this.#open.delete(exchange)) this.#target.abandon(exchange);
       return;
     }
-    this.#open.set(exchange, { from, id });
+    const { tracer } = this.#target;
+    const send = tracer && action === "admit" ? this.#traced(tracer, request as Sender) : this.#send;
+    this.#open.set(exchange, { from, id, send });
     if (!isServing) this.respond(exchange, NO_PRIMARY);
     else if (action === "admit") this.#target.admit({ ...(request as AdmitRequest), exchange });
     else this.#target.lookUp({ ...(request as LookUpRequest), exchange });
@@ -123,7 +128,16 @@ export class RelayServer {
     const open = this.#open.get(exchange);
     if (!open) return false;
     this.#open.delete(exchange);
-    this.#send(open.from, { kind: "relayReply", id: open.id, status, headers, bodyText });
+    open.send(open.from, { kind: "relayReply", id: open.id, status, headers, bodyText });
     return true;
+  }
+
+  #traced(tracer: NonNullable<RelayTarget["tracer"]>, { traceparent }: Sender): Send {
+    const endSpan = typeof traceparent === "string" && tracer.observeRelayed(traceparent);
+    if (!endSpan) return this.#send;
+    return (to, reply) => {
+      endSpan(reply as RelayReplyMessage);
+      this.#send(to, reply);
+    };
   }
 }

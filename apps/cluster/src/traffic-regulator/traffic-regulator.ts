@@ -20,6 +20,7 @@ import { readUserKeys } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
 import { RegulatorPeers } from "./regulator-peers.ts";
 import { ServedVersions } from "./served-versions.ts";
+import { startTracing, type Tracing } from "./tracing/start-tracing.ts";
 
 const VERIFIERS_MAX = 64;
 
@@ -40,6 +41,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     readUserKeys: () => readUserKeys(readableFiles(environment).userKey),
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
+  const tracing = traceRequests(server, listener, versions, () => role);
   const dependencies = dependenciesOf(basis.hasher);
   const createCore = (): TrafficRegulator => {
     const { masters } = settings;
@@ -61,7 +63,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
       server.healthChanged();
     },
   );
-  const reportHealth = () => server.reportHealth(() => healthOf(role, versions, listener));
+  const reportHealth = () => server.reportHealth(() => healthOf(role, versions, listener, tracing));
 
   if (hasOthers(server)) {
     const backup = new RegulatorBackup({ server, listener, peers, createCore });
@@ -97,9 +99,36 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   reportHealth();
 }
 
-function healthOf(role: Role | undefined, versions: ServedVersions, { webhooks }: ClientListener): HealthPart {
+function traceRequests(
+  server: ComponentBasis["server"],
+  listener: ClientListener,
+  versions: ServedVersions,
+  role: () => Role | undefined,
+): Tracing | undefined {
+  const tracing = startTracing(server, {
+    isOperation: (name) => versions.all.some(({ regulated }) => regulated.operationOf(name) !== undefined),
+    readHops(requestId, take) {
+      const current = role();
+      if (current instanceof PrimaryRegulator) current.readHops(requestId, take);
+      else take(undefined);
+    },
+  });
+  listener.tracer = tracing?.tracer;
+  return tracing;
+}
+
+function healthOf(
+  role: Role | undefined,
+  versions: ServedVersions,
+  { webhooks }: ClientListener,
+  tracing: Tracing | undefined,
+): HealthPart {
   const health = role?.health ?? { ready: false, role: "backup", counters: {} };
-  const counters = { ...health.counters, ...(versions.hasWebhooks && { webhookSecrets: webhooks.secretsVersion }) };
+  const counters = {
+    ...health.counters,
+    ...tracing?.counters,
+    ...(versions.hasWebhooks && { webhookSecrets: webhooks.secretsVersion }),
+  };
   return { ...health, counters, applications: versions.hashes, processes: [] };
 }
 

@@ -52,7 +52,7 @@ const POSTGRES_SOURCES = {
 
 const CHECK_RESULTS = {
   ok: "the cluster serves and tolerates the faults it is designed for",
-  degraded: "the cluster serves, but a part of it has failed",
+  degraded: "the cluster serves, but a part of it has failed or is not ready",
   outage: "the cluster cannot serve",
 } as const;
 
@@ -114,6 +114,7 @@ export function registerStatus(program: Command): void {
         degree.faultsToleratedByDesign,
       ]),
     );
+    for (const { name, unready } of servers) if (unready) print(`${name} is not ready to take over: ${unready}`);
     // A manager of an earlier release reports no domains.
     if (status.domains !== undefined) printDomains(status.domains);
     printSeparation(servers);

@@ -14,9 +14,10 @@ import { type AddressOptions, type RoleOptions, withAddressOptions, withRoleOpti
 import { type JoinedStatus, presentJoined } from "./joined-status.ts";
 import { type AdminPortOptions, adminPortOf, fileOrNone, withAdminPort } from "./up-remote.ts";
 import { type Launched, presentStart } from "./up-summary.ts";
+import { type TracingOptions, tracingOf, withTracing } from "./up-tracing.ts";
 
 /** An omitted option takes the value saved in the data folder, or the default on the first start. */
-interface UpOptions extends CommonOptions, AdminPortOptions, AddressOptions, RoleOptions {
+interface UpOptions extends CommonOptions, AdminPortOptions, AddressOptions, RoleOptions, TracingOptions {
   readonly expectNodes?: number;
   readonly app?: string;
   readonly profile?: string;
@@ -101,7 +102,7 @@ export function registerUp(program: Command): void {
       .option("--debug", "enable debug logging", false)
       .addHelpText(
         "after",
-        "\nThe configuration is set at the first start and saved in the data folder. Later starts need only --data.",
+        "\nThe configuration is set at the first start and saved in the data folder. Later starts need only --data.\nredoubt config set changes addresses, certificates and proxies while the cluster runs.",
       ),
   );
   withRoleOptions(withAddressOptions(command), "all").option(
@@ -109,7 +110,7 @@ export function registerUp(program: Command): void {
     "with --address: start the servers of a new cluster only when it has this many nodes",
     wholeNumber(1, 200),
   );
-  withAdminPort(command).action((options: UpOptions) => up(options));
+  withTracing(withAdminPort(command)).action((options: UpOptions) => up(options));
   subcommand(program, "down", "stop a cluster and keep its data").action(async (options: CommonOptions) => {
     const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
     if (options.json) printJson({ ended });
@@ -174,6 +175,7 @@ export async function up(
         degrees: options.degree,
         settings: options.setting,
         door: {
+          ...tracingOf(options),
           userIssuer: options.userIssuer,
           clientAddress: options.clientAddress,
           tlsCert: fileOrNone(options.tlsCert),

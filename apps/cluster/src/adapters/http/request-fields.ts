@@ -26,6 +26,7 @@ export class RequestFields {
   webhookSignature: string | undefined = undefined;
   stripeSignature: string | undefined = undefined;
   hubSignature: string | undefined = undefined;
+  traceparent: string | undefined = undefined;
 }
 
 export interface KnownField {
@@ -65,6 +66,8 @@ const KNOWN: readonly KnownField[] = [
   { key: "webhookSignature", name: "Webhook-Signature", isList: true },
   { key: "stripeSignature", name: "Stripe-Signature", isList: true },
   { key: "hubSignature", name: "X-Hub-Signature-256", isList: true },
+  // A repeated one is invalid, and must be ignored instead of refused (W3C Trace Context).
+  { key: "traceparent", name: "Traceparent", isList: true },
 ];
 
 const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 }, (_, length) =>

@@ -254,7 +254,7 @@ export class RequestParser {
     const colon = endOfToken(bytes, start, end);
     if (colon === start || bytes[colon] !== COLON) return this.#refuseField(start, end);
     const known = recogniseField(bytes, start, colon);
-    if (known)
+    if (known && known.key !== "traceparent")
       return this.#refuse({
         name: "malformed-request",
         field: known.name,

@@ -10,6 +10,7 @@ import { storedNodesShape } from "../../configuration-manager/storage/stored-nod
 import { RefusedError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { isWildcard } from "../../runtime/configuration/remote-file.ts";
+import { withEntries } from "../../runtime/configuration/setting-changes.ts";
 import type { ExternalDatabases } from "../../runtime/databases.ts";
 import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { type Inventory, names } from "../inventory.ts";
@@ -70,9 +71,9 @@ function addressWarnings({ door, remote }: ClusterFile): string[] {
 
 /** @param nodes of the restored cluster */
 export function mergeHosts(inventory: Inventory, nodes: ClusterFile["nodes"]): MergedHosts {
-  const { host: _host, kubernetes: _kubernetes, ...rest } = inventory.cluster;
-  const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const saved = JSON.parse(inventory.memory) as ManagerMemory;
+  const { host: _host, kubernetes: _kubernetes, ...rest } = withEntries(inventory.cluster, saved.settings?.entries);
+  const cluster = { ...rest, nodes, slotsPerNode: Math.max(rest.slotsPerNode, DEFAULT_NODE_SLOTS) };
   const placement = reassign(withoutMoves(saved), cluster);
   const ofHosts = [...Object.keys(storedNodesShape), "isCopy", "detectors", "moveJob"];
   const memory = {

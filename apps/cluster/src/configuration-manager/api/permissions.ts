@@ -82,6 +82,8 @@ export const permissions = {
   "setup.manage": admin,
   /** A limit deletes history for good. */
   "retention.manage": admin,
+  /** Listeners, trusted proxies, token issuers and the other cluster settings. */
+  "config.manage": admin,
   "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
   /** Console users and their sessions. */

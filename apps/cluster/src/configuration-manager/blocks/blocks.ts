@@ -49,7 +49,7 @@ interface Order extends Named {
 
 export interface BlocksParts extends BaseParts<"database" | "regulator"> {
   /** Addresses of the cluster's own nodes. */
-  readonly exemptAddresses: readonly string[];
+  readonly exemptAddresses: () => readonly string[];
 }
 
 export class Blocks {
@@ -121,7 +121,7 @@ export class Blocks {
   /** A later command for the same name replaces an earlier one. */
   async block({ host, kind, reason, forMs }: Order, actor: Actor): Promise<Block> {
     const sender = await this.#senderFor({ host, kind });
-    const exempt = sender.kind === "address" ? exemptWithin(sender.name, this.#parts.exemptAddresses) : undefined;
+    const exempt = sender.kind === "address" ? exemptWithin(sender.name, this.#parts.exemptAddresses()) : undefined;
     if (exempt !== undefined)
       throw new AdministrationError(
         "refused",

@@ -1,5 +1,5 @@
 /** The reasons for which a convicted server is not replaced now. Each is a sentence for its incident. */
-import { isLive } from "../membership/registry.ts";
+import { isReady } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { type ConvictionRecord, isOpen } from "../storage/conviction-records.ts";
 import type { ConvictionParts } from "./parts.ts";
@@ -46,7 +46,7 @@ export function safetyObstacle(
   if (registry.node(node)?.state !== "up") return `the agent of ${node} does not report`;
   const others = registry.of(component).filter((view) => view.server !== server);
   const isSound = (name: string): boolean =>
-    others.some((view) => view.server === name && isLive(view)) && membership.find(name)?.ended === undefined;
+    others.some((view) => view.server === name && isReady(view)) && membership.find(name)?.ended === undefined;
   const sound = others.map((view) => view.server).filter(isSound);
   const missing = others.map((view) => view.server).filter((name) => !isSound(name));
   const quorumProblem = (left: number, quorum: number): string | undefined => {

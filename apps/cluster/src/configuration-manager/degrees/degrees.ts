@@ -25,6 +25,7 @@ import type { Incidents } from "../incidents/incidents.ts";
 import type { Pods } from "../kubernetes/pods.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { RunningAction } from "../long-actions/long-actions.ts";
+import type { ServerView } from "../membership/registry.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
@@ -145,16 +146,18 @@ export class Degrees {
 
   statusOf(component: ServerComponent): DegreeStatus {
     const counted = this.#countedAs(component);
-    const sound = this.liveOf(component) - this.#parts.registry.liveButFaulty(counted);
-    const ofSound = degreeStatus(component, this.wantedOf(component), sound, this.#isCollocated);
-    const status = { ...ofSound, live: this.liveOf(component) };
+    const { registry } = this.#parts;
+    const servers = byNumber(registry.of(counted));
+    const ofGroup = (size: number, members: readonly ServerView[]) =>
+      degreeStatus(component, size, members.filter((view) => registry.isSound(view)).length, this.#isCollocated);
+    const status = { ...ofGroup(this.wantedOf(component), servers), live: this.liveOf(component) };
     const { isRunning = false, change } = this.#running.get(counted) ?? {};
-    if (!isRunning || !change || change.wanted < change.previous || !keepsState(counted)) return status;
-    // Until the joining servers are in sync, the group has its previous fault tolerance.
-    const before = byNumber(this.#parts.registry.of(counted)).slice(0, change.previous);
-    const live = before.filter(({ state }) => state === "up").length;
-    const { quorum, faultsToleratedNow } = degreeStatus(component, before.length, live, this.#isCollocated);
-    return { ...status, quorum, faultsToleratedNow };
+    if (!isRunning || !change || !keepsState(counted)) return status;
+    // Until the joining servers are in sync, and once the leaving ones are out, the group consists of the others.
+    const core = servers.slice(0, Math.min(change.previous, change.wanted));
+    const { quorum, faultsToleratedNow } = ofGroup(core.length, core);
+    const isStillWhole = change.wanted < change.previous && status.faultsToleratedNow >= faultsToleratedNow;
+    return isStillWhole ? status : { ...status, quorum, faultsToleratedNow };
   }
 
   all(): Record<ServerComponent, DegreeStatus> {

@@ -49,8 +49,19 @@ export class MemberAdmission {
   async waitsFor(component: ServerComponent): Promise<string | undefined> {
     if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
     if (!keepsState(component)) return undefined;
-    if (component === "state-master") return this.#mastersWaitFor() ?? this.#databasesWaitFor();
-    return this.#replicasWaitFor();
+    const ofGroup =
+      component === "state-master"
+        ? (this.#mastersWaitFor() ?? this.#databasesWaitFor())
+        : await this.#replicasWaitFor();
+    return ofGroup ?? this.#readinessWaitsFor(component);
+  }
+
+  /** A group has not grown until its servers are ready. Nothing keeps it from shrinking. */
+  #readinessWaitsFor(component: ServerComponent): string | undefined {
+    const servers = this.#parts.registry.of(component);
+    if (servers.some(({ server }) => this.#leaving.has(server))) return undefined;
+    const late = servers.find(({ state, unready }) => state === "up" && unready !== undefined);
+    return late && `${late.server} is not ready: ${late.unready}`;
   }
 
   /** Called periodically. Each message moves the masters' leader one step towards the desired set of voters. */

@@ -21,6 +21,8 @@ import { SharedFiles } from "./shared-files.ts";
 const LEASE_LOST = 75;
 const RETRY_MS = 1_000;
 const FILES_POLL_MS = 1_000;
+/** A backup asks for the lease twice a second. */
+const ANSWER_LIMIT_MS = 8_000;
 
 export interface TermParts extends BaseParts<"server" | "cluster"> {
   /** Of the manager's external database. */
@@ -43,6 +45,7 @@ export class Candidate {
   readonly #relay: RelayParts;
   #filesStamp = "";
   #problem: string | undefined;
+  #answeredAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: TermParts) {
     const { server, cluster, url, reach } = parts;
@@ -67,6 +70,11 @@ export class Candidate {
     };
   }
 
+  /** The database has lately answered this manager, and its copy of the shared files is current. */
+  get canClaimLease(): boolean {
+    return performance.now() - this.#answeredAtMs < ANSWER_LIMIT_MS;
+  }
+
   /** Resolves when this manager is the active one. */
   async awaitTerm(): Promise<Term> {
     const { server, url } = this.#parts;
@@ -78,6 +86,7 @@ export class Candidate {
       if (holder !== active) forwarder.disconnect();
       active = holder === server.environment.server ? undefined : holder;
       if (error === undefined) await this.#copyFiles();
+      if (error === undefined) this.#answeredAtMs = performance.now();
       this.#report(error);
     });
     server.log.info({ epoch }, "acquired the manager's lease");

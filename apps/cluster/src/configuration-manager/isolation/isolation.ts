@@ -11,6 +11,7 @@ import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX } from "../../isolation/archives.ts";
 import { CAPTURE_LIMIT_MS } from "../../isolation/capture.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
+import { awaitSpare, toleratedWith } from "../degrees/spare.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -90,18 +91,19 @@ export class Isolation {
     { server, reason, force }: { server: string; reason: string; force: boolean },
     { name }: Actor,
   ): Promise<{ archiveId: string }> {
-    const { registry, degrees } = this.#parts;
-    const view = registry.server(server);
+    const view = this.#parts.registry.server(server);
     if (!view) throw new AdministrationError("not-found", `There is no server named ${server}.`, "server");
-    const { component, report } = view;
+    const { component } = view;
     if (!ISOLABLE.includes(component)) {
       const text = `A ${component} holds the cluster's keys, which must not be archived. These components can be isolated: ${ISOLABLE.join(", ")}.`;
       throw new AdministrationError("refused", text, "server");
     }
+    const unready = force ? "" : await awaitSpare(this.#parts, view);
+    const { report } = view;
     if (report?.state !== "running" || this.#isInProgress(server))
       throw new AdministrationError("conflict", `${server} is not running; try again when it is up.`, "server");
-    if (!force && degrees.statusOf(component).faultsToleratedNow < 1) {
-      const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the isolation to do it anyway.`;
+    if (!force && toleratedWith(this.#parts, view) < 1) {
+      const text = `The cluster cannot spare another ${component}: it would stop serving requests.${unready} Force the isolation to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };

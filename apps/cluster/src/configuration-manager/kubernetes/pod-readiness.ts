@@ -1,6 +1,6 @@
 /** When a pod counts as ready. Rolling updates and disruption budgets wait for that before they stop the next pod. */
 import type { ServerName } from "@redoubt/shared";
-import { isLive, type Registry, type ServerView } from "../membership/registry.ts";
+import { isLive, isReady, type Registry, type ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 
@@ -29,10 +29,10 @@ async function hasCaughtUp(parts: ReadinessParts, { server, component, health }:
   return true;
 }
 
-/** The incarnation of the pod's server, if that process is up and has caught up. */
+/** The incarnation of the pod's server, if that process is up and ready to take over. */
 export async function readyProcessOf(parts: ReadinessParts, pod: string): Promise<string | undefined> {
   const view = parts.registry.servers.find(({ node }) => node === pod);
   const incarnation = view?.report?.incarnation;
   if (!view || !isLive(view) || view.health?.incarnation !== incarnation) return undefined;
-  return (await hasCaughtUp(parts, view)) ? incarnation : undefined;
+  return (await hasCaughtUp(parts, view)) && isReady(view) ? incarnation : undefined;
 }

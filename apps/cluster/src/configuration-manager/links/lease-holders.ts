@@ -1,12 +1,13 @@
 /**
  * Tracks which execution servers hold leases, for display only. The masters are queried periodically, and when the
- * regulator reports a new epoch.
+ * regulator reports a new epoch. Their answer also shows the registry which replicas are members.
  */
 import type { ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
 import type { StateLink } from "./state-link.ts";
 
 const POLL_MS = 10_000;
+const JOINING_POLL_MS = 1_000;
 
 export class LeaseHolders {
   readonly #state: StateLink;
@@ -16,9 +17,13 @@ export class LeaseHolders {
   /** An epoch may have been opened after the masters answered the query in flight. */
   #isOutdated = false;
 
-  constructor(state: StateLink) {
+  /** @param isJoining a running replica is not ready yet */
+  constructor(state: StateLink, isJoining: () => boolean = () => false) {
     this.#state = state;
-    this.#rest = inStep(() => void this.refresh(), POLL_MS);
+    this.#rest = inStep(
+      () => void this.refresh(),
+      () => (isJoining() ? JOINING_POLL_MS : POLL_MS),
+    );
   }
 
   close(): void {

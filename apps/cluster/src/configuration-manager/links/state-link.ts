@@ -184,7 +184,9 @@ export class StateLink {
   }
 
   async placement(): Promise<PlacementAnswer | undefined> {
-    return placementSchema.safeParse(await this.askAny({ kind: "placement" })).data;
+    const groups = placementSchema.safeParse(await this.askAny({ kind: "placement" })).data;
+    if (groups) this.#registry.takeGroups(groups);
+    return groups;
   }
 
   async requestSteps(requestId: RequestId): Promise<StoredRequest | undefined> {

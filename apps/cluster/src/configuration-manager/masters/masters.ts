@@ -54,7 +54,7 @@ export class Masters {
   }
 }
 
-type HealthView = Pick<ServerView, "server" | "node" | "state" | "since"> & {
+type HealthView = Pick<ServerView, "server" | "node" | "state" | "since" | "unready"> & {
   readonly health: Pick<NonNullable<ServerView["health"]>, "role" | "counters"> | undefined;
 };
 
@@ -66,13 +66,14 @@ export function toMastersStatus(masters: readonly HealthView[], replicas: readon
   const shown = masters.map(toMaster);
   const voters = shown.filter(({ role }) => role !== "learner");
   const live = voters.filter(({ state }) => state === "up").length;
+  const unready = masters.filter((view) => view.unready && view.state === "up" && view.health?.role !== "learner");
   const quorum = majority(voters.length);
   return {
     asOf: new Date().toISOString(),
     leader: shown.find(({ role, state }) => role === "leader" && state === "up")?.server ?? null,
     quorum,
     live,
-    faultsToleratedNow: Math.max(0, live - quorum),
+    faultsToleratedNow: Math.max(0, live - unready.length - quorum),
     decidedThrough,
     masters: shown,
     scrub: replicas.map(toScrub),

@@ -26,7 +26,7 @@ import type { ServerProcess } from "../../runtime/server-process.ts";
 import { nodesOf, recordsOf } from "./node-list.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import type { CertificateIssuer } from "./certificates.ts";
-import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf } from "./orders.ts";
+import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf, settingsOf } from "./orders.ts";
 
 /** The process's interface to the links. */
 export interface MembershipLinks {
@@ -119,12 +119,26 @@ export class Membership {
     const placed = this.#memory.value.placement.find((candidate) => candidate.server === server);
     if (!placed) return false;
     placed.incarnation = nextVersion(0).toString(36);
+    delete placed.settings;
     if (entry === undefined) delete placed.entry;
     else placed.entry = entry;
     if (isLasting) placed.entryLasts = true;
     else delete placed.entryLasts;
     this.#issue();
     return true;
+  }
+
+  /**
+   * Runs a change of the cluster's configuration. An agent restarts a server whose order changes, so each keeps its
+   * settings until it is replaced. Returns the servers whose settings are outdated.
+   */
+  keepSettingsDuring(change: () => void): PlacedServer[] {
+    const { placement } = this.#memory.value;
+    for (const placed of placement) placed.settings ??= settingsOf(placed, this.#cluster);
+    change();
+    for (const placed of placement)
+      if (JSON.stringify(placed.settings) === JSON.stringify(settingsOf(placed, this.#cluster))) delete placed.settings;
+    return placement.filter(({ settings }) => settings !== undefined);
   }
 
   /**

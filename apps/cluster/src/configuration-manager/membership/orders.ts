@@ -20,6 +20,8 @@ export interface PlacedServer {
   readonly ended?: "stopped" | "killed" | undefined;
   readonly endedBy?: string | undefined;
   readonly rebuild?: string | undefined;
+  /** Takes the place of the cluster's current settings. */
+  readonly settings?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Must match the launcher's value, or the manager would cause its own restart. */
@@ -33,13 +35,13 @@ export function orderOf(placed: PlacedServer, cluster: ClusterFile): ServerOrder
   const { server, component, incarnation, entry, entryLasts, ended, rebuild } = placed;
   const port = portsOf(cluster.portBase).server(component, serverNumber(server));
   const settings = {
-    ...settingsOf(placed, cluster),
+    ...(placed.settings ?? settingsOf(placed, cluster)),
     ...(entry === undefined ? {} : { entry, ...(entryLasts ? { entryLasts: "true" } : {}) }),
   };
   return { server, component, port, desired: ended ?? "running", incarnation, settings, ...(rebuild && { rebuild }) };
 }
 
-function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): Record<string, string> {
+export function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): Record<string, string> {
   if (component === "configuration-manager") return {};
   const ports = portsOf(cluster.portBase);
   const common = {

@@ -22,6 +22,7 @@ import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { nodesOf } from "./node-list.ts";
 import { judgeSilentNode } from "./node-liveness.ts";
+import { Readiness, type ReplicaGroup } from "./readiness.ts";
 
 const TICK_MS = 500;
 /** `redoubt join` starts the agent only after the node has been admitted. */
@@ -69,6 +70,8 @@ export interface ServerView {
   runningSinceMs: number;
   /** What is wrong with the file system of its journal, as the manager's disk check found. */
   diskFault?: string | undefined;
+  /** Why it could not take over from another server, although it runs. */
+  unready?: string | undefined;
 }
 
 /** Why a server cannot write its journal, by its own report or by the disk check. */
@@ -76,6 +79,8 @@ export const writeFaultOf = ({ diskFault, health }: ServerView): string | undefi
   diskFault ?? (health?.condition === undefined ? undefined : "its disk is full");
 
 export const isLive = (view: ServerView): boolean => view.state === "up" && writeFaultOf(view) === undefined;
+
+export const isReady = (view: ServerView): boolean => isLive(view) && view.unready === undefined;
 
 /** After a reboot, and in containers, a new agent may have the pid of the previous one. */
 const isOfSameAgent = (node: NodeView, message: HealthReportMessage): boolean =>
@@ -100,6 +105,7 @@ export class Registry {
   readonly #nodes = new Map<string, NodeView>();
   readonly #servers = new Map<ServerName, ServerView>();
   readonly #clock = new ObserverClock(TICK_MS);
+  readonly #readiness = new Readiness((component) => this.of(component));
   readonly #rest: () => void;
   readonly #self: ServerName | undefined;
   #listener: RegistryListener | undefined;
@@ -180,10 +186,14 @@ export class Registry {
     return this.of(component).filter(isLive).length;
   }
 
-  /** Live servers that are proved faulty. Each uses up one of the faults that its group tolerates. */
-  liveButFaulty(component: ServerComponent): number {
-    const proved = provedServers(this.#memory.value.convictions);
-    return this.of(component).filter((view) => isLive(view) && proved.includes(view.server)).length;
+  /** Whether a server counts towards its group's fault tolerance. One that is proved faulty uses up a fault. */
+  isSound(view: ServerView): boolean {
+    return isReady(view) && !provedServers(this.#memory.value.convictions).includes(view.server);
+  }
+
+  takeGroups(groups: readonly ReplicaGroup[]): void {
+    this.#readiness.takeGroups(groups);
+    for (const view of this.of("state-replica")) this.#judge(view);
   }
 
   /** These servers do not count as up until they have been rebuilt. */
@@ -254,6 +264,7 @@ export class Registry {
     if (condition !== view.health?.condition) this.#listener?.onCondition(message.server, condition);
     view.health = message;
     view.healthAtMs = this.#clock.at(performance.now());
+    this.#readiness.takeHealth(view, view.healthAtMs);
     if (isNew) this.#listener?.onNewProcess(message.server);
     if (message.violations.length > 0) this.#listener?.onViolations(message.server, message.violations);
     if (message.attempts && message.attempts.length > 0) this.#listener?.onAttempts(view, message.attempts);
@@ -295,6 +306,8 @@ export class Registry {
   #judge(view: ServerView): void {
     const { report, health } = view;
     const now = this.#clock.at(performance.now());
+    const isHeard = health !== undefined && health.incarnation === (report ?? health).incarnation;
+    view.unready = isHeard ? this.#readiness.causeOf(view) : undefined;
     // This manager needs no report to know that it is up.
     if (view.server === this.#self && health !== undefined) {
       this.#enterServer(view, "up", "answers");
@@ -302,12 +315,11 @@ export class Registry {
     }
     // Until its agent reports, a server's own report shows that it runs.
     const running = report ?? (health && { state: "running" as const, incarnation: health.incarnation });
-    const isOfProcess = health !== undefined && health.incarnation === running?.incarnation;
     const verdict = judgeServer({
       report: running,
       stoppedBy: this.#memory.value.placement.find(({ server }) => server === view.server)?.endedBy,
       discarded: this.#memory.value.discarded.includes(`${view.server} ${running?.incarnation}`),
-      health: isOfProcess
+      health: isHeard
         ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: REPORT_PERIOD_MS }
         : undefined,
       runningMs: now - view.runningSinceMs,

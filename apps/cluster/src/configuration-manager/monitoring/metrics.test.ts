@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { LATENCY_BINS, latencyBinOf } from "@redoubt/protocol";
 import { quarantineReasons } from "@redoubt/shared";
 import { expect, onTestFinished, test } from "vitest";
-import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/test/promtool.ts";
+import { checkMetrics, firingAlerts, NO_PROMTOOL, SCRAPE_SECONDS } from "../../../../../tooling/test/promtool.ts";
 import { clusterMetrics, type MetricsParts } from "./metrics.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { REFUSAL_REASONS } from "./request-metrics.ts";
@@ -146,6 +146,24 @@ test("the first quarantine raises an alert, and a restart of the manager does no
   const [none = "", one = "", unknown = ""] = await Promise.all(totals);
   expect(firingAlerts([none, none, one])).toContain("RedoubtQuarantined");
   expect(firingAlerts([one, unknown, one])).not.toContain("RedoubtQuarantined");
+});
+
+const lasting = (seconds: number, text: string): string[] => Array(seconds / SCRAPE_SECONDS).fill(text);
+
+test("an alert fires when the managers' pods are gone, but not during a failover", ({ skip }) => {
+  skip(NO_PROMTOOL !== null, NO_PROMTOOL ?? "");
+  const target = (namespace: string, pod: number) => `up{job="redoubt",namespace="${namespace}",pod="${pod}"} 1\n`;
+  const [first, second, other] = [target("shop", 1), target("shop", 2), target("bank", 1)];
+  expect(firingAlerts([first, ...lasting(90, "")])).toEqual(["RedoubtAbsent"]);
+  expect(firingAlerts(lasting(90, ""))).toEqual(["RedoubtAbsent"]);
+  expect(firingAlerts([first + other, ...lasting(90, other)])).toEqual(["RedoubtAbsent"]);
+  expect(firingAlerts([first, ...lasting(30, "")])).toEqual([]);
+  expect(firingAlerts([first, ...lasting(30, ""), ...lasting(90, second)])).toEqual([]);
+});
+
+test("a server that stays down raises an alert while faults are still tolerated", async ({ skip }) => {
+  skip(NO_PROMTOOL !== null, NO_PROMTOOL ?? "");
+  expect(firingAlerts(lasting(310, await scrape({})))).toEqual(["RedoubtServerDown"]);
 });
 
 test("the shipped rules warn before a disk or a certificate fails", async ({ skip }) => {

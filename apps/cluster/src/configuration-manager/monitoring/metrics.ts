@@ -4,11 +4,12 @@ import { setTimeout } from "node:timers/promises";
 import { feedSeverities } from "@redoubt/shared";
 import { type LabelledValue, Metrics } from "../../adapters/metrics/index.ts";
 import type { Degrees } from "../degrees/degrees.ts";
-import { isLive, type NodeView, type ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
+import { isLive, isReady, type NodeView, type ServerView } from "../membership/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { addRequestMetrics, type RequestMetricsParts } from "./request-metrics.ts";
 import { addResourceMetrics, type ResourceMetricsParts } from "./resource-metrics.ts";
+import { addTracingMetrics } from "./tracing-metrics.ts";
 
 export interface MetricsParts extends RequestMetricsParts, ResourceMetricsParts {
   readonly regulator: Pick<RegulatorLink, "name" | "lagOf">;
@@ -28,6 +29,7 @@ export function clusterMetrics(parts: MetricsParts): Metrics {
   addFleet(metrics, parts);
   addRequestMetrics(metrics, parts);
   addResourceMetrics(metrics, parts);
+  addTracingMetrics(metrics, parts.registry);
   const incidents = { name: "redoubt_open_incidents", help: "Open incidents", labelNames: ["severity"] };
   metrics.gauge(incidents, openIncidents(parts));
   return metrics;
@@ -51,6 +53,10 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
   metrics.gauge(
     { ...server, name: "redoubt_server_up", help: "1 if the server runs and can write its journal" },
     ofServers((view) => Number(isLive(view))),
+  );
+  metrics.gauge(
+    { ...server, name: "redoubt_server_ready", help: "1 if the server is up and could take over from another" },
+    ofServers((view) => Number(isReady(view))),
   );
   metrics.counter(
     { ...server, name: "redoubt_server_cpu_seconds_total", help: "CPU time of the server's process" },

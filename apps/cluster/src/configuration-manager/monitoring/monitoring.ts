@@ -27,6 +27,7 @@ interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
+  readonly configuration: { readonly rollout: { readonly isAdvancing: boolean } };
   readonly longActions: Pick<LongActions, "poll" | "findings">;
 }
 
@@ -55,7 +56,7 @@ export class Monitoring {
       degrees,
       regulator,
       traffic,
-      isPlanned: () => degrees.isChanging || parts.rejuvenation.isReplacing,
+      isPlanned: () => degrees.isChanging || parts.rejuvenation.isReplacing || parts.configuration.rollout.isAdvancing,
       isShuttingDown: () => existsSync(server.layout.ending),
     });
     this.#resources = new Resources(parts);

@@ -234,3 +234,12 @@ describe("a failover", () => {
     expect((await cluster.startManager()).run(40).log.slice(2)).toEqual([]);
   });
 });
+
+test("servers that are not ready to take over degrade the check, and are no outage", async () => {
+  const cluster = (await healthy()).set(names("state-master", 2), { unready: "its database is not open yet" }).run(30);
+  const { state, problems } = cluster.monitor.check();
+  expect([state, cluster.log]).toEqual(["degraded", []]);
+  expect(problems).toEqual([
+    expect.stringContaining("faults tolerated 0, by design 1; state-master-1 is not ready to take over: its database"),
+  ]);
+});

@@ -83,6 +83,9 @@ export class ServiceSampler {
     // Temporary servers add a tolerated fault so that one server can be restarted.
     const added = degrees.surge.has(component) ? 1 : 0;
     const working = servers.length - missing.length;
-    return [{ component, working, missing, quorum, faultsToleratedByDesign: faultsToleratedByDesign - added }];
+    const unready = servers.flatMap((view) =>
+      isWorking(view) && view.unready ? { server: view.server, cause: view.unready } : [],
+    );
+    return [{ component, working, missing, unready, quorum, faultsToleratedByDesign: faultsToleratedByDesign - added }];
   }
 }

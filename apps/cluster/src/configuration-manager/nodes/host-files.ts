@@ -1,8 +1,8 @@
 /** The secrets that a server needs from the manager when it runs on a joined host. A host gets only those of its servers. */
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerComponent } from "@redoubt/shared";
-import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
+import { type CertificateFiles, readCertificate } from "../../adapters/certificates/certificate-files.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { externalDatabases, secondManagerHostProblem } from "../../runtime/databases.ts";
@@ -13,18 +13,25 @@ type HostFiles = Record<string, string | null>;
 export interface HostFileSource {
   readonly data: string;
   readonly cluster: ClusterFile;
-  /** This manager is on a joined host itself, where the files named in cluster.json do not exist. */
+  /** This manager is on a joined host itself, where the files named in cluster.json may not exist. */
   readonly isJoined: boolean;
 }
 
 const relative = dataLayout("");
 
-function regulatorFiles({ data, cluster, isJoined }: HostFileSource): HostFiles {
-  const layout = dataLayout(data);
+/** The client API's certificate on this manager's host. A joined host that lacks the named files has a copy. */
+export function clientCertificateFiles({ data, cluster, isJoined }: HostFileSource): CertificateFiles | undefined {
+  const named = cluster.door?.tls;
+  return named && isJoined && !existsSync(named.key) ? dataLayout(data).clientTls : named;
+}
+
+function regulatorFiles(source: HostFileSource): HostFiles {
+  const layout = dataLayout(source.data);
   const files: HostFiles = { [relative.userKey]: readFileSync(layout.userKey, "utf8") };
-  if (!cluster.door?.tls) return files;
+  const tls = clientCertificateFiles(source);
+  if (!tls) return files;
   try {
-    const { cert, key } = readCertificate(isJoined ? layout.clientTls : cluster.door.tls);
+    const { cert, key } = readCertificate(tls);
     return { ...files, [relative.clientTls.certificate]: cert, [relative.clientTls.key]: key };
   } catch {
     // The monitor reports an unusable certificate.

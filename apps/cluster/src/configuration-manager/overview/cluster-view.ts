@@ -186,6 +186,7 @@ function serverStatus(parts: ClusterViewParts, view: ServerView): ServerStatus {
     component: view.component,
     pid: isOwn ? process.pid : (view.report?.pid ?? null),
     ...stateOf(view),
+    ...(view.state === "up" && view.unready !== undefined && { unready: view.unready }),
     role: roleOf(parts, view),
     since: new Date(view.since).toISOString(),
     ...(parts.membership.find(view.server)?.ended === undefined ? {} : { stopped: true as const }),

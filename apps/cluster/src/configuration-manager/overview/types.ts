@@ -15,6 +15,8 @@ export interface ServerStatus {
   state: ServerState;
   /** Why it is not up. */
   cause?: string;
+  /** Why it could not take over from another server, although it is up. */
+  unready?: string;
   /** `primary`/`backup` for regulator, manager and masters; `lease holder`, `spare`, `member`, … for the others. */
   role: string;
   since: string;

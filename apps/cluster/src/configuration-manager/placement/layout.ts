@@ -2,7 +2,7 @@
 import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
 import type { HealthFinding } from "../health/types.ts";
 import type { Membership } from "../membership/membership.ts";
-import { isLive, type Registry } from "../membership/registry.ts";
+import { isReady, type Registry } from "../membership/registry.ts";
 
 export interface LayoutParts {
   readonly membership: Pick<Membership, "placement"> & { readonly nodes: readonly PlaceableNode[] };
@@ -12,7 +12,7 @@ export interface LayoutParts {
 export const layoutOf = ({ membership, registry }: LayoutParts): Layout => ({
   nodes: membership.nodes,
   placement: membership.placement,
-  down: registry.servers.filter((view) => !isLive(view)).map(({ server }) => server),
+  down: registry.servers.filter((view) => !isReady(view)).map(({ server }) => server),
 });
 
 export const hasSeveralMachines = (nodes: readonly PlaceableNode[]): boolean => new Set(nodes.map(machineOf)).size > 1;

@@ -1,6 +1,6 @@
 /** Which servers a move may rely on. A server that only looks up, such as a replica that is still copying, is not ready. */
 import type { ServerName } from "@redoubt/shared";
-import { isLive, type Registry } from "../membership/registry.ts";
+import { isReady, type Registry } from "../membership/registry.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { PlacedServer } from "../membership/orders.ts";
 import { provedServers } from "../storage/conviction-records.ts";
@@ -27,7 +27,7 @@ export function readyServers(parts: ReadinessParts, groups: PlacementAnswer | un
 
 function isRunningAsOrdered({ registry }: ReadinessParts, placed: PlacedServer): boolean {
   const view = registry.server(placed.server);
-  if (!view || !isLive(view) || placed.ended !== undefined) return false;
+  if (!view || !isReady(view) || placed.ended !== undefined) return false;
   if ((registry.node(placed.node)?.state ?? "down") === "down") return false;
   const { report, health } = view;
   return (

@@ -19,7 +19,7 @@ function threeNodes({ periodMs = 0, oldHours = 1 } = {}) {
   const send = (node: string, { server, action }: ProcessOrderMessage) =>
     void ended.push(`${node}: ${server} ${action}`);
   const node = (name: string) => nodes.find((each) => each.name === name);
-  return { nodes, ended, agents: new AgentRenewal({ registry: { nodes, node }, send, periodMs }) };
+  return { nodes, ended, agents: new AgentRenewal({ registry: { nodes, node }, send, periodMs: () => periodMs }) };
 }
 
 it("replaces agents one at a time, each after the previous one is back", () => {

@@ -13,7 +13,7 @@ const BACK_LIMIT_MS = 60_000;
 export interface AgentRenewalParts {
   readonly registry: Pick<Registry, "nodes" | "node">;
   readonly send: (node: string, order: ProcessOrderMessage) => void;
-  readonly periodMs: number;
+  readonly periodMs: () => number;
 }
 
 /** In a container, a new agent often has the PID of the previous one. */
@@ -81,7 +81,7 @@ export class AgentRenewal {
   }
 
   #isDue({ name, startedAt }: NodeView): boolean {
-    const { periodMs } = this.#parts;
+    const periodMs = this.#parts.periodMs();
     return this.#asked.has(name) || (periodMs > 0 && startedAt !== null && Date.now() - startedAt >= periodMs);
   }
 }

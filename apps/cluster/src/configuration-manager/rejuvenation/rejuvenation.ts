@@ -51,7 +51,9 @@ export interface RejuvenationParts {
   /** Stores the fault tolerance timeline. */
   readonly memory: TimelineParts["memory"];
   readonly log: Logger;
-  readonly periodMs: number;
+  readonly periodMs: () => number;
+  /** A server is restarting for another reason. */
+  readonly isPaused?: () => boolean;
   /** Why a new process might not start. */
   readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
 }
@@ -157,7 +159,8 @@ export class Rejuvenation {
   }
 
   outlookOf({ server, startedAt }: Pick<RenewableServer, "server" | "startedAt">): RenewalOutlook {
-    const { periodMs, agents } = this.#parts;
+    const { agents } = this.#parts;
+    const periodMs = this.#parts.periodMs();
     const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
     const renewal = this.#renewal?.server === server ? this.#renewal : undefined;
     if (renewal?.wait.state === "blocked") return { dueAt, now: renewal.wait.detail };
@@ -224,7 +227,8 @@ export class Rejuvenation {
   }
 
   async #startNext(): Promise<void> {
-    const { agents, periodMs } = this.#parts;
+    const { agents } = this.#parts;
+    const periodMs = this.#parts.periodMs();
     const due = this.#servers().filter(
       ({ server, startedAt }) =>
         this.#asked.has(server) || (periodMs > 0 && startedAt !== undefined && Date.now() - startedAt >= periodMs),
@@ -253,7 +257,8 @@ export class Rejuvenation {
   }
 
   #next(): RenewalStep {
-    const { self, degrees, periodMs } = this.#parts;
+    const { self, degrees, periodMs, isPaused } = this.#parts;
+    if (isPaused?.()) return { kind: "nothing" };
     if (degrees.isChanging) {
       this.#postponed = queued("servers are being added, removed or moved");
       return { kind: "nothing" };
@@ -262,7 +267,7 @@ export class Rejuvenation {
     // A blocked server keeps its process, and does not hold up the others.
     const servers = this.#servers().filter(({ server }) => this.#guard.problemOf(server) === undefined);
     const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);
-    return nextRenewal({ self, servers, asked: this.#asked, periodMs, wall: Date.now(), leewayOf });
+    return nextRenewal({ self, servers, asked: this.#asked, periodMs: periodMs(), wall: Date.now(), leewayOf });
   }
 
   #leewayOf(component: ServerComponent): Leeway {

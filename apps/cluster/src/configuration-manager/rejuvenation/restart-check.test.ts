@@ -98,7 +98,7 @@ test("scheduled rejuvenation leaves a blocked server running, goes on with the o
   }));
   const find = (name: string) => servers.find(({ server }) => server === name);
   const rejuvenation = new Rejuvenation({
-    periodMs: 3_600_000,
+    periodMs: () => 3_600_000,
     restartProblem: async ({ name }: { name: string }) => (name === "traffic-regulator-1" ? problem : undefined),
     registry: { servers, server: find },
     membership: {

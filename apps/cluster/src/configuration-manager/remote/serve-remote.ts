@@ -12,7 +12,7 @@ const CHECK_MS = 5_000;
 const RENEW_AFTER_MS = 8 * 3_600_000;
 
 export interface RemoteParts {
-  readonly server: Pick<ServerProcess, "environment" | "log" | "regularly" | "onStop">;
+  readonly server: Pick<ServerProcess, "environment" | "log">;
   readonly settings: RemoteSettings;
   readonly portBase: number;
   readonly authority: Pick<CertificateAuthority, "issueHostCertificate">;
@@ -20,8 +20,14 @@ export interface RemoteParts {
   readonly consoleOrigin: () => string;
 }
 
+export interface ServedRemote {
+  /** Why the port is not open. */
+  problem(): string | undefined;
+  close(): Promise<void>;
+}
+
 /** Never rejects: a manager must keep managing even if this port cannot be opened. It logs the cause and retries. */
-export async function serveRemote(parts: RemoteParts): Promise<void> {
+export async function serveRemote(parts: RemoteParts): Promise<ServedRemote> {
   const { server, settings } = parts;
   const { log } = server;
   let listener: RemoteListener | undefined;
@@ -57,13 +63,17 @@ export async function serveRemote(parts: RemoteParts): Promise<void> {
       },
       onUnusable: (reason) => log.error({ reason }, "the certificate files of the HTTPS port cannot be used"),
     });
-  server.regularly(() => void checkNext(), CHECK_MS);
-  server.onStop(async () => {
-    stopWatching?.();
-    await checking;
-    await listener?.close();
-  });
+  const timer = setInterval(() => void checkNext(), CHECK_MS).unref();
   await checkNext();
+  return {
+    problem: () => (listener ? undefined : lastProblem),
+    async close() {
+      clearInterval(timer);
+      stopWatching?.();
+      await checking;
+      await listener?.close();
+    },
+  };
 }
 
 /** Until unusable files are repaired, the cluster's authority certifies the port. */

@@ -83,7 +83,8 @@ export class Certificates implements ResourceCheck {
 
   async poll(nowMs: number): Promise<void> {
     const { files, clientPort, publicUrl, consoleUrl } = this.#parts;
-    if (files !== undefined) this.#checkFiles(files, nowMs);
+    if (files === undefined) this.#filesProblem = null;
+    else this.#checkFiles(files, nowMs);
     await Promise.all([
       this.#checkServed("clients", files && `https://127.0.0.1:${clientPort}`, nowMs),
       this.#checkServed("public-url", publicUrl, nowMs),

@@ -8,6 +8,7 @@ import type { Detectors } from "../detectors/detectors.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { ServerView } from "../membership/registry.ts";
+import { clientCertificateFiles } from "../nodes/host-files.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";
 import type { Retention } from "../retention/retention.ts";
@@ -53,9 +54,14 @@ export class Resources {
     this.disks = new Disks({ data: server.environment.data, registry: here });
     this.reportedDisks = new ReportedDisks(() => registry.nodes.filter(({ name }) => !parts.nodes.isHere(name)));
     this.certificates = new Certificates({
-      files: cluster.door?.tls,
+      get files() {
+        const { data, node } = server.environment;
+        return clientCertificateFiles({ data, cluster, isJoined: !parts.nodes.isLocal(node) && !cluster.kubernetes });
+      },
       clientPort: portsOf(cluster.portBase).clientApi,
-      publicUrl: cluster.door?.publicUrl,
+      get publicUrl() {
+        return cluster.door?.publicUrl;
+      },
       consoleUrl: () => consoleAddress.url,
     });
     this.databases = new Databases(() => this.#watchedDatabases());

@@ -38,6 +38,8 @@ export class ConsoleAddress {
   readonly #parts: ConsoleAddressParts;
   /** Probes in flight. */
   readonly #asked = new Set<string>();
+  /** As an administrator has set it. */
+  #chosen: string | null | undefined;
   #named: string | null = null;
   #proxies: string[] = [];
   #found: { readonly url: string; readonly untilMs: number; readonly problem: Promise<string | null> } | undefined;
@@ -51,6 +53,13 @@ export class ConsoleAddress {
     this.#name(typeof named === "string" ? named : null);
     const proxies = settings.get(PROXIES_SETTING);
     this.#trust(Array.isArray(proxies) ? proxies.map(String) : []);
+  }
+
+  /** To be called when the HTTPS port or the client API's proxies have changed. */
+  settingsChanged(): void {
+    if (this.#chosen === undefined) return;
+    this.#name(this.#chosen);
+    this.#trust(this.#proxies);
   }
 
   get url(): string {
@@ -110,6 +119,7 @@ export class ConsoleAddress {
   }
 
   #name(origin: string | null): void {
+    this.#chosen = origin;
     this.#named = origin ?? this.#parts.remoteUrl ?? null;
     replaceFile(this.#parts.file, this.#named ?? "", { folderMode: 0o777 });
   }
@@ -133,8 +143,12 @@ export function consoleAddressOf({
   return new ConsoleAddress({
     database,
     localUrl: `http://127.0.0.1:${ports.console}`,
-    remoteUrl: cluster.remote && remoteUrl(cluster.remote, ports.remoteAdministration),
+    get remoteUrl() {
+      return cluster.remote && remoteUrl(cluster.remote, ports.remoteAdministration);
+    },
     file: server.layout.consoleUrl,
-    clientProxies: cluster.door?.trustedProxies ?? [],
+    get clientProxies() {
+      return cluster.door?.trustedProxies ?? [];
+    },
   });
 }

@@ -11,7 +11,7 @@ function serversWith(faultsToleratedNow: number, stopping: string[] = []) {
     ended: stopping.includes(server) ? "stopped" : undefined,
   });
   const registry = { of: () => stopping.map((server) => ({ server, state: "up" })) };
-  const degrees = { all: () => ({ "configuration-manager": { faultsToleratedNow } }) };
+  const degrees = { statusOf: () => ({ faultsToleratedNow }) };
   return {
     end,
     servers: new Servers({ membership: { find, end }, degrees, registry } as unknown as ConstructorParameters<

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { startedAtOf } from "../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Degrees } from "../degrees/degrees.ts";
+import { awaitSpare, toleratedWith } from "../degrees/spare.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { PlacedServer } from "../membership/orders.ts";
 import type { ServerView } from "../membership/registry.ts";
@@ -56,13 +57,15 @@ export class Servers {
 
   /** Ends one server and keeps it ended. Returns once that is ordered; refuses to end more than is tolerated unless forced. */
   async end({ server, kill, force }: { server: string; kill: boolean; force: boolean }, actor: Actor): Promise<void> {
-    const { membership, degrees, registry } = this.#parts;
+    const { membership, registry } = this.#parts;
+    const target = this.#placed(server);
+    const unready = force || target.ended ? "" : await awaitSpare(this.#parts, target);
     const { component, ended } = this.#placed(server);
     // A server that was just ordered to stop still counts as up for a moment.
     const stopping = registry
       .of(component)
       .filter((view) => view.state === "up" && membership.find(view.server)?.ended !== undefined);
-    const faultsToleratedNow = degrees.all()[component].faultsToleratedNow - stopping.length;
+    const faultsToleratedNow = toleratedWith(this.#parts, target) - stopping.length;
     if (component === "configuration-manager" && ended === undefined && faultsToleratedNow < 1)
       throw new AdministrationError(
         "refused",
@@ -70,7 +73,7 @@ export class Servers {
         "server",
       );
     if (!force && ended === undefined && faultsToleratedNow < 1) {
-      const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the stop to do it anyway.`;
+      const text = `The cluster cannot spare another ${component}: it would stop serving requests.${unready} Force the stop to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     // The data folder's token belongs to no user.

@@ -86,7 +86,8 @@ export class StateExplorer {
     const answer = await state.placement();
     if (answer === undefined) throw new AdministrationError("unavailable", NO_MASTER);
     const stateOf = (server: string): string => registry.server(server)?.state ?? "unknown";
-    return { asOf: new Date().toISOString(), groups: toPlacementGroups(answer, stateOf) };
+    const isUnready = (server: string): boolean => this.#parts.registry.server(server)?.unready !== undefined;
+    return { asOf: new Date().toISOString(), groups: toPlacementGroups(answer, stateOf, isUnready) };
   }
 
   async #placementOf(object: string): Promise<ObjectPlacement | null> {
@@ -126,14 +127,18 @@ function endOf(
   };
 }
 
-/** Pure. A member that is not up counts against t, as does a member slot without an in-sync replica. */
-export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: string) => string): PlacementGroup[] {
+/** Pure. A member that is not up and ready counts against t, as does a member slot without an in-sync replica. */
+export function toPlacementGroups(
+  answer: PlacementAnswer,
+  stateOf: (server: string) => string,
+  isUnready: (server: string) => boolean = () => false,
+): PlacementGroup[] {
   return answer.map((entry) => {
     const { clusters, epoch, settledEpoch, holder, members, joining, struckOff, vacant, openedAt } = entry;
     const { faultsTolerated } = entry;
     const of = (servers: readonly string[], state: PlacementGroup["members"][number]["state"]) =>
       servers.map((server) => ({ server, state, serverState: stateOf(server) }));
-    const up = members.filter((server) => stateOf(server) === "up").length;
+    const up = members.filter((server) => stateOf(server) === "up" && !isUnready(server)).length;
     const isFullyReplicated = vacant === 0 && members.length >= replicationDegree(faultsTolerated);
     return {
       clusters,

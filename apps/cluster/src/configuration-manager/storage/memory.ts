@@ -17,6 +17,7 @@ import { convictionBookSchema } from "./conviction-records.ts";
 import { drillLeftSchema } from "./drill-record.ts";
 import { moveJobSchema } from "./stored-moves.ts";
 import { storedNodesShape } from "./stored-nodes.ts";
+import { storedSettingsSchema } from "./stored-settings.ts";
 
 const versionChoice = z.object({
   order: z.number().int(),
@@ -61,6 +62,8 @@ const memorySchema = z.object({
       endedBy: z.string().optional(),
       /** The conviction or move for which its journal is to be emptied. */
       rebuild: z.string().optional(),
+      /** What it was ordered with before the cluster settings changed. It keeps them until it is replaced. */
+      settings: z.record(z.string(), z.string()).optional(),
     }),
   ),
   /** Serial → when the certificate expires (epoch milliseconds). */
@@ -110,6 +113,7 @@ const memorySchema = z.object({
     })
     .optional(),
   ...storedNodesShape,
+  settings: storedSettingsSchema.optional(),
   moveJob: moveJobSchema.optional(),
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),
@@ -207,8 +211,8 @@ export class MemoryFile {
   }
 }
 
-/** The last configured degrees and application versions, for use while no manager is running. */
-export const lastOrders = (folder: string): Pick<ManagerMemory, "wanted" | "applications"> =>
+/** The last configured degrees, application versions and settings, for use while no manager is running. */
+export const lastOrders = (folder: string): Pick<ManagerMemory, "wanted" | "applications" | "settings"> =>
   new MemoryFile(folder).value;
 
 function readJson(file: string): unknown {

@@ -6,17 +6,20 @@ import { readJoinToken, readPostgresEnvironment, readSeparationSetting } from ".
 import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
+import { writeFlagsFile } from "../../runtime/configuration/setting-changes.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { INVITATION, parseJoinToken } from "../../runtime/joining/protocol.ts";
 import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
+import type { LaunchOptions } from "../options.ts";
 import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { checkFreeSpace, startFailureCause } from "../start-failure.ts";
 import { timeoutUsed, processorPressure } from "../timeouts.ts";
-import { addressesOf, type HostOptions, hostOptionsSchema } from "./host-options.ts";
+import { addressesOf, firstHostFlags, hostOptionsSchema } from "./host-options.ts";
 import { joinCluster, retried } from "./join-cluster.ts";
 import { askManager, type JoinedStatus, joinedStatus } from "./node-status.ts";
+import { awaitFlags, checkFlags, startFlagsOf, withoutFlags } from "./start-flags.ts";
 
 const POLL_MS = 500;
 const LINK_LIMIT_MS = 20_000;
@@ -50,24 +53,32 @@ export async function join(command: HostCommand, manager: string, given: unknown
   });
 }
 
-/** @param flags those given to `redoubt up` that apply only to a first host */
-export function upJoined(command: HostCommand, given: HostOptions, flags: readonly string[]) {
+export function upJoined(command: HostCommand, options: LaunchOptions) {
   const { data, interrupted } = command;
+  const flags = firstHostFlags({ ...withoutFlags(options) });
   if (flags.length > 0)
     throw new UsageError(
       `${data} is a joined host, which gets its configuration from the manager: omit ${flags.join(", ")}`,
     );
+  const settings = startFlagsOf(options);
+  const isSettled = Object.keys(settings).length === 0;
+  if (!isSettled && !readNodeFile(data)?.roles.includes("configuration-manager"))
+    throw new UsageError(
+      `${data} is a joined host without the role manager, so it cannot change ${Object.keys(settings).join(", ")}; run redoubt config set on a manager's host`,
+    );
+  checkFlags(options);
   return whileStopped(command, async () => {
     const before = readNodeFile(data) as NodeFile;
     if (before.isRemoved)
       throw new RefusedError(
         `${before.name} was removed from the cluster; to add this host again, join with a new token and an empty data folder`,
       );
-    const node = { ...before, ...addressesOf(before, given), dataFormat: DATA_FORMAT };
+    const node = { ...before, ...addressesOf(before, options.host), dataFormat: DATA_FORMAT };
     await checkOwnAddress(node.bind);
     if (node.address !== before.address)
       await retried(() => askManager(data, node, node.address), MANAGER_LIMIT_MS, interrupted);
     writeNodeFile(data, node);
+    writeFlagsFile(data, { flags: settings, isSettled });
     return start(command, node, false);
   });
 }
@@ -104,9 +115,10 @@ async function start(command: HostCommand, node: NodeFile, needsManager: boolean
     await startDetached(data, [keeperStart(joinedAgentStart(data, node, logLevel))], interrupted);
     const joined = await awaitLinks(command, node, needsManager);
     if (joined.problem !== null) print(`warning: ${joined.problem}; the agent keeps trying`);
+    if (!needsManager) await awaitFlags(data, print, interrupted);
     return { joined };
   } catch (error) {
-    const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
+    const cause = interrupted.aborted || error instanceof UsageError ? undefined : startFailureCause(data, startedAt);
     print("stopping what was started");
     await stopCluster(data);
     throw cause === undefined ? error : new RefusedError(`${(error as Error).message}: ${cause}`);

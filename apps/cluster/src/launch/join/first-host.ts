@@ -7,6 +7,7 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { RunningCluster } from "../running-cluster.ts";
 import { awaitReady } from "../start.ts";
+import { awaitFlags } from "./start-flags.ts";
 
 const OTHER_HOSTS_LIMIT_MS = 20_000;
 const POLL_MS = 500;
@@ -36,9 +37,11 @@ export async function awaitFirstHost(
 ): Promise<string | undefined> {
   if (!runsManager(data, cluster)) {
     print("the configuration manager runs on another host; run redoubt status there");
+    await awaitFlags(data, print, interrupted);
     return undefined;
   }
   await awaitReady(cluster, data, print, interrupted, ["configuration manager", "console"]);
+  await awaitFlags(data, print, interrupted);
   const running = new RunningCluster(data, cluster);
   let status = await running.status();
   const used = status.nodes.filter(({ servers }) => servers.length > 0);

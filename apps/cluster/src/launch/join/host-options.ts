@@ -39,7 +39,7 @@ export function addressesOf(before: Addresses | undefined, given: HostOptions): 
   return { address, bind: given.bind ?? (address === before?.address ? before.bind : defaultBind(address)) };
 }
 
-/** Which of these flags of `redoubt up` apply only to the first host. */
+/** Which of these flags of `redoubt up` apply only to the first host. Pass them without the cluster settings. */
 export function firstHostFlags(options: LaunchFlags): string[] {
   const isGiven = (value: unknown): boolean =>
     typeof value === "object" && value !== null ? Object.values(value).some(isGiven) : value !== undefined;
@@ -57,8 +57,6 @@ export function firstHostFlags(options: LaunchFlags): string[] {
     "--roles": host.roles,
     "--domain": host.domain,
     "--expect-nodes": host.expectedNodes,
-    "the options of the client API": options.door,
-    "the options of remote administration": options.remote,
   };
   return Object.entries(flags).flatMap(([flag, value]) => (isGiven(value) ? [flag] : []));
 }

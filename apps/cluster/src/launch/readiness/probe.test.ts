@@ -45,7 +45,7 @@ test("a console that answers 500 fails the start after four minutes, however bus
     vi.advanceTimersByTime(125_000);
     response.writeHead(500).end();
   });
-  const cluster = { portBase: port - portsOf(0).console } as ClusterFile;
+  const cluster = { portBase: port - portsOf(0).console, nodes: [] } as unknown as ClusterFile;
   await expect(awaitReady(cluster, scratch, () => undefined, NEVER, ["console"])).rejects.toThrow(
     `the console was not ready within 250 s (${url}login gave status 500)`,
   );

@@ -1,7 +1,6 @@
 /** Checks what a new process reads and writes when it starts, before the working one is stopped. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { accessSync, constants, readFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { COMPONENTS, type Component } from "@redoubt/shared";
 import { z } from "zod";
@@ -14,8 +13,10 @@ import { type ClusterFile, readClusterFile } from "../../runtime/configuration/c
 import { readNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
+import { isLoopback } from "../../runtime/joining/addresses.ts";
 import { readMembership } from "../../runtime/membership-file.ts";
 import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
+import { addressProblem } from "./setting-checks.ts";
 
 const PROBLEM_LENGTH_MAX = 500;
 
@@ -67,9 +68,12 @@ export function contextHere(
   const { application, applications } = versions;
   // An advertised address need not be one of the machine.
   const nodes = cluster?.nodes.map((each) => ({ ...each, address: cluster.host?.bind ?? each.address }));
+  // A regulator listens on its host's address if the configured one is another host's.
+  const bind = cluster?.host?.bind;
+  const door = cluster?.door && bind && !isLoopback(bind) ? { ...cluster.door, address: bind } : cluster?.door;
   return {
     data,
-    cluster: { application, door: cluster?.door, nodes: nodes ?? [{ name: node, address, port: 0 }] },
+    cluster: { application, door, nodes: nodes ?? [{ name: node, address, port: 0 }] },
     programs: [process.execPath, process.argv[1] ?? process.execPath],
     applications,
     databaseProblem: undefined,
@@ -102,7 +106,11 @@ export async function restartProblem(target: RestartTarget, context: RestartCont
     checkFiles(target, context);
     const addresses = cluster.nodes.filter((each) => each.name === node).map(({ address }) => address);
     if (component === "traffic-regulator" && cluster.door) addresses.push(cluster.door.address);
-    for (const address of addresses) await checkAddress(address);
+    // The process holds its ports until it exits, but the address may have been removed from the machine meanwhile.
+    for (const address of addresses) {
+      const problem = await addressProblem(address);
+      if (problem !== null) return problem;
+    }
     if (component === "configuration-manager" && context.databaseProblem !== undefined)
       return `the manager's database is unavailable: ${context.databaseProblem}`;
     return undefined;
@@ -151,13 +159,3 @@ function named<Value>(file: string, read: () => Value): Value {
     throw new Error(`${file} is damaged`);
   }
 }
-
-/** The process holds its ports until it exits, but the address may have been removed from the machine meanwhile. */
-const checkAddress = (address: string): Promise<void> =>
-  new Promise((resolve, reject) => {
-    const probe = createServer();
-    probe.once("error", ({ code }: NodeJS.ErrnoException) =>
-      reject(new Error(`cannot listen on ${address} (${code})`)),
-    );
-    probe.listen({ host: address, port: 0, exclusive: true }, () => probe.close(() => resolve()));
-  });

@@ -26,10 +26,12 @@ export const listenerSettings = ({
   tls,
   trustedProxies,
   publicUrl,
+  tracing,
 }: ListenerSettings = CLOSED): Record<string, string> => ({
   clientAddress: address,
   trustedProxies: trustedProxies.join(","),
   ...(publicUrl && { publicUrl }),
+  ...(tracing?.endpoint && { tracing: JSON.stringify(tracing) }),
   ...(tls && { clientCertificate: tls.certificate, clientKey: tls.key }),
 });
 

@@ -84,6 +84,11 @@ export class MasterMetadata {
     return this.#queue.length > SLOTS_PER_BATCH_MAX || this.appliedSlot < this.#parts.rowsAfter();
   }
 
+  /** False from a failure or restart of the database until it has answered again. */
+  get isConnected(): boolean {
+    return this.#appliedSlot !== undefined;
+  }
+
   get appliedSlot(): number {
     return this.#appliedSlot ?? 0;
   }

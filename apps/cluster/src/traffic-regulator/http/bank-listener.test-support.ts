@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { type Answer, type ClientApi, type ClientApiConfiguration, openClientApi } from "./client-api.ts";
+import type { ExchangeTracer } from "./responder.ts";
 
 export interface BankListener {
   readonly api: ClientApi;
@@ -20,7 +21,10 @@ const CLIENT_KEY_DIGEST = createHash("sha256").update(CLIENT_KEY).digest("hex");
 
 const STATUS_NAMES = { 400: "malformed-request", 413: "too-large", 415: "unsupported-media-type" } as const;
 
-export async function openBankListener(configuration: Partial<ClientApiConfiguration> = {}): Promise<BankListener> {
+export async function openBankListener(
+  configuration: Partial<ClientApiConfiguration> = {},
+  tracer?: ExchangeTracer,
+): Promise<BankListener> {
   const paid: number[] = [];
   const answers = new Map<string, Answer>();
   const decide = ({ inputProblem, inputText, key }: AdmitRequest): Answer => {
@@ -44,6 +48,7 @@ export async function openBankListener(configuration: Partial<ClientApiConfigura
         else setImmediate(respond);
       },
       lookUp: ({ exchange }) => setImmediate(() => api.respond(exchange, problemResponse("unknown-request"))),
+      tracer,
       abandon: () => undefined,
       isReady: () => true,
       clientOf: (digest) => (digest === CLIENT_KEY_DIGEST ? "known" : undefined),

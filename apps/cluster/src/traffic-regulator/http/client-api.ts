@@ -14,6 +14,7 @@ import type { Connection } from "./connection.ts";
 import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import { checkInput, type RequestInput, tooLarge, type ValidateInput } from "./request-input.ts";
+import type { ExchangeTracer, Responder } from "./responder.ts";
 import type { IncomingWebhooks } from "./routing/incoming-webhooks.ts";
 import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
 import { operationInput, routeInput, withPublicUrl } from "./routing/route-input.ts";
@@ -32,7 +33,7 @@ export interface LookUpRequest {
 /** What the API needs from the process around the core. */
 export interface ClientApiPorts {
   /** A request for the core; answered by {@link ClientApi.respond} with the same exchange. */
-  admit(request: AdmitRequest): void;
+  admit(request: AdmitRequest & Pick<Sender, "traceparent">): void;
   /** `GET /v1/requests/{id}`; answered the same way. */
   lookUp(request: LookUpRequest): void;
   /** The client disconnected before it got a response. */
@@ -44,6 +45,7 @@ export interface ClientApiPorts {
   clientOf?(credentialDigest: string): string | undefined;
   /** A request was refused for lack of capacity or as an invalid webhook, without reaching the core. */
   onThrottled?(answer: Answer): void;
+  readonly tracer?: ExchangeTracer | undefined;
 }
 
 export interface ClientApiConfiguration {
@@ -163,7 +165,7 @@ const TOO_MANY_WAITING = problemResponse("overloaded", { retryAfterSeconds: 1 })
 type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
 interface Waiting {
-  readonly connection: Connection;
+  readonly connection: Responder;
   /** An operation may take effect even if the connection is lost. */
   readonly isOperation: boolean;
   /** The route that formats the response; undefined for the paths under /v1. */
@@ -204,7 +206,8 @@ class Exchanges {
     return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
   }
 
-  onRequest(request: HttpRequest, connection: Connection): void {
+  onRequest(request: HttpRequest, source: Connection): void {
+    let connection: Responder = source;
     const { method, target } = request.line;
     if (!METHODS.has(method)) {
       connection.answer(
@@ -212,13 +215,13 @@ class Exchanges {
       );
       return;
     }
-    const client = clientAddress(connection.address, request.fields, this.#trustedProxies);
+    const client = clientAddress(source.address, request.fields, this.#trustedProxies);
     if (!client.ok) {
       const { field, expected, got } = client;
       connection.answer(httpProblemResponse({ name: "malformed-request", field, expected, got }));
       return;
     }
-    const sender = senderOf(client.address, request.fields.authorization);
+    let sender = senderOf(client.address, request.fields.authorization);
     const routes = this.#configuration.ownRoutes ?? RouteTable.EMPTY;
     const preflight = method === "OPTIONS" ? routes.cors?.preflight(request.fields) : undefined;
     if (preflight) {
@@ -226,6 +229,9 @@ class Exchanges {
       return;
     }
     const route = findRoute(method, target, routes);
+    const { tracer } = this.#ports;
+    if (tracer)
+      ({ connection, sender } = tracer.observe(request, route, { connection, sender }, this.#shareOf(sender)));
     if (route.kind === "operation" || route.kind === "own") this.#operate(request, connection, sender, route, routes);
     else if (request.body === "too-large") {
       const expected = `at most ${this.#limits.bodyBytesMax} bytes`;
@@ -277,6 +283,7 @@ class Exchanges {
     if (exchange === undefined || !waiting) return;
     this.#waiting.delete(exchange);
     if (waiting.charge) this.#shares.abandoned(waiting.charge, performance.now());
+    waiting.connection.onAbandoned?.();
     this.#ports.abandon(exchange);
   }
 
@@ -286,13 +293,7 @@ class Exchanges {
       this.respond(exchange, problemResponse(isOperation ? "outcome-unknown" : "not-ready", { retryAfterSeconds: 1 }));
   }
 
-  #operate(
-    request: HttpRequest,
-    connection: Connection,
-    sender: Sender,
-    call: OperationCall,
-    routes: RouteTable,
-  ): void {
+  #operate(request: HttpRequest, connection: Responder, sender: Sender, call: OperationCall, routes: RouteTable): void {
     const route = call.kind === "own" ? call.route : undefined;
     const unsupported = unsupportedHeader(request.line.method, request.fields);
     if (unsupported) {
@@ -311,7 +312,7 @@ class Exchanges {
     if (webhook) {
       if (charge) this.#shares.parsed(charge, performance.now());
       if ("status" in webhook) this.#refuse(exchange, webhook);
-      else this.#ports.admit({ exchange, address: sender.address, ...webhook });
+      else this.#ports.admit({ exchange, address: sender.address, traceparent: sender.traceparent, ...webhook });
       return;
     }
     const { operation } = call.kind === "own" ? call.route : call;
@@ -340,7 +341,7 @@ class Exchanges {
     return checkInput(input, operation, this.#ports.validateInput);
   }
 
-  #lookUp(connection: Connection, sender: Sender, requestId: string): void {
+  #lookUp(connection: Responder, sender: Sender, requestId: string): void {
     if (this.#isFull(connection, undefined)) return;
     const exchange = this.#begin({ connection, isOperation: false, route: undefined, charge: undefined });
     this.#ports.lookUp({ exchange, ...sender, requestId });
@@ -353,13 +354,13 @@ class Exchanges {
   }
 
   /** True if the request was refused because too many are waiting. */
-  #isFull(connection: Connection, route: OwnRoute | undefined): boolean {
+  #isFull(connection: Responder, route: OwnRoute | undefined): boolean {
     const isFull = this.#waiting.size >= this.#limits.exchangesMax;
     if (isFull) this.#throttle(connection, route, TOO_MANY_WAITING);
     return isFull;
   }
 
-  #throttle(connection: Connection, route: OwnRoute | undefined, answer: Answer): void {
+  #throttle(connection: Responder, route: OwnRoute | undefined, answer: Answer): void {
     this.#ports.onThrottled?.(answer);
     connection.answer(errorAnswer(route?.errors, answer));
   }

@@ -5,6 +5,8 @@ export interface Sender {
   readonly address: string;
   readonly credentialDigest?: string;
   readonly authorization?: string;
+  /** The span of a traced request. A backup relays it to the primary. */
+  readonly traceparent?: string | undefined;
 }
 
 const BEARER = /^Bearer +([\x21-\x7e]{1,512})$/i;

@@ -24,6 +24,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/retention", "docs/operate/retention.md"],
   ["/rules", "docs/security/rules.md"],
   ["/servers", "docs/operate/console.md#nodes-and-servers"],
+  ["/settings", "docs/operate/settings.md"],
   ["/signatures", "docs/security/learning.md"],
   ["/state", "docs/operate/console.md#objects-and-versions"],
   ["/tokens", "docs/security/access.md#api-tokens"],

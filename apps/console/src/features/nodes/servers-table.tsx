@@ -41,7 +41,7 @@ export function ServersTable({ nodes, stale, ofOneNode = false }: ServersTablePr
             </RowHeader>
             <Cell>
               <Status tone={stale ? "idle" : serverStateTones[server.state]}>{stale ? "stale" : server.state}</Status>
-              <Why cause={server.cause} />
+              <Why cause={server.cause ?? (server.unready && `not ready to take over: ${server.unready}`)} />
             </Cell>
             <Cell className="whitespace-nowrap">{server.role}</Cell>
             {!ofOneNode && (

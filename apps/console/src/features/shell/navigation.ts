@@ -42,6 +42,7 @@ export const sections = [
       { href: "/nodes", title: "Nodes", also: "/servers" },
       { href: "/backups", title: "Backups" },
       { href: "/retention", title: "Retention" },
+      { href: "/settings", title: "Settings" },
     ],
   },
   {

@@ -8,6 +8,8 @@ export interface GroupSample {
   readonly working: number;
   /** The servers that cannot. */
   readonly missing: readonly ServerName[];
+  /** Working servers that could not take over from one that fails. */
+  readonly unready?: readonly { readonly server: ServerName; readonly cause: string }[];
   readonly quorum: number;
   readonly faultsToleratedByDesign: number;
 }
@@ -78,8 +80,10 @@ export function symptomsOf(sample: ServiceSample): Symptom[] {
 /** One line for each group that has its quorum but tolerates fewer faults than it is designed for. */
 export function lostTolerance({ groups }: Pick<ServiceSample, "groups">): string[] {
   return groups.flatMap((group) => {
-    const now = group.working - group.quorum;
-    const byDesign = group.faultsToleratedByDesign;
-    return now < 0 || now >= byDesign ? [] : [`${describe(group)}: faults tolerated ${now}, by design ${byDesign}`];
+    const { working, quorum, unready = [], faultsToleratedByDesign: byDesign } = group;
+    const now = Math.max(0, working - unready.length - quorum);
+    if (working < quorum || now >= byDesign) return [];
+    const causes = unready.map(({ server, cause }) => `; ${server} is not ready to take over: ${cause}`).join("");
+    return [`${describe(group)}: faults tolerated ${now}, by design ${byDesign}${causes}`];
   });
 }

@@ -1,16 +1,16 @@
 /**
  * Options of the listener for remote clients: its address, its certificate, and the proxies trusted to report client
- * addresses. They are set with `redoubt up` and saved in the data folder. Unlike the rest of the cluster configuration,
- * they can be changed at every start.
+ * addresses.
  */
 import { isIP } from "node:net";
 import { PUBLIC_URL_LENGTH_MAX } from "@redoubt/application";
-import { readCertificate } from "../adapters/certificates/certificate-files.ts";
-import { UsageError } from "../runtime/command-errors.ts";
-import type { ListenerSettings, ListenerOptions } from "../runtime/configuration/listener-file.ts";
-import { CLOSED, LOCAL } from "../runtime/configuration/listener-settings.ts";
-import { parseUserIssuers } from "../runtime/configuration/user-issuers.ts";
-import { TrustedProxies } from "../traffic-regulator/http/client-address.ts";
+import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
+import { UsageError } from "../../runtime/command-errors.ts";
+import type { ListenerOptions, ListenerSettings } from "../../runtime/configuration/listener-file.ts";
+import { CLOSED, LOCAL } from "../../runtime/configuration/listener-settings.ts";
+import { tracingOf } from "../../runtime/configuration/tracing-settings.ts";
+import { parseUserIssuers } from "../../runtime/configuration/user-issuers.ts";
+import { TrustedProxies } from "../../traffic-regulator/http/client-address.ts";
 
 /** Clears a value that an earlier start saved. */
 export const NONE = "none";
@@ -21,6 +21,7 @@ const isLocal = (address: string): boolean => address.startsWith("127.") || addr
 export function listenerOf(
   recorded: ListenerSettings | undefined,
   given: ListenerOptions,
+  { readsFiles = true } = {},
 ): ListenerSettings | undefined {
   const { clientAddress, tlsCert, tlsKey, trustProxy } = given;
   const before = recorded ?? CLOSED;
@@ -30,19 +31,22 @@ export function listenerOf(
     address: clientAddress ?? before.address,
     trustedProxies: trustProxy.length > 0 ? trustProxy.filter((range) => range !== NONE) : before.trustedProxies,
   };
-  const tls = tlsOf(before.tls, tlsCert, tlsKey);
+  const tls = tlsOf(before.tls, tlsCert, tlsKey, { readsFiles });
   if (tls) listener.tls = tls;
   const url = given.publicUrl ?? before.publicUrl;
   if (url !== undefined && url !== NONE) listener.publicUrl = checkPublicUrl(url);
   const userIssuers = issuersOf(before.userIssuers, given.userIssuer);
   if (userIssuers.length > 0) listener.userIssuers = userIssuers;
+  const tracing = tracingOf(before.tracing, given);
+  if (tracing) listener.tracing = tracing;
   named("--trust-proxy", () => new TrustedProxies(listener.trustedProxies));
   if (!isLocal(listener.address) && !listener.tls && listener.trustedProxies.length === 0)
     throw new UsageError(
       `--client-address ${listener.address}: --tls-cert and --tls-key expected too, or --trust-proxy for a proxy that terminates TLS; client keys must not cross a network unencrypted`,
     );
   const isClosed = isLocal(listener.address) && !listener.tls && listener.trustedProxies.length === 0;
-  return isClosed && listener.address === LOCAL && !listener.publicUrl && !listener.userIssuers ? undefined : listener;
+  const isPlain = !listener.publicUrl && !listener.userIssuers && !tracing;
+  return isClosed && listener.address === LOCAL && isPlain ? undefined : listener;
 }
 
 /** Returns it without a trailing slash, so that applications can append paths. */
@@ -70,7 +74,7 @@ export function tlsOf(
   before: ListenerSettings["tls"],
   certificate: string | undefined,
   key: string | undefined,
-  flag = "--tls",
+  { flag = "--tls", readsFiles = true } = {},
 ): ListenerSettings["tls"] {
   if (certificate === NONE && (key === undefined || key === NONE)) return undefined;
   if ((certificate === undefined) !== (key === undefined))
@@ -78,7 +82,7 @@ export function tlsOf(
       `${flag}-${key === undefined ? "key" : "cert"}: expected too; a certificate and its key must be given together`,
     );
   const files = certificate !== undefined && key !== undefined ? { certificate, key } : before;
-  if (files) named(`${flag}-cert`, () => readCertificate(files));
+  if (files && readsFiles) named(`${flag}-cert`, () => readCertificate(files));
   return files;
 }
 

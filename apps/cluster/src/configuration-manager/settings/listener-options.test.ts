@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { UsageError } from "../runtime/command-errors.ts";
-import type { ListenerOptions } from "../runtime/configuration/listener-file.ts";
-import { listenerAddresses, listenerSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
-import { writeCertificate } from "../traffic-regulator/http/certificate.test-support.ts";
+import { UsageError } from "../../runtime/command-errors.ts";
+import type { ListenerOptions } from "../../runtime/configuration/listener-file.ts";
+import { listenerAddresses, listenerSettings, publicUrl } from "../../runtime/configuration/listener-settings.ts";
+import { writeCertificate } from "../../traffic-regulator/http/certificate.test-support.ts";
 import { listenerOf } from "./listener-options.ts";
 
 const given = (options: Partial<ListenerOptions>): ListenerOptions => ({ trustProxy: [], ...options });

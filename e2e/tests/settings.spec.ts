@@ -1,0 +1,38 @@
+import { redoubtJson } from "../cluster/place.mjs";
+import { open } from "../support/navigation.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
+
+test("@long a setting is refused with its cause, then changed and audited", async ({ page, run }, info) => {
+  await page.goto("/");
+  await open(page, "Cluster", "Settings");
+  const dialog = page.getByRole("dialog");
+  const save = dialog.getByRole("button", { name: "Save" });
+  try {
+    await page.getByRole("button", { name: "Change trust-proxy" }).click();
+    await dialog.getByLabel("trust-proxy").fill("10.0.0.0/8\n10.0.0.0/33");
+    await save.click();
+    await expect(dialog.getByLabel("trust-proxy")).toHaveAccessibleDescription(/10\.0\.0\.0\/33/);
+    await expectAccessible(page, "a refused setting");
+    await page.screenshot({ path: info.outputPath("refused.png") });
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+
+    await page.getByRole("button", { name: "Change open-metrics" }).click();
+    await dialog.getByLabel("open-metrics").check();
+    await save.click();
+    await expect(dialog.getByRole("alert")).toContainText("admin-address");
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+
+    await page.getByRole("button", { name: "Change rejuvenationMs" }).click();
+    await dialog.getByLabel("rejuvenationMs").fill("172800000");
+    await save.click();
+    const row = page.getByRole("row", { name: /rejuvenationMs/ });
+    await expect(row).toContainText("172800000");
+    await expect(row).toContainText(run.console.email);
+    await expectAccessible(page, "the settings");
+    await page.screenshot({ path: info.outputPath("changed.png"), fullPage: true });
+    const { value: entries } = await redoubtJson(run, ["audit", "list", "--action", "config.set"]);
+    expect(entries).toContainEqual(expect.objectContaining({ subject: "rejuvenationMs", outcome: "succeeded" }));
+  } finally {
+    await redoubtJson(run, ["config", "set", "rejuvenationMs=none"]);
+  }
+});
