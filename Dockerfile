@@ -1,5 +1,5 @@
 # The image for the Helm chart (docs/operate/kubernetes.md):
-#   npm run package && docker build -t redoubt:0.1.0 .
+#   npm run package && docker build -t redoubt:0.2.0 .
 
 # Debian 12 with Node.js and npm. Masters' volumes need the same major version of PostgreSQL for as long as they exist.
 ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim

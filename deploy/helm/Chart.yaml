@@ -2,7 +2,9 @@ apiVersion: v2
 name: redoubt
 description: Intrusion-tolerance infrastructure for mission-critical services
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+version: 0.2.0
+appVersion: "0.2.0"
+annotations:
+  redoubt/data-format: "15"
 # StatefulSets that count from 1, and tokens that name their node.
 kubeVersion: ">=1.30.0-0"

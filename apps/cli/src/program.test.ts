@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { DATA_FORMAT, PRODUCT_VERSION } from "@redoubt/shared";
 import type { Command } from "commander";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { testFolder } from "../../../tooling/test/test-folder.test-support.ts";
@@ -129,4 +130,13 @@ describe("invalid usage is reported with the valid alternatives", () => {
     expect(error).toMatchObject({ exitCode: 1 });
     expect((error as Error).message).toContain("redoubt up --data");
   });
+});
+
+test("--version prints the version alone on standard output, and the data format on standard error", async () => {
+  const written = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, "write").mockReturnValue(true));
+  const { error } = await run("--version");
+  const texts = written.map(({ mock }) => mock.calls.map(([text]) => text).join(""));
+  for (const spy of written) spy.mockRestore();
+  expect(error).toMatchObject({ exitCode: 0 });
+  expect(texts).toEqual([`${PRODUCT_VERSION}\n`, `data format ${DATA_FORMAT}\n`]);
 });

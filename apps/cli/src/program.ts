@@ -1,6 +1,6 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
-import { PRODUCT_VERSION } from "@redoubt/shared";
-import type { Command } from "commander";
+import { DATA_FORMAT, PRODUCT_VERSION } from "@redoubt/shared";
+import { type Command, CommanderError } from "commander";
 import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
 import { registerPeople } from "./commands/access/people.ts";
@@ -42,14 +42,23 @@ import { registerBench } from "./commands/tools/bench.ts";
 import { registerCompletion } from "./commands/tools/completion.ts";
 import { registerDrill } from "./commands/tools/drill.ts";
 import { registerSimulate } from "./commands/tools/simulate.ts";
+import { note, print } from "./output.ts";
 import { addRemoteOptions } from "./remote/options.ts";
 import { requestIdText } from "./request-id.ts";
+
+/** Scripts read the version alone from standard output. */
+function printVersion(): never {
+  print(PRODUCT_VERSION);
+  note(`data format ${DATA_FORMAT}`);
+  throw new CommanderError(0, "commander.version", PRODUCT_VERSION);
+}
 
 /** Throws CommanderError instead of exiting. */
 export function buildProgram(): Command {
   const program = new RootCommand("redoubt")
     .description("Start, monitor and administer an intrusion-tolerant Redoubt cluster")
-    .version(PRODUCT_VERSION)
+    .option("-V, --version", "print the version, and the data format on standard error")
+    .on("option:version", printVersion)
     .showHelpAfterError("(add --help for usage)")
     .showSuggestionAfterError()
     .configureHelp({ showGlobalOptions: true });

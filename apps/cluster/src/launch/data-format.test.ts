@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { PRODUCT_VERSION } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { DATA_FORMAT, migrationsOf } from "./data-format.ts";
 
@@ -34,4 +35,18 @@ test("the manual's table ends with this format", () => {
   const manual = readFileSync(file("docs/operate/upgrades.md"), "utf8");
   const formats = [...manual.matchAll(/^\| (\d+) \| [0-9a-f]{7} \|/gm)].map(([, format]) => Number(format));
   expect(formats.at(-1)).toBe(DATA_FORMAT);
+});
+
+test("the package, the starter and the chart name this version and format", () => {
+  const read = (path: string): string => readFileSync(file(path), "utf8");
+  const manifest = JSON.parse(read("package.json"));
+  expect(manifest).toMatchObject({ version: PRODUCT_VERSION, redoubt: { dataFormat: DATA_FORMAT } });
+  expect(read("apps/cli/starter/manifest.json")).toContain(`"redoubt": "${PRODUCT_VERSION}"`);
+  expect(read("deploy/helm/Chart.yaml").split("\n")).toEqual(
+    expect.arrayContaining([
+      `version: ${PRODUCT_VERSION}`,
+      `appVersion: "${PRODUCT_VERSION}"`,
+      `  redoubt/data-format: "${DATA_FORMAT}"`,
+    ]),
+  );
 });

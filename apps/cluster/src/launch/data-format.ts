@@ -2,7 +2,10 @@
  * The format version of everything in a data folder (the table in docs/operate/upgrades.md), recorded in cluster.json. An older
  * format is read in full, and further writes use the current format.
  */
+import { DATA_FORMAT } from "@redoubt/shared";
 import { RefusedError } from "../runtime/command-errors.ts";
+
+export { DATA_FORMAT };
 
 /**
  * What each format after the first added, shown when an older folder is started. Database migrations are named by their
@@ -24,8 +27,6 @@ const CHANGES = [
   "the cluster may store repairs, index builds, end users' codes and logouts, and the secrets of providers",
   "the manager's database keeps the cluster's settings",
 ];
-
-export const DATA_FORMAT = CHANGES.length + 1;
 
 /** What will be migrated. Throws RefusedError for a folder that a newer version has written to. */
 export function migrationsOf(format: number): string[] {

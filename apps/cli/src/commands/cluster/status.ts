@@ -92,7 +92,9 @@ export function registerStatus(program: Command): void {
       ...status
     } = await administer(options.data, (administration) => administration.cluster.status.query());
     if (options.json) return printJson(status);
-    print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}\n`);
+    print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}`);
+    // A manager of 0.1.0 reports no version.
+    print(status.version === undefined ? "" : `Redoubt ${status.version}, data format ${status.dataFormat}\n`);
     const servers = status.nodes.flatMap((node) => node.servers);
     const warning = separationWarning(servers);
     if (warning !== undefined) printAdvice(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import type { ContractJson } from "@redoubt/application";
 import { domainTolerance, keepsState, serverNumber } from "@redoubt/protocol";
-import type { Confinement, FeedEvent } from "@redoubt/shared";
+import { type Confinement, DATA_FORMAT, type FeedEvent, PRODUCT_VERSION } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { hostPid } from "../../adapters/supervisor/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
@@ -69,6 +69,8 @@ export class ClusterView {
     return {
       asOf: new Date().toISOString(),
       cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
+      version: PRODUCT_VERSION,
+      dataFormat: DATA_FORMAT,
       nodes: registry.nodes.map((node) => nodeStatus(this.#parts, node)),
       degrees: degrees.all(),
       domains: domainTolerance(layoutOf(this.#parts)),

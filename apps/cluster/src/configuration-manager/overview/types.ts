@@ -50,6 +50,9 @@ export interface NodeStatus {
 export interface ClusterStatus {
   asOf: string;
   cluster: { name: string; profile: string; startedAt: string };
+  /** Of the manager that answers. `cluster.nodes` has the version of each node. */
+  version: string;
+  dataFormat: number;
   nodes: NodeStatus[];
   degrees: Partial<Record<FeedComponent, DegreeStatus>>;
   /** `degrees` counts the faults of single servers; this counts the loss of whole failure domains. */

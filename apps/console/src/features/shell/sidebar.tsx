@@ -89,6 +89,10 @@ export function Sidebar() {
             <dd className="truncate">{status.cluster.name}</dd>
             <dt className="text-ink-faint">Profile</dt>
             <dd className="truncate">{status.cluster.profile}</dd>
+            <dt className="text-ink-faint">Version</dt>
+            <dd className="truncate">{status.version}</dd>
+            <dt className="text-ink-faint">Data format</dt>
+            <dd className="truncate">{status.dataFormat}</dd>
           </dl>
         )}
       </div>
