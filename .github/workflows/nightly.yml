@@ -36,8 +36,9 @@ jobs:
       matrix:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
         exclude:
-          # It needs a Debian 12 host (e2e/kubernetes/README.md).
+          # They need a Debian 12 host (e2e/kubernetes/README.md).
           - part: kubernetes
+          - part: kubernetes-upgrade
           # It needs micromamba.
           - part: tracing
     uses: ./.github/workflows/suite.yml

@@ -36,7 +36,7 @@ drills: true
 clients:
   # A Secret of the type kubernetes.io/tls.
   tlsSecret: ""
-  # Addresses or networks of the proxies that terminate TLS, such as your ingress controller.
+  # Addresses or networks of the proxies that may name the client, in X-Forwarded-For or with the PROXY protocol.
   trustedProxies: []
   publicUrl: ""
   # Each as ISSUER=AUDIENCE.
@@ -56,7 +56,7 @@ clients:
 # The HTTPS port of the console, the administration API and the metrics.
 admin:
   email: admin@redoubt.local
-  # A Secret whose key `password` is the first administrator's. By default one is generated.
+  # A Secret whose key `password` is the first administrator's. By default the first manager generates one.
   passwordSecret: ""
   # Further names for the certificate.
   names: []
@@ -77,17 +77,29 @@ admin:
 serviceMonitor:
   # The ServiceMonitor exists if this is set: a Secret whose key `token` is an API token.
   tokenSecret: ""
+  # Also creates a PrometheusRule with Redoubt's alert rules. One release per Prometheus needs it.
+  rules: true
   labels: {}
 
+# As the settings trace-endpoint, trace-ratio and trace-limit. See also networkPolicy.regulatorEgress.
+tracing:
+  endpoint: ""
+  ratio: null
+  limit: null
+  # A Secret whose key `headers` is the value of OTEL_EXPORTER_OTLP_HEADERS.
+  headersSecret: ""
+
+# These cannot change after the installation.
 storage:
   className: ""
-  # Use ReadWriteOnce if your volumes are not provided by a CSI driver.
-  accessMode: ReadWriteOncePod
+  # The default is ReadWriteOncePod, which needs a CSI driver, and ReadWriteOnce before Kubernetes 1.32.
+  accessMode: ""
 
 # `required` keeps the pods of one component on different nodes, and so needs as many nodes as the highest degree.
 antiAffinity: preferred
 
-# Each component also takes nodeSelector and tolerations.
+# Each component also takes nodeSelector and tolerations. Raising `storage` grows its volumes; with `helm template`,
+# also set `initialStorage` to the size of the first installation.
 components:
   manager:
     storage: 2Gi
@@ -111,12 +123,14 @@ networkPolicy:
   # NetworkPolicy peers. An empty list means every address.
   dns:
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
+    # Resolvers on the node, such as NodeLocal DNSCache and GKE's Cloud DNS. Like the peer above, on port 53 only.
+    - ipBlock: { cidr: 169.254.0.0/16 }
   clients: []
   administrators: []
   # Further egress rules. Managers need the API server, their database, and the destinations of alerts and effects.
   managerEgress:
     - {}
-  # Regulators need the issuers in clients.userIssuers.
+  # Regulators need the issuers in clients.userIssuers, and tracing.endpoint.
   regulatorEgress: []
 
 podAnnotations: {}

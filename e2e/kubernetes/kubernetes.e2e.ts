@@ -1,7 +1,7 @@
 /** The Helm chart on real kubelets. README.md explains how to run single steps against a kept cluster. */
 import { strict as assert } from "node:assert";
 import { chromium, expect } from "@playwright/test";
-import { afterEach, describe } from "vitest";
+import { describe } from "vitest";
 import { serversOf, shortOf } from "../cluster/cluster.mjs";
 import { after, check, step } from "../cluster/harness.mjs";
 import { type Caller, call, send } from "../cluster/http.mjs";
@@ -20,12 +20,11 @@ import { boot, cutPower } from "./cluster/nodes.ts";
 import { urls, useKubernetes } from "./cluster/test-cluster.ts";
 import { underLoad } from "./load.ts";
 import { checkMatrix } from "./matrix.ts";
-import { CHANGE_LIMIT_MS, type PodState, Release } from "./release.ts";
+import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release, unique } from "./release.ts";
 
 useKubernetes();
 
 const seconds = (sinceMs: number): string => `${Math.round((performance.now() - sinceMs) / 1000)} s`;
-const unique = (name: string): string => `${name}-${Date.now().toString(36)}`;
 
 async function install(release: Release): Promise<string> {
   const startedAtMs = performance.now();
@@ -40,23 +39,10 @@ async function install(release: Release): Promise<string> {
   return isNew ? `${pods.length} pods ready after ${seconds(startedAtMs)}` : "installed by an earlier run";
 }
 
-function describeAfterFailure(release: Release): void {
-  afterEach(async ({ task }) => {
-    if (task.result?.state === "fail") process.stderr.write(`${await release.describe()}\n`);
-  });
-}
-
 describe("bank", () => {
   const release = new Release("bank");
   describeAfterFailure(release);
   const PODS = 13;
-
-  async function newClient(name: string, localAddress: string): Promise<Caller> {
-    const { key } = await release.redoubt(`client add ${unique(name)}`);
-    const caller = { url: urls.clients, key, localAddress };
-    await until(name, 60_000, async () => (await call(caller, "balance", { customer: 1 })).status === 200 || undefined);
-    return caller;
-  }
 
   const isWhole = (): Promise<unknown> =>
     until(
@@ -67,7 +53,7 @@ describe("bank", () => {
     );
 
   const installed = step(() => install(release));
-  const client = step([installed], () => newClient("load", "127.0.0.2"));
+  const client = step([installed], () => release.newClient("load", "127.0.0.2"));
 
   check("helm install starts a pod for each server, spread over the nodes", async () => {
     const figures = await installed();
@@ -111,7 +97,7 @@ describe("bank", () => {
 
   check("an attack blocks only the attacker", [client], async () => {
     const address = `127.9.0.${2 + (Date.now() % 250)}`;
-    const [attacker, bystander] = [await newClient("attacker", address), await client()];
+    const [attacker, bystander] = [await release.newClient("attacker", address), await client()];
     const before = await release.pods();
     const figures = await underLoad(bystander, async () => {
       const reply = await send(attacker, "/v1/operations/import-statement", { body: craftedBody, limitMs: 90_000 });
@@ -132,12 +118,11 @@ describe("bank", () => {
   });
 
   async function setReplicas(count: number): Promise<void> {
-    const encoded = await release.kubectl("get secret redoubt-admin -o jsonpath={.data.password}");
     const browser = await chromium.launch(await browserOptions());
     try {
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       page.setDefaultTimeout(90_000);
-      await logIn(page, { url: urls.admin, email: "admin@redoubt.local", password: atob(encoded) });
+      await logIn(page, { url: urls.admin, email: "admin@redoubt.local", password: await release.password() });
       await page.goto(`${urls.admin}/nodes`);
       await expect(page.getByRole("row", { name: /redoubt-replica-1/ }).first()).toBeVisible({ timeout: 90_000 });
       await expect(page.getByRole("button", { name: /Add node|Rebalance|Remove/ })).toHaveCount(0);
@@ -163,7 +148,7 @@ describe("bank", () => {
     underLoad(await client(), async () => {
       const before = await release.pods();
       const host = `${unique("shop")}.test.invalid`;
-      await release.helm("upgrade", "--set", `admin.names={${host}},podAnnotations.run=${host}`);
+      await release.helm("upgrade", ["--wait", "--set", `admin.names={${host}},podAnnotations.run=${host}`]);
       await release.allReady(before.length, ({ uid }) => before.every((old) => old.uid !== uid));
       const { wanted } = (await release.redoubt("status")).degrees["state-replica"];
       assert.equal(wanted, before.filter(({ role }) => role === "replica").length);

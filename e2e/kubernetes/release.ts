@@ -1,6 +1,8 @@
 /** One Helm release in the test's Kubernetes, handled with the commands of docs/operate/kubernetes.md. */
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { afterEach } from "vitest";
+import { type Caller, call } from "../cluster/http.mjs";
 import { projectRoot, until } from "../cluster/place.mjs";
 import { startCommand } from "../hosts/network/command.ts";
 import { create, kubectl, OUTSIDE } from "./cluster/control-plane.ts";
@@ -19,8 +21,10 @@ export interface PodState {
   readonly role: string;
   readonly node: string;
   readonly address: string;
+  readonly image: string;
   readonly restarts: number;
   readonly isReady: boolean;
+  readonly isDeleted: boolean;
   readonly isActiveManager: boolean;
 }
 
@@ -30,6 +34,7 @@ const POD_FIELDS = [
   ".metadata.labels.app\\.kubernetes\\.io/component",
   ".spec.nodeName",
   ".status.podIP",
+  ".spec.containers[0].image",
   ".status.containerStatuses[0].restartCount",
   ".status.containerStatuses[0].ready",
   ".metadata.deletionTimestamp",
@@ -49,6 +54,14 @@ const VALUES = {
   admin: { service: { type: "NodePort", nodePort: ADMIN.nodePort } },
   networkPolicy: { dns: [{ ipBlock: { cidr: `${OUTSIDE}/32` } }] },
 };
+
+export const unique = (name: string): string => `${name}-${Date.now().toString(36)}`;
+
+export function describeAfterFailure(release: Release): void {
+  afterEach(async ({ task }) => {
+    if (task.result?.state === "fail") process.stderr.write(`${await release.describe()}\n`);
+  });
+}
 
 const pem = (file: string): string => readFileSync(join(RUN, file), "utf8");
 
@@ -78,19 +91,20 @@ export class Release {
     return JSON.parse(await this.exec(name, "redoubt", ...words.split(" "), "--json"));
   }
 
-  async helm(verb: "install" | "upgrade", ...flags: string[]): Promise<void> {
+  /** @param root the checkout whose chart is used */
+  async helm(verb: "install" | "upgrade", flags: readonly string[], root: string = projectRoot): Promise<void> {
     const chart = join(RUN, "chart");
     rmSync(chart, { recursive: true, force: true });
-    cpSync(join(projectRoot, "deploy", "helm"), chart, { recursive: true });
+    cpSync(join(root, "deploy", "helm"), chart, { recursive: true });
     writeInside("values.json", this.#values);
-    const wait = ["--wait", `--timeout=${CHANGE_LIMIT_MS}ms`];
-    await inside(["helm", verb, "redoubt", chart, "-n", this.namespace, "-f", "values.json", ...wait, ...flags], {
+    const timeout = `--timeout=${CHANGE_LIMIT_MS}ms`;
+    await inside(["helm", verb, "redoubt", chart, "-n", this.namespace, "-f", "values.json", timeout, ...flags], {
       limitMs: 0,
     });
   }
 
   /** Returns false if a kept cluster has the release already. Any other release is removed, because it has the node ports. */
-  async install(): Promise<boolean> {
+  async install(flags: readonly string[] = [], root: string = projectRoot): Promise<boolean> {
     const releases: { namespace: string }[] = JSON.parse(await inside(["helm", "list", "-A", "-o", "json"]));
     if (releases.some(({ namespace }) => namespace === this.namespace)) return false;
     for (const { namespace } of releases) await inside(["helm", "uninstall", "redoubt", "-n", namespace]);
@@ -98,7 +112,7 @@ export class Release {
     await kubectl("delete persistentvolume --all --wait=false");
     await addVolumes();
     await this.#prepare();
-    await this.helm("install");
+    await this.helm("install", ["--wait", ...flags], root);
     return true;
   }
 
@@ -130,17 +144,19 @@ export class Release {
       `get pods -l app.kubernetes.io/name=redoubt --no-headers -o custom-columns=${columns}`,
     );
     return table.split("\n").map((line) => {
-      const [name = "", uid = "", role = "", node = "", address = "", restarts, ready, deleted, label] =
+      const [name = "", uid = "", role = "", node = "", address = "", image = "", restarts, ready, deleted, label] =
         line.split(/ +/);
-      const isReady = ready === "true" && deleted === "<none>";
+      const isDeleted = deleted !== "<none>";
       return {
         name,
         uid,
         role,
         node,
         address,
+        image,
         restarts: Number(restarts),
-        isReady,
+        isReady: ready === "true" && !isDeleted,
+        isDeleted,
         isActiveManager: label === "active",
       };
     });
@@ -157,6 +173,18 @@ export class Release {
       return pods;
     };
     return until(`${count} ready pods`, CHANGE_LIMIT_MS, poll, POLL_MS);
+  }
+
+  /** A client of the bank that the regulators know already. */
+  async newClient(name: string, localAddress: string): Promise<Caller> {
+    const { key } = await this.redoubt(`client add ${unique(name)}`);
+    const caller = { url: urls.clients, key, localAddress };
+    await until(name, 60_000, async () => (await call(caller, "balance", { customer: 1 })).status === 200 || undefined);
+    return caller;
+  }
+
+  async password(): Promise<string> {
+    return atob(await this.kubectl("get secret redoubt-admin -o jsonpath={.data.password}"));
   }
 
   /** For a failed test: the pods, and the warnings and errors in their logs. */

@@ -248,6 +248,11 @@ export const furtherParts = [
   hostPart("hosts-backup", "backup", 12),
   hostPart("hosts-growth", "growth", 20),
   { name: "kubernetes", limitMs: 45 * minuteMs, run: clusterTests("e2e/kubernetes/kubernetes.e2e.ts", "kubernetes") },
+  {
+    name: "kubernetes-upgrade",
+    limitMs: 45 * minuteMs,
+    run: clusterTests("e2e/kubernetes/upgrade.e2e.ts", "kubernetes-upgrade"),
+  },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
     name: "external-databases",

@@ -96,6 +96,10 @@ export const readJoinToken = (): string | undefined => process.env.REDOUBT_JOIN_
 /** The variables of a container in Kubernetes; launch/pod/pod-settings.ts validates them. */
 export const readPodEnvironment = (): unknown => ({ ...process.env });
 
+/** In Kubernetes, the pod's CPU limit in whole cores. Node.js overlooks limits below one core, and its older versions all. */
+export const readCpuLimit = (source: NodeJS.ProcessEnv = process.env): number | undefined =>
+  z.coerce.number().int().min(1).safeParse(source.REDOUBT_CPU_LIMIT).data;
+
 /** For a process that passes its environment on unchanged. */
 export const wholeEnvironment = (): Record<string, string> => ({ ...process.env }) as Record<string, string>;
 
@@ -194,7 +198,7 @@ const API_SERVER_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_POR
 export const APPLICATION_ENVIRONMENT = { TZ: "UTC" } as const;
 
 /**
- * PATH and the like for child processes; never our own variables or secrets. Acceptance tests run in threads, which have
+ * PATH and the like for child processes; never our own secrets. Acceptance tests run in threads, which have
  * their process's time zone and locale, so these are the same as in a worker on every host.
  */
 export function inheritedEnvironment(component = ""): Record<string, string> {
@@ -207,6 +211,7 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
       : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES, ...API_SERVER_VARIABLES]),
     // It may hold the credentials of the receiver of traces. Agents pass it on to regulators.
     ...(["node-agent", "traffic-regulator"].includes(component) ? ["OTEL_EXPORTER_OTLP_HEADERS"] : []),
+    ...(["node-agent", "execution-server"].includes(component) ? ["REDOUBT_CPU_LIMIT"] : []),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

@@ -25,6 +25,49 @@ namespace: {{ (first .).Release.Namespace }}
 labels: {{ include "redoubt.selector" . }}
 {{- end -}}
 
+{{- define "redoubt.image" -}}
+{{ printf "%s:%s" .Values.image.repository (toString (.Values.image.tag | default .Chart.AppVersion)) | quote }}
+{{- end -}}
+
+{{/* (list $ ROLE): the names of all pods that the component can have, as in apps/cluster/src/runtime/ports.ts. */}}
+{{- define "redoubt.podNames" -}}
+{{- $most := get (dict "manager" 3 "regulator" 3 "master" 14 "replica" 14 "execution" 16 "acceptance" 10) (last .) -}}
+{{- $names := list -}}
+{{- range $index := until $most -}}
+{{- $names = append $names (printf "%s-%s-%d" (include "redoubt.prefix" (first $)) (last $) (add1 $index)) -}}
+{{- end -}}
+{{- join " " $names -}}
+{{- end -}}
+
+{{/* (list $ ROLE): the spec of the volume claim template. Kubernetes refuses to change it, so an existing one is kept. */}}
+{{- define "redoubt.claimSpec" -}}
+{{- $root := first . -}}
+{{- $storage := $root.Values.storage -}}
+{{- $component := get $root.Values.components (last .) -}}
+{{- if not (regexMatch "^[0-9]+([.][0-9]+)?([kMGTP]|[KMGTP]i)$" (toString $component.storage)) -}}
+{{- fail (printf "components.%s.storage: a size such as 20Gi expected" (last .)) -}}
+{{- end -}}
+{{- $size := $component.initialStorage | default $component.storage -}}
+{{- /* Older kubelets do not apply fsGroup to ReadWriteOncePod volumes, so masters and regulators could not write. */ -}}
+{{- $mode := ternary "ReadWriteOncePod" "ReadWriteOnce" (semverCompare ">=1.32.0-0" $root.Capabilities.KubeVersion.Version) -}}
+{{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace (printf "%s-%s" (include "redoubt.prefix" $root) (last .)) -}}
+{{- $spec := (first .spec.volumeClaimTemplates).spec -}}
+{{- $size = $spec.resources.requests.storage -}}
+{{- $mode = first $spec.accessModes -}}
+{{- if ne ($storage.accessMode | default $mode) $mode -}}
+{{- fail (printf "storage.accessMode: %s expected, because it cannot change after the installation" $mode) -}}
+{{- end -}}
+{{- if ne ($storage.className | default "") ($spec.storageClassName | default "") -}}
+{{- fail (printf "storage.className: %q expected, because it cannot change after the installation" ($spec.storageClassName | default "")) -}}
+{{- end -}}
+{{- end -}}
+accessModes: [{{ $storage.accessMode | default $mode }}]
+{{- with $storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources: { requests: { storage: {{ $size }} } }
+{{- end -}}
+
 {{- define "redoubt.passwordSecret" -}}
 {{ .Values.admin.passwordSecret | default (printf "%s-admin" (include "redoubt.prefix" .)) }}
 {{- end -}}
@@ -69,6 +112,11 @@ door:
   {{- with $clients.publicUrl }}
   publicUrl: {{ quote . }}
   {{- end }}
+  {{- range $name, $value := pick (.Values.tracing | default dict) "endpoint" "ratio" "limit" }}
+  {{- if not (has $value (list "" nil)) }}
+  trace{{ title $name }}: {{ toString $value | quote }}
+  {{- end }}
+  {{- end }}
   {{- if $clients.tlsSecret }}
   tlsCert: /etc/redoubt/clients-tls/tls.crt
   tlsKey: /etc/redoubt/clients-tls/tls.key
@@ -93,7 +141,7 @@ remote:
 - name: REDOUBT_ADMIN_EMAIL
   value: {{ quote .Values.admin.email }}
 - name: REDOUBT_ADMIN_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ include "redoubt.passwordSecret" . | quote }}, key: password } }
+  valueFrom: { secretKeyRef: { name: {{ include "redoubt.passwordSecret" . | quote }}, key: password, optional: {{ empty .Values.admin.passwordSecret }} } }
 {{- if .Values.database.caSecret }}
 - { name: PGSSLROOTCERT, value: /etc/redoubt/database-ca/ca.crt }
 - { name: PGSSLMODE, value: verify-full }

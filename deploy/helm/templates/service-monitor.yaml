@@ -21,4 +21,14 @@ spec:
         serverName: {{ include "redoubt.adminName" . }}
         ca: { configMap: { name: {{ include "redoubt.prefix" . }}-authority, key: ca.crt } }
         {{- end }}
+{{- if .Values.serviceMonitor.rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "redoubt.prefix" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{ merge (include "redoubt.selector" (list .) | fromJson) .Values.serviceMonitor.labels | toJson }}
+spec: {{- .Files.Get "rules.yaml" | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -26,17 +26,32 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "redoubt.metadata" (list $ $role) | nindent 2 }}
+metadata:
+  {{- include "redoubt.metadata" (list $ $role) | nindent 2 }}
+  {{- if $hasClaim }}
+  # The manager grows the claims to this size.
+  annotations: { redoubt-storage: {{ quote $component.storage }} }
+  {{- end }}
 spec:
   # There is no `replicas`: the manager sets it, and an upgrade must not reset it.
   ordinals: { start: 1 }
   serviceName: {{ $prefix }}-pods
   podManagementPolicy: Parallel
+  {{- if not $isManager }}
+  # The manager evicts outdated pods. A rolling update would delete a ready pod while one with a lower number is unready.
+  # The null removes what Kubernetes has added to a StatefulSet that had the default strategy.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  {{- end }}
   selector: { matchLabels: {{ $selector }} }
   template:
     metadata:
       labels: {{ $selector }}
-      {{- with $.Values.podAnnotations }}
+      {{- $annotations := deepCopy ($.Values.podAnnotations | default dict) }}
+      {{- if eq $role "regulator" }}
+      {{- /* Regulators get these options from the manager when they start, so a change replaces them. */}}
+      {{- $_ := set $annotations "redoubt-options" ((include "redoubt.options" $ | fromYaml).door | toJson | sha256sum) }}
+      {{- end }}
+      {{- with $annotations }}
       annotations: {{ toJson . }}
       {{- end }}
     spec:
@@ -88,7 +103,7 @@ spec:
           labelSelector: { matchLabels: {{ $selector }} }
       containers:
         - name: redoubt
-          image: {{ printf "%s:%s" $.Values.image.repository (toString ($.Values.image.tag | default $.Chart.AppVersion)) | quote }}
+          image: {{ include "redoubt.image" $ }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args: [node, /opt/redoubt/dist/apps/cluster/dist/pod.js]
           terminationMessagePolicy: FallbackToLogsOnError
@@ -103,6 +118,14 @@ spec:
               valueFrom: { configMapKeyRef: { name: {{ $prefix }}-authority, key: pin, optional: {{ $isManager }} } }
             {{- if $isManager }}
             {{- include "redoubt.managerEnvironment" $ | nindent 12 }}
+            {{- end }}
+            {{- if eq $role "execution" }}
+            # Rounded up. Without a limit, it is what the node has.
+            - { name: REDOUBT_CPU_LIMIT, valueFrom: { resourceFieldRef: { resource: limits.cpu, divisor: "1" } } }
+            {{- end }}
+            {{- if and (eq $role "regulator") ($.Values.tracing).headersSecret }}
+            - name: OTEL_EXPORTER_OTLP_HEADERS
+              valueFrom: { secretKeyRef: { name: {{ quote $.Values.tracing.headersSecret }}, key: headers } }
             {{- end }}
           startupProbe: { httpGet: { path: /healthz, port: 7499 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 90 }
           livenessProbe: { httpGet: { path: /healthz, port: 7499 }, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 6 }
@@ -145,11 +168,6 @@ spec:
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata: { name: data }
-      spec:
-        accessModes: [{{ $.Values.storage.accessMode }}]
-        {{- with $.Values.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources: { requests: { storage: {{ $component.storage }} } }
+      spec: {{- include "redoubt.claimSpec" (list $ $role) | nindent 8 }}
   {{- end }}
 {{- end }}

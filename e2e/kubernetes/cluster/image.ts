@@ -43,10 +43,10 @@ async function buildBases(): Promise<void> {
   );
 }
 
-/** Packages the built checkout, and writes both image archives. */
-export async function buildImages(): Promise<void> {
+/** Packages a built checkout, and writes both image archives. */
+export async function buildImages(root: string = projectRoot, tag: string = IMAGE.tag): Promise<void> {
   await buildBases();
-  const name = `${IMAGE.repository}:${IMAGE.tag}`;
+  const name = `${IMAGE.repository}:${tag}`;
   await onMachine(
     "the image's build",
     `${BUILDAH}
@@ -55,6 +55,6 @@ export async function buildImages(): Promise<void> {
      node "$ROOT/tooling/package/pack.mjs" --to "$PWD"
      build --layers --build-arg BASE_IMAGE=${BASE_IMAGE} -t ${name} .
      save ${name} "$ARCHIVE"`,
-    { ROOT: projectRoot, ARCHIVE: ARCHIVES.redoubt },
+    { ROOT: root, ARCHIVE: ARCHIVES.redoubt },
   );
 }

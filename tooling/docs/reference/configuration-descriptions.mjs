@@ -141,6 +141,7 @@ export const INTERNAL_VARIABLES = {
   REDOUBT_KUBERNETES_NODE: "In Kubernetes: the node that runs the pod.",
   REDOUBT_JOIN_TOKEN_FILE: "In Kubernetes: path of the service account token with which the pod joins.",
   REDOUBT_AUTHORITY_PIN: "In Kubernetes: the fingerprint of the certificate authority.",
+  REDOUBT_CPU_LIMIT: "In Kubernetes: the CPU limit of an execution pod, rounded up, which limits its workers.",
   REDOUBT_OPTIONS: "In Kubernetes: the options of `redoubt up` for a manager, as JSON.",
   REDOUBT_UNHANDLED_ERRORS: "In unit tests: the file in which unhandled errors are collected.",
 };

@@ -8,6 +8,12 @@ import { httpPage } from "./http-page.mjs";
 
 /** @typedef {import("./sources.mjs").Source} Source */
 
+const RULES = "deploy/prometheus/redoubt.rules.yml";
+
+/** A chart can read only files in its own folder. @param {Source[]} files */
+const chartRules = (files) =>
+  `# A copy of ${RULES}. To update it, run: npm run docs\n${files.find(({ path }) => path === RULES)?.text}`;
+
 /**
  * @param {import("commander").Command} program
  * @param {Source[]} files all files of the repository
@@ -18,5 +24,6 @@ export function stalePages(program, files) {
     { path: "docs/reference/cli.md", text: cliPage(program, files) },
     { path: "docs/reference/http.md", text: httpPage(files) },
     { path: "docs/reference/configuration.md", text: configurationPage(files) },
+    { path: "deploy/helm/rules.yaml", text: chartRules(files) },
   ].filter(({ path, text }) => files.find((file) => file.path === path)?.text !== text);
 }

@@ -10,6 +10,7 @@ import { availableParallelism } from "node:os";
 import { type AttemptAct, type AttemptWitness, LIMITS, trimOldest } from "@redoubt/shared";
 import { ProcessorReader } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
+import { readCpuLimit } from "../env.ts";
 import { CpuWatch } from "./cpu-watch.ts";
 import type { ExecutionOutput, ExecutionWorkerContext, WorkerFrame, WorkerOutput } from "./execution-frames.ts";
 import type { ExecutionWorker, ProcessEnd } from "./execution-worker.ts";
@@ -55,7 +56,7 @@ export interface WorkerAttempt {
 export interface ExecutionPoolOptions {
   readonly application: LoadedApplication;
   readonly handlers: ExecutionPoolHandlers;
-  /** Long-lived worker processes; default: one per core. */
+  /** Long-lived worker processes; default: one per core, up to the pod's CPU limit. */
   readonly workers?: number;
   readonly memoryMegabytes?: number;
   readonly outputBytesMax?: number;
@@ -148,7 +149,7 @@ class Pool implements ExecutionPool {
   constructor(options: ExecutionPoolOptions) {
     this.#options = options;
     this.#sandbox = options.sandbox ?? detectSandbox();
-    this.#size = options.workers ?? availableParallelism();
+    this.#size = options.workers ?? Math.min(availableParallelism(), readCpuLimit() ?? Number.POSITIVE_INFINITY);
     while (this.#members.size < this.#size) this.#spawn("regular");
     this.#idleWatch = new IdleWatch(
       () => [...this.#members],

@@ -9,13 +9,42 @@ export interface ReviewedToken {
   readonly node: string | undefined;
 }
 
+export interface StatefulSetState {
+  /** What new pods get. Undefined until the controller has seen the latest change. */
+  readonly revision: string | undefined;
+  /** Every pod exists and has that revision. */
+  readonly isUpdated: boolean;
+  /** The size that the chart wants for the volumes, such as 20Gi. */
+  readonly storage: string | undefined;
+}
+
+export interface PodState {
+  readonly uid: string;
+  readonly revision: string | undefined;
+  /** `pending`: its container has never started. */
+  readonly state: "pending" | "unready" | "ready" | "terminating";
+}
+
+export interface ClaimState {
+  readonly requested: string;
+  /** Undefined until the claim has a volume. */
+  readonly capacity: string | undefined;
+}
+
 /** All objects are in one namespace. A call rejects with the API server's explanation. */
 export interface KubernetesApi {
   /** Undefined if the token is not valid for this audience. */
   reviewToken(token: string, audience: string): Promise<ReviewedToken | undefined>;
   scale(statefulSet: string, replicas: number): Promise<void>;
   updateConfigMap(name: string, data: Readonly<Record<string, string>>): Promise<void>;
-  /** These two succeed if the object does not exist. */
+  resizeClaim(name: string, size: string): Promise<void>;
+  /** False if the disruption budget forbids it now, or if that pod is gone. */
+  evictPod(name: string, uid: string): Promise<boolean>;
+  /** The calls below succeed if the object does not exist. */
+  statefulSet(name: string): Promise<StatefulSetState | undefined>;
+  pod(name: string): Promise<PodState | undefined>;
+  claim(name: string): Promise<ClaimState | undefined>;
+  updateSecret(name: string, data: Readonly<Record<string, string>>): Promise<void>;
   labelPod(name: string, labels: Readonly<Record<string, string>>): Promise<void>;
   deleteClaim(name: string): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** When a pod counts as ready. Rolling updates and disruption budgets wait for that before they stop the next pod. */
+/** When a pod counts as ready. Upgrades and disruption budgets wait for that before they stop the next pod. */
 import type { ServerName } from "@redoubt/shared";
 import { isLive, isReady, type Registry, type ServerView } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";

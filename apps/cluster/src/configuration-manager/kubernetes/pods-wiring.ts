@@ -10,6 +10,9 @@ import type { Joining } from "../nodes/joining.ts";
 import { podAdmitter } from "./pod-admission.ts";
 import { type ReadinessParts, readyProcessOf } from "./pod-readiness.ts";
 import { Pods, type PodsParts } from "./pods.ts";
+import { ROLLOUT, Rollout } from "./rollout.ts";
+import { Upkeep } from "./upkeep.ts";
+import { VOLUME_GROWTH, VolumeGrowth } from "./volume-growth.ts";
 
 interface Parts extends ReadinessParts, Pick<PodsParts, "nodes" | "membership" | "incidents"> {
   readonly cluster: ClusterFile;
@@ -25,13 +28,12 @@ export function podsOf(parts: Parts): Pods | undefined {
   const api = openKubernetesApi(release.namespace);
   joining.admitBy(SERVICE_ACCOUNT, podAdmitter(release, api, nodes));
   joining.readyProcessOf = (node) => readyProcessOf(parts, node);
+  const common = { release, api, membership, incidents, log: server.log };
+  const rollout = new Rollout({ ...common, isReady: async (pod) => (await readyProcessOf(parts, pod)) !== undefined });
   return new Pods({
-    release,
-    api,
+    ...common,
     nodes,
-    membership,
-    incidents,
-    log: server.log,
+    upkeep: [new Upkeep(common, ROLLOUT, rollout), new Upkeep(common, VOLUME_GROWTH, new VolumeGrowth(common))],
     revoke: (node) => joining.cutOff(node),
     ownNode: server.environment.node,
     agentPort: portsOf(cluster.portBase).agent,

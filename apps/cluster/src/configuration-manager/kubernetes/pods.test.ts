@@ -61,6 +61,7 @@ beforeEach(async () => {
     revoke: async (name) => nodes.update(name, { state: "removed" }),
     ownNode: OWN,
     agentPort: 7409,
+    upkeep: [],
     authorityPem: readFileSync(join(scratch.path, "ca", "certificate.pem"), "utf8"),
   });
   want(3);

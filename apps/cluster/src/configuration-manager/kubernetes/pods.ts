@@ -10,6 +10,8 @@ import { type HelmRelease, podOf, statefulSetOf } from "../../runtime/configurat
 import type { Incidents } from "../incidents/incidents.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
+import { ProblemIncident } from "./problem-incident.ts";
+import type { Upkeep } from "./upkeep.ts";
 
 /** Changes that were made with kubectl are undone after this time. */
 const RESYNC_MS = 30_000;
@@ -18,14 +20,19 @@ const RETRY_MS = 2_000;
 const FAILURES_TOLERATED = 5;
 /** Time for a new pod to be scheduled, pull its image and join, before an incident is raised. @limit Hosts */
 export const POD_JOIN_LIMIT_MS = 5 * 60_000;
-const INCIDENT = "nodes-needed:kubernetes";
+const INCIDENT = {
+  key: "nodes-needed:kubernetes",
+  kind: "nodes-needed",
+  title: "Kubernetes does not provide the pods that are needed",
+  resolution: "Kubernetes runs the pods of all servers",
+} as const;
 
 const hasClaim = (component: ServerComponent): boolean =>
   component !== "execution-server" && component !== "acceptance-test-server";
 
 export interface PodsParts {
   readonly release: HelmRelease;
-  readonly api: Omit<KubernetesApi, "reviewToken">;
+  readonly api: Pick<KubernetesApi, "scale" | "updateConfigMap" | "labelPod" | "deleteClaim">;
   readonly nodes: Pick<NodeRecords, "all" | "get" | "put">;
   readonly membership: Pick<Membership, "of" | "placement">;
   readonly incidents: Pick<Incidents, "report" | "close">;
@@ -35,18 +42,20 @@ export interface PodsParts {
   readonly ownNode: string;
   readonly agentPort: number;
   readonly authorityPem: string;
+  readonly upkeep: readonly Upkeep[];
 }
 
 export class Pods {
   readonly #parts: PodsParts;
+  readonly #incident: ProblemIncident;
   #syncedAt = Number.NEGATIVE_INFINITY;
   #syncedPlacement = "";
   #isSyncing = false;
   #failures = 0;
-  #problem: string | undefined | null = null;
 
   constructor(parts: PodsParts) {
     this.#parts = parts;
+    this.#incident = new ProblemIncident(parts.incidents, INCIDENT);
   }
 
   /** The nodes that these counts need, and that are not recorded yet. */
@@ -82,6 +91,7 @@ export class Pods {
 
   /** To be called every second or so, once the degrees are loaded. Never rejects. */
   async sync(nowMs: number): Promise<void> {
+    for (const each of this.#parts.upkeep) void each.run(nowMs);
     const placement = this.#parts.membership.placement.map(({ server }) => server).join();
     const isDue = nowMs - this.#syncedAt >= (this.#failures > 0 ? RETRY_MS : RESYNC_MS);
     if (this.#isSyncing || (!isDue && placement === this.#syncedPlacement)) return;
@@ -92,8 +102,8 @@ export class Pods {
     const failure = outcomes.find((outcome) => outcome.status === "rejected")?.reason as Error | undefined;
     this.#failures = failure ? this.#failures + 1 : 0;
     if (failure) this.#parts.log.warn({ error: failure.message }, "a call to Kubernetes failed");
-    if (!failure) this.#report(this.#latePods());
-    else if (this.#failures > FAILURES_TOLERATED) this.#report(`A call to Kubernetes fails: ${failure.message}`);
+    if (!failure) this.#incident.set(this.#latePods());
+    else if (this.#failures > FAILURES_TOLERATED) this.#incident.set(`A call to Kubernetes fails: ${failure.message}`);
     this.#isSyncing = false;
   }
 
@@ -133,23 +143,5 @@ export class Pods {
       .map(({ name }) => name);
     if (late.length === 0) return undefined;
     return `These pods have not joined: ${late.join(", ")}. For the cause, run kubectl describe pod ${late[0]}`;
-  }
-
-  #report(problem: string | undefined): void {
-    if (problem === this.#problem) return;
-    this.#problem = problem;
-    const { incidents } = this.#parts;
-    if (problem === undefined) void incidents.close(INCIDENT, "Kubernetes runs the pods of all servers");
-    else
-      void incidents.report({
-        key: INCIDENT,
-        kind: "nodes-needed",
-        title: "Kubernetes does not provide the pods that are needed",
-        severity: "warning",
-        subject: "kubernetes",
-        detail: problem.slice(0, 2_000),
-        text: problem.slice(0, 2_000),
-        evidence: {},
-      });
   }
 }

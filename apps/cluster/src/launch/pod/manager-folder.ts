@@ -2,6 +2,7 @@
 import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { openKubernetesApi } from "../../adapters/kubernetes/index.ts";
 import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvironment } from "../../env.ts";
 import { UsageError } from "../../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -50,6 +51,19 @@ function copyOfConfigMap(folder: string): string {
   return copy;
 }
 
+/** The password comes from a Secret. If the chart's own is empty, it gets the password that was generated here. */
+async function settleAdministrator({ data, release }: PodSettings): Promise<void> {
+  const given = readAdministratorEnvironment();
+  const password = firstAdministrator(data, given)?.password;
+  if (password === undefined || given.password !== undefined) return;
+  const secret = `${release.prefix}-admin`;
+  await openKubernetesApi(release.namespace)
+    .updateSecret(secret, { password })
+    .catch((error: Error) => {
+      throw new Error(`cannot write the administrator's password to the Secret ${secret}: ${error.message}`);
+    });
+}
+
 /** For the first manager's pod: creates the cluster, or prepares its next start. */
 export async function prepareFirstManager(settings: PodSettings, print: Print): Promise<ClusterFile> {
   const { data, release, pod } = settings;
@@ -69,7 +83,7 @@ export async function prepareFirstManager(settings: PodSettings, print: Print): 
         return { ...planned, nodes, slotsPerNode: 1, kubernetes: release };
       },
     );
-    firstAdministrator(data, readAdministratorEnvironment());
+    await settleAdministrator(settings);
     return cluster;
   } finally {
     if (copy !== undefined) rmSync(copy, { recursive: true, force: true });

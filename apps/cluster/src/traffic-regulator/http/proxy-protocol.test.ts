@@ -68,6 +68,18 @@ test.each([
   expect(await responseOf(socket)).toMatch(expected);
 });
 
+test("a client behind a TCP balancer cannot name another with X-Forwarded-For", async () => {
+  const socket = await connectTo({ trustedProxies: ["127.0.0.1"] });
+  socket.write(Buffer.concat([V2, Buffer.from(REQUEST.replace("host:", "x-forwarded-for: 192.0.2.9\r\nhost:"))]));
+  expect(await responseOf(socket)).toMatch(/\r\n192\.0\.2\.7$/);
+});
+
+test("a connection whose header stays incomplete is closed", async () => {
+  const socket = await connectTo({ trustedProxies: ["127.0.0.1"], limits: { keepAliveMs: 50 } });
+  socket.write(version2("2111ffff"));
+  expect(await responseOf(socket)).toBe("");
+});
+
 test("the header may come before a TLS handshake", async () => {
   const certificate = readCertificate(await writeCertificate("service.example"));
   const socket = await connectTo({ trustedProxies: ["127.0.0.1"], certificate });

@@ -1,0 +1,206 @@
+/** `helm upgrade` on real kubelets: from the last release while a replica is unready, and to larger volumes. */
+import { strict as assert } from "node:assert";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe } from "vitest";
+import { check, step } from "../cluster/harness.mjs";
+import { send } from "../cluster/http.mjs";
+import { until } from "../cluster/place.mjs";
+import { builtRelease } from "../cluster/release.mjs";
+import { kubectl } from "./cluster/control-plane.ts";
+import { ARCHIVES, buildImages, IMAGE } from "./cluster/image.ts";
+import { loadImage } from "./cluster/nodes.ts";
+import { inside } from "./cluster/sandbox.ts";
+import { urls, useKubernetes } from "./cluster/test-cluster.ts";
+import { WORK_FOLDER } from "./cluster/tools.ts";
+import { underLoad } from "./load.ts";
+import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release } from "./release.ts";
+
+useKubernetes();
+
+/** The last release whose StatefulSets had rolling updates. */
+const RELEASED = "ff5652bd";
+const PODS = 13;
+const POLL_MS = 2_000;
+
+const isNew = ({ image }: PodState): boolean => image === `${IMAGE.repository}:${IMAGE.tag}`;
+const runsOf = (pods: readonly PodState[]): string[] =>
+  pods.map(({ name, uid, restarts }) => `${name} ${uid} ${restarts}`);
+
+async function assertPasswordWorks(release: Release, password: string): Promise<void> {
+  const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
+  const browser = { url: urls.admin, key: "", secure: { ca, servername: `redoubt-admin.${release.namespace}.svc` } };
+  const body = JSON.stringify({ email: "admin@redoubt.local", password });
+  const logIn = async (): Promise<boolean> => {
+    const { status, text } = await send(browser, "/api/auth/sign-in/email", { body, headers: { origin: urls.admin } });
+    assert.equal(status, 200, text);
+    return true;
+  };
+  await until("the login", 90_000, logIn, 5_000);
+}
+
+describe("from the last release", () => {
+  const release = new Release("released");
+  describeAfterFailure(release);
+
+  const installed = step(async () => {
+    const folder = join(WORK_FOLDER, "release");
+    rmSync(folder, { recursive: true, force: true });
+    const root = await builtRelease(RELEASED, folder);
+    await buildImages(root, RELEASED);
+    await loadImage(ARCHIVES.redoubt);
+    await release.install(["--set", `image.tag=${RELEASED}`], root);
+    return release.allReady(PODS, (pod) => !isNew(pod));
+  });
+
+  /** Moves the pod's volume away, so that no successor can mount it. Returns the repair. */
+  async function detachVolume({ name, node }: PodState): Promise<() => Promise<void>> {
+    const volume = await release.kubectl(`get persistentvolumeclaim data-${name} -o jsonpath={.spec.volumeName}`);
+    const path = `${node}/lib/volumes/${volume}`;
+    const move = async (from: string, to: string): Promise<void> => {
+      await inside(["mv", from, to]);
+      await release.kubectl(`delete pod ${name}`);
+    };
+    await move(path, `${path}.away`);
+    return () => move(`${path}.away`, path);
+  }
+
+  /** Waits for the condition. Meanwhile, no component may have two pods that are gone or have yet to become ready. */
+  async function watchUntil(
+    what: string,
+    before: readonly PodState[],
+    isDone: (pods: PodState[]) => boolean,
+  ): Promise<PodState[]> {
+    const wasReady = new Set<string>();
+    const breaches = new Set<string>();
+    const poll = async (): Promise<PodState[] | undefined> => {
+      const pods = await release.pods();
+      for (const { uid } of pods.filter(({ isReady }) => isReady)) wasReady.add(uid);
+      const down = before.filter(
+        ({ name }) => !pods.some((pod) => pod.name === name && !pod.isDeleted && wasReady.has(pod.uid)),
+      );
+      for (const { name, role } of down)
+        if (down.some((other) => other.role === role && other.name !== name)) breaches.add(name);
+      return breaches.size > 0 || isDone(pods) ? pods : undefined;
+    };
+    const pods = await until(what, CHANGE_LIMIT_MS, poll, POLL_MS);
+    assert.deepEqual([...breaches], [], "pods of one component were down together");
+    return pods;
+  }
+
+  check("an upgrade with one replica unready keeps the quorum and the password", async () => {
+    const before = await installed();
+    const password = await release.password();
+    const unready = before.find(({ name }) => name === "redoubt-replica-1") ?? assert.fail("there is no first replica");
+    const healthy = (pods: readonly PodState[]) =>
+      pods.filter(({ name, role }) => role === "replica" && name !== unready.name);
+    const figures = await underLoad(await release.newClient("load", "127.0.0.2"), async (served) => {
+      const repair = await detachVolume(unready);
+      await served();
+      await release.helm("upgrade", []);
+      const held = await watchUntil("the other components", before, (pods) => {
+        const upgraded = pods.filter((pod) => isNew(pod) && (pod.isReady || pod.name === unready.name));
+        return upgraded.length === PODS - healthy(before).length;
+      });
+      assert.deepEqual(runsOf(healthy(held)), runsOf(healthy(before)));
+      await served();
+      await repair();
+      await watchUntil(
+        "the replicas",
+        before,
+        (pods) => pods.filter((pod) => isNew(pod) && pod.isReady).length === PODS,
+      );
+    });
+    assert.equal(await release.password(), password);
+    await assertPasswordWorks(release, password);
+    assert.doesNotMatch(
+      await release.kubectl("get jobs,roles,serviceaccounts -o name"),
+      /strategy/,
+      "the hook is gone",
+    );
+    return figures;
+  });
+});
+
+describe("a new installation", () => {
+  const release = new Release("new", { components: { execution: { resources: { limits: { cpu: "500m" } } } } });
+  describeAfterFailure(release);
+
+  const installed = step(async () => {
+    await release.install();
+    return release.allReady(PODS);
+  });
+
+  check("the first manager publishes the administrator's password", [installed], async () =>
+    assertPasswordWorks(release, await release.password()),
+  );
+
+  check("a pod with half a CPU has one worker", [installed], async () => {
+    const { processes }: { processes: { name: string }[] } = await release.redoubt("status");
+    const workers = processes.map(({ name }) => name).filter((name) => name.includes("/worker-"));
+    assert.deepEqual(
+      workers.sort(),
+      [1, 2, 3].map((number) => `execution-server-${number}/worker-1`),
+    );
+  });
+
+  const claimsHave = (field: string, size: string): Promise<boolean> => {
+    const poll = async (): Promise<boolean> => {
+      const sizes = await release.kubectl(
+        `get pvc -l app.kubernetes.io/component=replica -o jsonpath={.items[*].${field}.storage}`,
+      );
+      assert.deepEqual(sizes.split(" "), [size, size, size]);
+      return true;
+    };
+    return until(`${field} of ${size}`, 180_000, poll, POLL_MS);
+  };
+
+  const volumeIncident = async (): Promise<string | undefined> => {
+    const incidents: { title: string; closedAt: string | null }[] = await release.redoubt("incidents");
+    const incident = incidents.find(({ title, closedAt }) => title.includes("grow the volumes") && closedAt === null);
+    return incident && JSON.stringify(incident);
+  };
+
+  const allowExpansion = (allowVolumeExpansion: boolean): Promise<string> =>
+    kubectl(`patch storageclass local -p ${JSON.stringify({ allowVolumeExpansion })}`);
+
+  /** Local volumes have no resizer, so the test does its part. The kubelets do the rest. */
+  async function growDisks(storage: string): Promise<void> {
+    for (const claim of [1, 2, 3].map((number) => `data-redoubt-replica-${number}`)) {
+      const volume = await release.kubectl(`get pvc ${claim} -o jsonpath={.spec.volumeName}`);
+      await kubectl(`patch persistentvolume ${volume} -p ${JSON.stringify({ spec: { capacity: { storage } } })}`);
+      const status = { allocatedResources: { storage }, allocatedResourceStatuses: { storage: "NodeResizePending" } };
+      await release.kubectl(`patch pvc ${claim} --subresource=status -p ${JSON.stringify({ status })}`);
+    }
+  }
+
+  check("volumes grow without a restart, once their class allows it", async () => {
+    const before = await installed();
+    const password = await release.password();
+    await allowExpansion(false);
+    const figures = await underLoad(await release.newClient("load", "127.0.0.2"), async () => {
+      await assert.rejects(
+        release.helm("upgrade", ["--set", "storage.className=other"]),
+        /className: "local" expected/,
+      );
+      await release.helm("upgrade", ["--set", "components.replica.storage=30Gi"]);
+      assert.match(
+        await until("the incident", 120_000, volumeIncident, POLL_MS),
+        /data-redoubt-replica-1 cannot grow to 30Gi/,
+      );
+      await allowExpansion(true);
+      await claimsHave("spec.resources.requests", "30Gi");
+      await growDisks("30Gi");
+      await claimsHave("status.capacity", "30Gi");
+      await until(
+        "the incident's end",
+        120_000,
+        async () => (await volumeIncident()) === undefined || undefined,
+        POLL_MS,
+      );
+    });
+    assert.deepEqual(runsOf(await release.pods()), runsOf(before));
+    assert.equal(await release.password(), password);
+    return figures;
+  });
+});
