@@ -6,7 +6,7 @@ import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
 import superjson from "superjson";
-import { findCluster, isRunning } from "./data-folder.ts";
+import { databaseRefusal, findCluster, isRunning } from "./data-folder.ts";
 import { CommandFailure } from "./failure.ts";
 import { authorityOf, originsOf, tokenOf } from "./remote/credentials.ts";
 import { currentConnection } from "./remote/options.ts";
@@ -71,6 +71,7 @@ function localAccess(folder: string, apiToken: string | undefined): Access {
         ? fetchWithRetries(data, url + path, withToken(token, call))
         : fetch(url + path, withToken(token, call)),
     unreachable: (cause) =>
+      databaseRefusal(data) ??
       `the configuration manager at ${url} is not responding (${cause}); if the cluster is stopped, start it with: redoubt up --data ${shellWord(data)}`,
   };
 }

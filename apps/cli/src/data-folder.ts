@@ -30,6 +30,9 @@ export function findCluster(folder: string, apiToken?: string): LocalCluster {
   return { data, url: manager.url, token };
 }
 
+/** Why this host's manager refuses its database, if it does. */
+export const databaseRefusal = (data: string): string | undefined => readOwn(data, "run/database-refusal");
+
 /** Undefined unless the folder is that of a joined host. */
 export function joinedNode(folder: string): { name: string; isRemoved?: boolean | undefined } | undefined {
   const text = readOwn(resolve(folder), "node.json");

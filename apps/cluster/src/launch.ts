@@ -28,6 +28,7 @@ import { type HostCommand, join as joinHost, upJoined } from "./launch/join/comm
 import { awaitFirstHost } from "./launch/join/first-host.ts";
 import { joinedStatus } from "./launch/join/node-status.ts";
 import { awaitFlags, firstHostStart } from "./launch/join/start-flags.ts";
+import { warnAboutLogins } from "./launch/lost-parts.ts";
 import { checkOptions } from "./launch/options.ts";
 import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
@@ -122,6 +123,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     if (agent && !flags.isSettled) await awaitFlags(data, print, interrupted);
     const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
     warnAboutNpmBuild(data, cluster, print);
+    await warnAboutLogins(data, cluster, print);
     await warnAboutSeparation(data, cluster, print);
     const ports = portsOf(cluster.portBase);
     const { door, remote } = readClusterFile(data) ?? cluster;

@@ -6,6 +6,7 @@ import { schemaOf } from "./session.ts";
 import { parametersOf, TlsSettingError } from "./tls.ts";
 
 export { repairAuditTimes } from "./manager/audit-times.ts";
+export * from "./stamp.ts";
 export { ignoredParameters } from "./tls.ts";
 
 /** The manager's queries use `date_bin`. */

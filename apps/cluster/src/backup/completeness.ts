@@ -6,17 +6,8 @@ import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
 import { decodeHorizonFile, HORIZON_FILE, snapshotFileName } from "../adapters/journal/snapshot-files.ts";
 import { BUNDLE_FILES } from "../applications/load-application.ts";
 import { CHECKPOINT_FILE, SEGMENT_FILE } from "../archive/held-journal.ts";
+import { requiredKeys } from "../runtime/identity/keys.ts";
 import { type ExpectedJournal, type Inventory, names } from "./inventory.ts";
-
-/** `redoubt up` would replace a missing key with a new one, which invalidates whatever depended on the old one. */
-const KEYS = [
-  "ca/key.pem",
-  "ca/certificate.pem",
-  "ca/membership-key.pem",
-  "ca/membership-key.pem.pub",
-  "secrets/auth-secret",
-];
-const USER_KEY_SINCE_FORMAT = 8;
 
 export interface SavedFile {
   readonly size: number;
@@ -48,7 +39,7 @@ export function checkCompleteness(
   unreadable: ReadonlyMap<string, string> = new Map(),
 ): Completeness {
   const { cluster, applications, journals } = inventory;
-  const keys = [...KEYS, ...(cluster.dataFormat >= USER_KEY_SINCE_FORMAT ? [names.userKey] : [])];
+  const keys = requiredKeys(cluster.dataFormat);
   const required = [
     ...keys,
     ...applications.flatMap((hash) =>

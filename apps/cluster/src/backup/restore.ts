@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { STAMP_TABLE } from "@redoubt/database/examine";
 import { createCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import { readArchive } from "../archive/archive-reader.ts";
 import { newFile } from "../archive/archive-writer.ts";
@@ -15,6 +16,7 @@ import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases } from "../runtime/databases.ts";
+import { STAMPED_DATABASES, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
 import { MERGED_NODES, type MergedHosts, mergeHosts, refuseFormerDatabases } from "./hosts/one-machine.ts";
 import { names } from "./inventory.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
@@ -25,6 +27,8 @@ import { type Inspection, inspectBackup, type Reading, rebuiltAfterRestore } fro
 const AUTHORITY_FILES = ["key.pem", "certificate.pem"].map((name) => join(names.authority, name));
 /** The terms and the last state of the original's managers. The backup has their memory as a file. */
 const LEASE_TABLES = ["ManagerLease", "ManagerWrite", "ManagerState"];
+/** A restored database gets a stamp of its own. */
+export const UNRESTORED_TABLES = [...LEASE_TABLES, STAMP_TABLE];
 
 export interface Restored {
   readonly data: string;
@@ -88,6 +92,7 @@ async function restoreInto(
     // They may have been prepared with a wider mode.
     for (const folder of [dataLayout(data).secrets, dataLayout(data).authority]) chmodSync(folder, 0o700);
     recordDatabases(data, place.databases);
+    for (const name of STAMPED_DATABASES) if (name in about.databases) writeDatabaseRecord(data, name, {});
     const warnings = [...inspection.warnings, ...gaps.map(rebuiltAfterRestore), ...ownerWarning(data)];
     warnings.push(...(merged?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
     const result = { endedAt: new Date().toISOString(), error: null, moment: about.moment, bytes, warnings };
@@ -128,7 +133,7 @@ async function extract(
   const restoreEntry = async (name: string, pieces: AsyncIterable<Buffer>): Promise<void> => {
     interrupted.throwIfAborted();
     const [top, database = "", table = ""] = name.split("/");
-    if (top === ROWS_FOLDER && !LEASE_TABLES.includes(table))
+    if (top === ROWS_FOLDER && !UNRESTORED_TABLES.includes(table))
       return databases.add(database, table, (await collect(pieces)).toString().trimEnd().split("\n"));
     // The cluster file is written last. A server refuses to start with an incomplete journal, but rebuilds an absent one.
     const isGap = gaps.some(({ journal }) => name.startsWith(`${journal.folder}/`));

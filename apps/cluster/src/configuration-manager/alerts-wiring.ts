@@ -1,9 +1,24 @@
 /** Connects the alerts to the manager's other parts. */
 import { join } from "node:path";
+import type { AlertSubscription } from "@redoubt/database";
+import { inStep } from "../runtime/in-step.ts";
+import { readDatabaseRecord } from "../runtime/identity/database-record.ts";
+import { AlertSenders } from "./alerts/alert-senders.ts";
 import { Alerts } from "./alerts/alerts.ts";
+import { DirectAlerts } from "./alerts/direct-alerts.ts";
 import { lostWithout } from "./degrees/node-loss.ts";
+import type { BaseParts } from "./links/base-parts.ts";
 import type { Manager } from "./manager.ts";
+import { refusalFinding } from "./resources/databases.ts";
+import { consoleAddressOf } from "./senders/console-address.ts";
+import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
+
+const POLL_MS = 1_000;
+
+/** Their times are strings, which no sender reads. */
+const recordedSubscriptions = (data: string) =>
+  readDatabaseRecord(data, "manager")?.essentials?.AlertSubscription as readonly AlertSubscription[] | undefined;
 
 export function alertsOf(manager: Manager): Alerts {
   const { cluster, database, membership, registry, feed, incidents } = manager;
@@ -12,6 +27,7 @@ export function alertsOf(manager: Manager): Alerts {
   return new Alerts({
     ...common,
     webhookKey: secretOf(join(layout.secrets, "webhook-key")),
+    recorded: () => recordedSubscriptions(manager.server.environment.data),
     clusterName: cluster.name,
     console: manager.consoleAddress,
     secretsFolder: layout.secrets,
@@ -20,4 +36,41 @@ export function alertsOf(manager: Manager): Alerts {
     },
     lostWithout: (nodes) => lostWithout(manager, nodes),
   });
+}
+
+type CandidateParts = BaseParts<"server" | "cluster" | "database">;
+
+function directAlertsOf(parts: CandidateParts): { readonly direct: DirectAlerts; readonly senders: AlertSenders } {
+  const { database, server, cluster } = parts;
+  const { layout, log, environment } = server;
+  const common = { database, log, clusterName: cluster.name };
+  const secrets = { secretsFolder: layout.secrets, webhookKey: secretOf(join(layout.secrets, "webhook-key")) };
+  const senders = new AlertSenders({ ...common, ...secrets, console: consoleAddressOf(parts) }, async () => undefined);
+  senders.xmpp.open();
+  const recorded = () => recordedSubscriptions(environment.data);
+  return { direct: new DirectAlerts({ ...common, senders, recorded, isSilenced: () => false }), senders };
+}
+
+/**
+ * No manager gets a lease from a refused database, so each one that waits for it sends the alert.
+ * @returns a function that ends this
+ */
+export function candidateAlerts(parts: CandidateParts, guard: DatabaseGuard): () => void {
+  let alerts: ReturnType<typeof directAlertsOf> | undefined;
+  const poll = (): void => {
+    const { refusal } = guard;
+    if (refusal !== undefined) {
+      alerts ??= directAlertsOf(parts);
+      const { kind, subject, title, detail } = refusalFinding("manager", refusal);
+      const fact = { key: `${kind}:${subject}`, kind, subject, title, detail, text: detail, evidence: {} };
+      alerts.direct.reported({ ...fact, severity: "critical" });
+    }
+    alerts?.direct.poll(refusal === undefined ? "up" : "down", Date.now());
+  };
+  const end = inStep(poll, POLL_MS);
+  return () => {
+    end();
+    poll();
+    alerts?.senders.xmpp.close();
+  };
 }

@@ -14,16 +14,18 @@ import { loadApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { databasesOf, databaseUrl, embeddedDatabaseUrl, externalDatabases } from "../runtime/databases.ts";
+import { databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { certifyHere } from "../runtime/identity-files.ts";
 import { IDENTITY_POLL_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
+import { candidateAlerts } from "./alerts-wiring.ts";
 import { startAdministrationServer } from "./api/server.ts";
 import { bundleUpload } from "./applications/procedures.ts";
 import { AuditLog } from "./audit/audit.ts";
 import { AuditHead } from "./audit/audit-head.ts";
 import { addBackupMetrics } from "./backups/backup-metrics.ts";
+import { authUrlOf, guardsOf, watchDatabases } from "./database-watch.ts";
 import { HostReach } from "./failover/host-reach.ts";
 import { Candidate, type TermParts } from "./failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
@@ -68,12 +70,14 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   const lock = openLeaderLock(server, cluster);
   const hasLock = await lock.tryTake();
   const { manager: externalUrl } = externalDatabases(environment.data);
-  const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), externalUrl);
+  const guards = guardsOf(server, cluster);
+  const port = portsOf(cluster.portBase).managerPostgres(1);
+  const database = new ManagerDatabase(server, port, externalUrl, guards.manager);
   if (cluster.host && externalUrl !== undefined) {
     const authority = await openCertificateAuthority(server.layout.authority);
     await keepIdentity(server, authority);
     await openLinks();
-    const storage = await awaitLease({ server, cluster, lock, database }, { hasLock, url: externalUrl, reach });
+    const storage = await awaitLease({ server, cluster, lock, database }, { hasLock, url: externalUrl, reach, guards });
     manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
     if (!manager.nodes.get(environment.node) && manager.nodes.removed.some(({ name }) => name === environment.node)) {
       // A host that was replaced can come back and win the lease before its agent learns of the removal.
@@ -82,6 +86,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
       process.exit(1);
     }
     await manager.open(true, async () => undefined);
+    watchDatabases(manager, true);
     return serveAdministration(manager, authority);
   }
   const startDatabase = (): boolean => {
@@ -99,8 +104,9 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
     isFirst = startDatabase();
   }
   publishEndpoint(server, cluster);
-  manager = new Manager(server, cluster, authority, { database });
+  manager = new Manager(server, cluster, authority, { database, guards });
   await manager.open(isFirst, hasLock ? openLinks : async () => undefined);
+  watchDatabases(manager, false);
   server.log.info("accepting links from servers");
   await serveAdministration(manager, authority);
 }
@@ -113,7 +119,7 @@ function publishEndpoint({ layout, environment }: ServerProcess, cluster: Cluste
 /** Across hosts the leader lock only picks this host's candidate, which also serves its administration port. */
 async function awaitLease(
   standby: Standby,
-  { hasLock, url, reach }: { readonly hasLock: boolean } & Pick<TermParts, "url" | "reach">,
+  { hasLock, url, reach, guards }: { readonly hasLock: boolean } & Pick<TermParts, "url" | "reach" | "guards">,
 ): Promise<ManagerStorage> {
   const { server, cluster, lock } = standby;
   let candidate: Candidate | undefined;
@@ -121,14 +127,14 @@ async function awaitLease(
   const term = await standBy({ ...standby, counters }, async () => {
     if (!hasLock) await lock.take();
     publishEndpoint(server, cluster);
-    candidate = new Candidate({ server, cluster, url, reach });
-    return candidate.awaitTerm();
+    candidate = new Candidate({ server, cluster, url, reach, guards });
+    return candidate.awaitTerm().finally(candidateAlerts(standby, guards.manager));
   });
   // The connections that were used for the warm-up do not carry the epoch.
   standby.database.stop().catch(() => undefined);
-  const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), term.url);
+  const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), term.url, guards.manager);
   database.start();
-  return { database, shared: term.memory };
+  return { database, guards, shared: term.memory };
 }
 
 function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock {
@@ -213,10 +219,9 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   const { server, cluster, feed, consoleAddress } = manager;
   const { layout, log, environment } = server;
   const ports = portsOf(cluster.portBase);
-  const authFolder = layout.postgres("auth");
-  const external = externalDatabases(environment.data);
-  const sessions = new ConsoleSessions(
-    () => external.auth ?? embeddedDatabaseUrl(authFolder, ports.authPostgres, "auth"),
+  // Nobody who is known only to a refused login database gets in.
+  const sessions = new ConsoleSessions(() =>
+    manager.guards.auth.refusal === undefined ? authUrlOf(environment.data, cluster) : undefined,
   );
   const origins = ["127.0.0.1", "localhost"].map((host) => `http://${host}:${ports.console}`);
   // The API starts before the records are loaded, because server status does not need them.
@@ -255,6 +260,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     sessions,
     allowedOrigins: () => [...origins, ...consoleAddress.origins],
     opened,
+    whyNotOpened: () => manager.database.refusal,
     onFault: (error) => log.error({ error: error instanceof Error ? error.stack : error }, "administration"),
   });
   server.onStop(async () => {

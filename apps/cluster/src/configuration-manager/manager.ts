@@ -87,6 +87,7 @@ export class Manager {
   readonly server: ServerProcess;
   readonly cluster: ClusterFile;
   readonly database: ManagerDatabase;
+  readonly guards: ManagerStorage["guards"];
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
   readonly #expiredCertificates: ExpiredCertificates;
@@ -143,11 +144,12 @@ export class Manager {
     server: ServerProcess,
     cluster: ClusterFile,
     authority: CertificateAuthority,
-    { database, shared }: ManagerStorage,
+    { database, guards, shared }: ManagerStorage,
   ) {
     this.server = server;
     this.cluster = cluster;
     this.database = database;
+    this.guards = guards;
     const { layout, environment, log } = server;
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
     this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);

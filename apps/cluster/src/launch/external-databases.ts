@@ -9,6 +9,7 @@ import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases, externalDatabases } from "../runtime/databases.ts";
+import { refuseManagerDatabase } from "./lost-parts.ts";
 import { writeSecret } from "./prepare.ts";
 
 const urlSchema = z.url({ protocol: /^postgres(ql)?$/ });
@@ -99,6 +100,9 @@ export async function settleDatabases(
   const databases = { ...recorded, ...given };
   await checkAnswers(databases, isNew ? "new" : "ours");
   if (!isNew) await checkReplacements(given, recorded);
+  // A manager's pod starts anyway, so that it alerts and the database can be restored from it.
+  if (!isNew && !cluster.kubernetes && databases.manager !== undefined)
+    await refuseManagerDatabase(data, cluster, databases.manager);
   recordDatabases(data, databases);
   for (const [name, url] of Object.entries(databases))
     for (const parameter of ignoredParameters(url))

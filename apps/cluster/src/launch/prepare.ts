@@ -30,6 +30,7 @@ import { DATA_FORMAT } from "./data-format.ts";
 import { withHost } from "./join/host-options.ts";
 import { sharesSettings } from "./join/start-flags.ts";
 import { listenerOf } from "../configuration-manager/settings/listener-options.ts";
+import { refuseLostKeys } from "./lost-parts.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
 import { remoteOf } from "../configuration-manager/settings/remote-options.ts";
@@ -48,6 +49,7 @@ export async function prepareCluster(
 ): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
+  if (previous) refuseLostKeys(given.data, previous);
   // The files of an outdated setting may be gone.
   const readsFiles = !sharesSettings(given.data, previous) || previous?.kubernetes !== undefined;
   const door = listenerOf(previous?.door, given.door, { readsFiles });
@@ -62,6 +64,8 @@ export async function prepareCluster(
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (!previous) allowFirstStart(given.data, cluster);
+  // A key that an older format lacks must exist before the new format is recorded.
+  else await makeSecrets(given.data);
   writeClusterFile(given.data, cluster);
   const authority = certificateAuthorityExists(layout.authority)
     ? await renewedCertificateAuthority(layout.authority)

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { NODE_KEEPER } from "@redoubt/shared";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import {
@@ -16,6 +16,7 @@ import {
   ProcessSupervisor,
   stop,
 } from "../adapters/supervisor/index.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import { agentStart, keeperStart } from "../node-agent/agent-start.ts";
 import { SavedReports } from "../node-agent/saved-reports.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
@@ -84,6 +85,7 @@ export async function startDetached(
   const supervisor = new ProcessSupervisor({ runDirectory: layout.run, logDirectory: layout.logs });
   // From here on, a manager may restart processes that exit.
   rmSync(layout.ending, { force: true });
+  rmSync(layout.databaseRefusal, { force: true });
   try {
     for (const start of starts) {
       interrupted.throwIfAborted();
@@ -107,6 +109,8 @@ const KILL_ROUNDS_MAX = 5;
 
 function failOnCrashLoop(watch: CrashWatch, data: string, cluster: ClusterFile): void {
   const layout = dataLayout(data);
+  const refusal = tryOr(() => readFileSync(layout.databaseRefusal, "utf8"), undefined);
+  if (refusal !== undefined) throw new CrashLoopError(refusal);
   const reports = cluster.nodes.flatMap(({ name }) => [...new SavedReports(layout.nodeFolder(name)).read().values()]);
   const loop = watch.look(reports, Date.now(), cluster.host === undefined);
   if (!loop) return;

@@ -24,6 +24,10 @@ export const dataLayout = (data: string) => ({
   userKey: join(data, "secrets", "user-key"),
   /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
+  /** What this host last saw of the manager's or the login database: runtime/identity/database-record.ts. */
+  databaseRecord: (name: string) => join(data, "secrets", `${name}-database.json`),
+  /** Exists while this host's manager refuses its database, and says why. */
+  databaseRefusal: join(data, "run", "database-refusal"),
   /** The password of the console's first administrator. */
   firstAdministrator: join(data, "secrets", "console-first-admin.json"),
   /** Copies of the files that a separated master, regulator or console needs, in this same layout. */

@@ -17,7 +17,7 @@ import { AlertResender } from "./alert-resender.ts";
 import { type AlertSenderParts, AlertSenders } from "./alert-senders.ts";
 import { Answers } from "./answers.ts";
 import { DeadChannels } from "./dead-channels.ts";
-import { DirectAlerts } from "./direct-alerts.ts";
+import { type DirectAlertParts, DirectAlerts } from "./direct-alerts.ts";
 import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
 import { Silences } from "./silences.ts";
 import { alertChannels, type Delivery, type NewSubscription, type Subscription } from "./types.ts";
@@ -29,6 +29,7 @@ const CODE_DIGITS = 6;
 export interface AlertsParts extends BaseParts<"log" | "feed">, AlertSenderParts, MaintainedNodes {
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly membership?: LayoutParts["membership"];
+  readonly recorded?: DirectAlertParts["recorded"];
   /** How often open incidents are sent to Alertmanager again. */
   readonly resendMs?: number;
 }

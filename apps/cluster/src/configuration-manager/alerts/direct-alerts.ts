@@ -24,6 +24,8 @@ const DATABASE_KEY = "database-down:manager";
 
 export interface DirectAlertParts {
   readonly database: Pick<ManagerDatabase, "store">;
+  /** The subscriptions in this host's record of the database, which outlasts a restart and a wrong database. */
+  readonly recorded?: (() => readonly AlertSubscription[] | undefined) | undefined;
   readonly senders: Pick<AlertSenders, "send">;
   readonly isSilenced: (subjects: readonly string[]) => boolean;
   readonly clusterName: string;
@@ -53,7 +55,10 @@ export class DirectAlerts {
 
   /** Reads the subscriptions again. The cached ones stay if that fails. */
   async refresh(): Promise<void> {
-    const active = await this.#parts.database.store?.subscriptions.active().catch(() => undefined);
+    this.#subscribe(await this.#parts.database.store?.subscriptions.active().catch(() => undefined));
+  }
+
+  #subscribe(active: readonly AlertSubscription[] | undefined): void {
     this.#subscriptions = active?.filter(({ events }) => events.length === 0) ?? this.#subscriptions;
   }
 
@@ -69,6 +74,7 @@ export class DirectAlerts {
   /** To be called once a second. */
   poll(database: DatabaseState, now: number): void {
     if (database === "down") {
+      if (this.#failure === undefined) this.#subscribe(this.#parts.recorded?.());
       this.#failure ??= { id: randomUUID(), since: now };
       for (const subscription of this.#subscriptions) this.#notify(subscription, this.#failure, now);
       return;

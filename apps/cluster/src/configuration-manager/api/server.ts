@@ -47,6 +47,8 @@ export interface AdministrationServerOptions {
   allowedOrigins: () => readonly string[];
   /** Resolves when the stored settings are loaded; until then only {@link ALWAYS_SHOWN} is served. Default: at once. */
   opened?: Promise<void>;
+  /** Undefined if the manager is merely starting. */
+  whyNotOpened?: () => string | undefined;
   onFault: (error: unknown) => void;
 }
 
@@ -73,7 +75,10 @@ export async function startAdministrationServer(options: AdministrationServerOpt
       maxBodySize,
       async createContext({ req, info }): Promise<AdministrationContext> {
         if (!info.calls.every(({ path }) => ALWAYS_SHOWN.includes(path)) && !(await opening.soon()))
-          throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: "The manager is starting; try in a moment." });
+          throw new TRPCError({
+            code: "SERVICE_UNAVAILABLE",
+            message: options.whyNotOpened?.() ?? "The manager is starting; try in a moment.",
+          });
         const session = await authenticate(req.headers.authorization).catch((error: unknown) => {
           if (!(error instanceof AdministrationError)) throw error;
           throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: error.message });

@@ -22,6 +22,8 @@ const PRUNE_EVERY_RENEWALS = 60;
 
 export interface LeaseParts {
   readonly store: Pick<LeaseStore, "claim" | "renew" | "release" | "prune">;
+  /** Rejects if the lease must not be claimed now. */
+  readonly beforeClaim?: () => Promise<void>;
   readonly server: string;
   readonly node: string;
   readonly reachesMajority: () => boolean;
@@ -54,8 +56,9 @@ export class ManagerLease {
     const { store, server, node, reachesMajority } = this.#parts;
     const { lastsMs, pollMs, preferenceMs: delayMs, renewMs } = TIMES;
     for (; ; await pause(pollMs)) {
-      const sentAt = performance.now();
       try {
+        await this.#parts.beforeClaim?.();
+        const sentAt = performance.now();
         const result = await store.claim({ server, node, lastsMs, delayMs, reachesMajority: reachesMajority() });
         if (!result.isGranted) {
           await onWaiting(result.holder);

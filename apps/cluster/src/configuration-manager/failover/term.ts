@@ -6,10 +6,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { externalDatabases } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { readLinkIdentity } from "../../runtime/server-process.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import { readMembershipKey } from "../membership/certificates.ts";
+import type { ManagerStorage } from "../storage/database.ts";
 import type { SharedMemory } from "../storage/memory.ts";
 import { acceptForwarded, forwardAdministration, type RelayParts } from "./administration-relay.ts";
 import type { HostReach } from "./host-reach.ts";
@@ -28,6 +30,7 @@ export interface TermParts extends BaseParts<"server" | "cluster"> {
   /** Of the manager's external database. */
   readonly url: string;
   readonly reach: HostReach;
+  readonly guards: ManagerStorage["guards"];
 }
 
 export interface Term {
@@ -44,6 +47,7 @@ export class Candidate {
   readonly #files: SharedFiles;
   readonly #relay: RelayParts;
   #filesStamp = "";
+  #isCheckingAuth = false;
   #problem: string | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
 
@@ -57,6 +61,7 @@ export class Candidate {
     this.#files = new SharedFiles(environment.data, layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
     this.#lease = new ManagerLease({
       store: this.#store,
+      beforeClaim: () => this.#admitDatabases(),
       server: environment.server,
       node: environment.node,
       reachesMajority: () => reach.isMajority(server.peers, performance.now()),
@@ -118,6 +123,7 @@ export class Candidate {
   async #prepareDatabase(): Promise<void> {
     for (; ; await pause(RETRY_MS)) {
       try {
+        await this.#admitDatabases();
         await migrateDeploy(this.#parts.url, migrationsDirectory("manager"));
         await this.#store.install();
         // A manager that could not read the state must not take the lease from one that can.
@@ -126,6 +132,22 @@ export class Candidate {
         this.#report(error);
       }
     }
+  }
+
+  /** Also keeps this host's records current, for the day on which it is the only one left. */
+  async #admitDatabases(): Promise<void> {
+    const { server, url, guards } = this.#parts;
+    await guards.manager.admit(url);
+    const { auth } = externalDatabases(server.environment.data);
+    if (auth === undefined || this.#isCheckingAuth) return;
+    this.#isCheckingAuth = true;
+    // The active manager reports the login database, and no lease waits for it.
+    void guards.auth
+      .admit(auth)
+      .catch(() => undefined)
+      .finally(() => {
+        this.#isCheckingAuth = false;
+      });
   }
 
   async #copyFiles(): Promise<void> {

@@ -129,7 +129,10 @@ export class Monitoring {
     longActions.poll(nowMs);
     const { findings, databases } = this.#resources;
     this.#findingIncidents.update([...findings, ...databases.recovering, ...longActions.findings], nowMs);
-    if (!this.#isOpen) return;
+    if (!this.#isOpen) {
+      if (databases.stateOf("manager") === "down") alerts.direct.poll("down", Date.now());
+      return;
+    }
     this.service.sample(nowMs);
     if (nowMs >= this.#lostEventsDueMs && alerts.awaited !== undefined) {
       this.#lostEventsDueMs = Number.POSITIVE_INFINITY;

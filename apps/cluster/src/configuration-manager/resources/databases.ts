@@ -29,6 +29,8 @@ export interface WatchedDatabase {
   readonly mayBeStarting: boolean;
   /** Why its owner's queries keep failing although it may answer, such as on a full disk. */
   readonly writeProblem?: string | undefined;
+  /** Why it is not used although it answers: it is not this cluster's, or not current. */
+  readonly refusal?: string | undefined;
 }
 
 interface Probed {
@@ -61,6 +63,13 @@ function findingOf(name: string, problem: string): Finding {
   const severity = name === "manager" ? "critical" : "warning";
   return { kind: "database-down", subject: name, level: "degraded", severity, title, detail };
 }
+
+export const refusalFinding = (name: string, refusal: string): Finding => ({
+  ...findingOf(name, refusal),
+  severity: "critical",
+  title: `${titleOf(name)} is refused`,
+  detail: refusal,
+});
 
 /** A new connection each time: open ones outlive a hung server, a changed password and a connection limit. */
 async function query(url: string | undefined): Promise<string | null> {
@@ -96,15 +105,18 @@ export class Databases implements ResourceCheck {
   }
 
   get status(): DatabaseStatus[] {
-    return this.#list().flatMap(({ name, writeProblem }) => {
+    return this.#list().flatMap(({ name, writeProblem, refusal }) => {
       const probed = this.#probed.get(name)?.problem;
-      const problem = probed ?? writeProblem ?? probed;
+      const problem = refusal ?? probed ?? writeProblem ?? probed;
       return problem === undefined ? [] : [{ name, problem }];
     });
   }
 
   get findings(): Finding[] {
-    return this.status.flatMap(({ name, problem }) => (problem === null ? [] : findingOf(name, problem)));
+    const refused = this.#list().flatMap(({ name, refusal }) => (refusal === undefined ? [] : name));
+    return this.status.flatMap(({ name, problem }) =>
+      problem === null ? [] : (refused.includes(name) ? refusalFinding : findingOf)(name, problem),
+    );
   }
 
   /** These keep their incidents open, and no longer count against the cluster's health. */

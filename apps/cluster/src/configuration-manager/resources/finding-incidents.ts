@@ -9,6 +9,7 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "disk-low": "the disk has enough free space again",
   "disk-unwritable": "the disk accepts writes again",
   "database-down": "the database is available again",
+  "file-lost": "the file is back",
   "certificate-expiring": "the certificate was replaced",
   "certificate-invalid": "a valid certificate is in use",
   "certificate-files": "the files hold a valid certificate and its key",

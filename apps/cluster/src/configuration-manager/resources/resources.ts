@@ -17,6 +17,7 @@ import { Certificates } from "./certificates.ts";
 import { Databases, type WatchedDatabase } from "./databases.ts";
 import { detectorFindings } from "./detector-findings.ts";
 import { Disks } from "./disks.ts";
+import { Keys } from "./keys.ts";
 import { reportedProblem } from "./reported-database.ts";
 import { ReportedDisks } from "./reported-disks.ts";
 
@@ -25,6 +26,7 @@ const CLUSTER_START_MS = 240_000;
 const MASTER_START_MS = 20_000;
 
 export interface ResourceParts extends BaseParts<"server" | "cluster" | "database" | "registry"> {
+  readonly guards: Readonly<Record<"manager" | "auth", { readonly refusal: string | undefined }>>;
   readonly nodes: NodeRecords;
   readonly degrees: Degrees;
   readonly consoleAddress: Pick<ConsoleAddress, "url">;
@@ -38,6 +40,7 @@ export class Resources {
   readonly reportedDisks: ReportedDisks;
   readonly certificates: Certificates;
   readonly databases: Databases;
+  readonly #keys: Keys;
   readonly #parts: ResourceParts;
   readonly #running = new Set<ResourceCheck>();
   /** Of masters on other hosts, at the previous check. */
@@ -64,6 +67,7 @@ export class Resources {
       },
       consoleUrl: () => consoleAddress.url,
     });
+    this.#keys = new Keys(server.environment.data, cluster);
     this.databases = new Databases(() => this.#watchedDatabases());
   }
 
@@ -73,6 +77,7 @@ export class Resources {
       ...this.reportedDisks.findings,
       ...this.certificates.findings,
       ...this.databases.findings,
+      ...this.#keys.findings,
       ...this.#parts.storedData.retention.findings,
       ...this.#parts.rejuvenation.blocked.map(restartFinding),
       ...detectorFindings(this.#parts.detectors.reported),
@@ -81,7 +86,7 @@ export class Resources {
 
   /** To be called once a second. */
   poll(nowMs: number): void {
-    for (const check of [this.disks, this.reportedDisks, this.certificates, this.databases]) {
+    for (const check of [this.disks, this.reportedDisks, this.certificates, this.databases, this.#keys]) {
       if (this.#running.has(check)) continue;
       this.#running.add(check);
       void check
@@ -93,7 +98,7 @@ export class Resources {
 
   /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
   #watchedDatabases(): WatchedDatabase[] {
-    const { server, cluster, registry, degrees, database, nodes } = this.#parts;
+    const { server, cluster, registry, degrees, database, nodes, guards } = this.#parts;
     const { data } = server.environment;
     const masters = registry.of("state-master");
     const count = Math.max(0, ...masters.map((view) => serverNumber(view.server)));
@@ -105,7 +110,7 @@ export class Resources {
       const url = (): string | undefined => databaseUrl(data, each);
       if (each.schema !== "master") {
         const writeProblem = name === "manager" ? database.persistentFailure : undefined;
-        return [{ name, url, mayBeStarting: isStarting, writeProblem }];
+        return [{ name, url, mayBeStarting: isStarting, writeProblem, refusal: guards[each.schema].refusal }];
       }
       const master = registry.server(`state-${name}`);
       if (master?.state !== "up" && master?.state !== "suspect") return [];

@@ -17,6 +17,7 @@ import { messageOf } from "../../archive/file-errors.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../api/actor.ts";
+import type { DatabaseGuard } from "./database-guard.ts";
 import type { SharedMemory } from "./memory.ts";
 
 /** What the database needs from its host process. */
@@ -28,6 +29,7 @@ export interface DatabaseDependencies {
 export interface ManagerStorage {
   /** Already started, because it is the slowest part of startup. */
   readonly database: ManagerDatabase;
+  readonly guards: Readonly<Record<"manager" | "auth", DatabaseGuard>>;
   readonly shared?: SharedMemory;
 }
 
@@ -54,9 +56,12 @@ export class ManagerDatabase {
   /** The store that was opened as a backup, while another manager owned the database. */
   #rehearsed: { readonly url: string; readonly store: ManagerStore } | undefined;
   readonly #retrying = new Map<symbol, { readonly failures: number; readonly error: unknown }>();
+  readonly #guard: DatabaseGuard | undefined;
   #closed = false;
 
-  constructor(server: DatabaseDependencies, port: number, externalUrl: string | undefined) {
+  /** @param guard while it refuses the database, that counts as down */
+  constructor(server: DatabaseDependencies, port: number, externalUrl: string | undefined, guard?: DatabaseGuard) {
+    this.#guard = guard;
     this.#server = server;
     this.#opened = new Promise((resolve) => {
       this.#resolveOpened = resolve;
@@ -115,7 +120,18 @@ export class ManagerDatabase {
   }
 
   get store(): ManagerStore | undefined {
-    return this.#store;
+    return this.refusal === undefined ? this.#store : undefined;
+  }
+
+  /** A sentence, while the database is refused. */
+  get refusal(): string | undefined {
+    const refusal = this.#guard?.refusal;
+    return refusal && `The manager's database is refused: ${refusal}.`;
+  }
+
+  /** Undefined until the database has been opened. */
+  get url(): string | undefined {
+    return this.#store && this.#keeper.state.kind === "up" ? this.#keeper.url() : undefined;
   }
 
   get processes(): readonly { readonly name: string; readonly pid: number }[] {
@@ -132,6 +148,7 @@ export class ManagerDatabase {
     const call = Symbol();
     try {
       for (let pauseMs = RETRY_FIRST_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
+        while (this.refusal !== undefined) await pause(RETRY_MAX_MS);
         try {
           return await work(store);
         } catch (error) {
@@ -158,6 +175,7 @@ export class ManagerDatabase {
   async answering<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
     const deadline = performance.now() + ANSWER_TIMEOUT_MS;
     for (let pauseMs = RETRY_FIRST_MS; ; pauseMs *= 2) {
+      if (this.refusal !== undefined) throw new AdministrationError("unavailable", this.refusal);
       const store = this.#store;
       if (store) {
         try {
@@ -183,7 +201,7 @@ export class ManagerDatabase {
 
   async #open(): Promise<void> {
     try {
-      const kept = this.#keeper.start();
+      const kept = this.#keeper.state.kind === "stopped" ? this.#keeper.start() : Promise.resolve();
       kept.catch(() => undefined);
       const { url } = this.#rehearsed ?? {};
       // Try the last known address first, without waiting for ownership of the database to be settled.
@@ -192,13 +210,16 @@ export class ManagerDatabase {
       if (!isThere) await this.#openAt(this.#keeper.url());
     } catch (error) {
       if (this.#closed) return;
-      this.#server.log.error({ error: messageOf(error) }, "the database did not start; trying again");
+      if (this.refusal === undefined)
+        this.#server.log.error({ error: messageOf(error) }, "the database did not start; trying again");
       setTimeout(() => void this.#open(), START_RETRY_MS).unref();
     }
   }
 
   async #openAt(url: string): Promise<true> {
+    await this.#guard?.admit(url);
     await migrateDeploy(url, migrationsDirectory("manager"));
+    await this.#guard?.keep(url, false);
     this.#resolveOpening(await readManagerOpening(url, SOURCES_READ));
     const store = this.#rehearsed?.store ?? openManagerStore(url);
     this.#store = store;

@@ -70,6 +70,7 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the database, its log and the load on its machine.",
     path: "/nodes",
   },
+  "file-lost": { did: "", asks: "Put the file back before any server restarts.", path: "/nodes" },
   "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes" },
   "certificate-invalid": { did: "", asks: "Install a valid certificate, or correct the clock.", path: "/nodes" },
   "certificate-files": {

@@ -1,0 +1,84 @@
+/** Keeps checking that the manager's and the login database are this cluster's, and current (docs/operate/lost-data.md). */
+import { existsSync } from "node:fs";
+import { withTimeout } from "../runtime/async/promises.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { databasesOf, databaseUrl } from "../runtime/databases.ts";
+import { readDatabaseRecord, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
+import type { ServerProcess } from "../runtime/server-process.ts";
+import { tryWrite } from "../adapters/disk/file-systems.ts";
+import type { Manager } from "./manager.ts";
+import type { ManagerStorage } from "./storage/database.ts";
+import { DatabaseGuard } from "./storage/database-guard.ts";
+import { MemoryFile } from "./storage/memory.ts";
+
+const CHECK_MS = 2_000;
+/** An audit entry precedes its change, so the stamp advances once more after it. */
+const ADVANCES_PER_CHANGE = 2;
+const STOP_LIMIT_MS = 1_000;
+/** EX_TEMPFAIL. */
+const RESTART = 75;
+
+export function guardsOf({ environment, layout, log }: ServerProcess, cluster: ClusterFile): ManagerStorage["guards"] {
+  const { data, node } = environment;
+  // A host that has no record yet may still know that the database is not new.
+  if (readDatabaseRecord(data, "manager") === undefined) {
+    const memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? node));
+    if (existsSync(layout.nodeFile) || memory.value.configurationVersion > 0)
+      tryWrite(() => writeDatabaseRecord(data, "manager", {}));
+  }
+  return {
+    manager: new DatabaseGuard({ data, cluster: cluster.name, name: "manager" }, log),
+    auth: new DatabaseGuard({ data, cluster: cluster.name, name: "auth" }, log),
+  };
+}
+
+export function authUrlOf(data: string, cluster: ClusterFile): string | undefined {
+  const auth = databasesOf(cluster).find(({ name }) => name === "auth");
+  return auth && databaseUrl(data, auth);
+}
+
+/** Returns a function that runs one check, unless one is running. It never rejects. */
+function checker({ server, feed }: Manager, guard: DatabaseGuard, url: () => string | undefined): () => Promise<void> {
+  let advances = 0;
+  let running: Promise<void> | undefined;
+  feed.subscribe(({ kind }) => {
+    if (kind === "audit.appended") advances = ADVANCES_PER_CHANGE;
+  });
+  const run = async (): Promise<void> => {
+    const [address, hasChanged] = [url(), advances > 0];
+    if (address === undefined) return;
+    await guard.keep(address, hasChanged);
+    if (hasChanged) advances--;
+  };
+  const check = (): Promise<void> => {
+    // The resource checks report a database that is down.
+    running ??= run()
+      .catch(() => undefined)
+      .finally(() => {
+        running = undefined;
+      });
+    return running;
+  };
+  server.onStop(() => withTimeout(advances > 0 ? check() : Promise.resolve(), STOP_LIMIT_MS, undefined));
+  return check;
+}
+
+/** @param hasLease the manager then makes way at once, because its lease and its state were in the refused database */
+export function watchDatabases(manager: Manager, hasLease: boolean): void {
+  const { server, cluster, database, guards } = manager;
+  const checkManager = checker(manager, guards.manager, () => database.url);
+  const checkAuth = checker(manager, guards.auth, () => authUrlOf(server.environment.data, cluster));
+  let wasRefused = false;
+  const watch = async (): Promise<void> => {
+    await checkManager();
+    if (database.url === undefined) return;
+    const isRefused = guards.manager.refusal !== undefined;
+    // Until then it keeps the servers configured, from what it has loaded.
+    if (hasLease ? isRefused : wasRefused && !isRefused) {
+      server.log.error("the manager's database was replaced; restarting");
+      process.exit(RESTART);
+    }
+    wasRefused = isRefused;
+  };
+  server.regularly(() => void Promise.all([watch(), checkAuth()]), CHECK_MS);
+}
