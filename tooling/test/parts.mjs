@@ -259,6 +259,11 @@ export const furtherParts = [
     limitMs: 5 * minuteMs,
     run: clusterTests("e2e/cluster/suites/external-databases.e2e.mjs", "external-databases"),
   },
+  {
+    name: "durable-parts",
+    limitMs: 25 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/durable-parts", "durable-parts"),
+  },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
   {
     name: "retention",

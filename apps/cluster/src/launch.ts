@@ -28,7 +28,7 @@ import { type HostCommand, join as joinHost, upJoined } from "./launch/join/comm
 import { awaitFirstHost } from "./launch/join/first-host.ts";
 import { joinedStatus } from "./launch/join/node-status.ts";
 import { awaitFlags, firstHostStart } from "./launch/join/start-flags.ts";
-import { warnAboutLogins } from "./launch/lost-parts.ts";
+import { refuseCopyOfFirstHost, warnAboutLogins } from "./launch/lost-parts.ts";
 import { checkOptions } from "./launch/options.ts";
 import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
@@ -51,7 +51,7 @@ import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
 interface Request extends BackupRequest {
-  readonly command: "up" | "join" | "status" | "down" | "backup" | "verify" | "restore";
+  readonly command: "up" | "join" | "status" | "down" | "backup" | "verify" | "restore" | "accept";
   readonly options?: object;
   readonly debug?: boolean;
   /** For `join`: HOST:PORT. */
@@ -108,6 +108,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         const running = agent && readClusterFile(data)?.host;
         if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
           throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
+        await refuseCopyOfFirstHost(readClusterFile(data), planned);
         // Shared settings may be outdated here, or name another host's address.
         if (!agent)
           await checkPorts(flags.isSettled ? planned : { ...planned, door: undefined, remote: undefined }, isNew);
@@ -187,8 +188,9 @@ async function down(request: Request): Promise<unknown> {
 }
 
 /** Loaded on demand: `up` and `down` do not need this code. */
-const backupCommand = (name: "backup" | "verify" | "restore") => async (request: Request, interrupted: AbortSignal) =>
-  (await import("./backup/commands.ts"))[name](request, print, interrupted);
+const backupCommand =
+  (name: "backup" | "verify" | "restore" | "accept") => async (request: Request, interrupted: AbortSignal) =>
+    (await import("./backup/commands.ts"))[name](request, print, interrupted);
 
 const COMMANDS = {
   up,
@@ -199,6 +201,7 @@ const COMMANDS = {
   backup: backupCommand("backup"),
   verify: backupCommand("verify"),
   restore: backupCommand("restore"),
+  accept: backupCommand("accept"),
 };
 
 /** A signal that aborts when a user or the system interrupts the command. */

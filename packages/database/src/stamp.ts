@@ -98,6 +98,17 @@ export class StampStore {
       );
     }
     await this.#rows(`UPDATE "DegreePlan" SET state = 'stopped', "finishedAt" = now() WHERE state = 'running'`);
+    await this.#rows(`DELETE FROM "ManagerState"`);
+  }
+
+  /** A console creates its tables in an empty login database, which puts no data there. */
+  async holdsData(): Promise<boolean> {
+    const tables = await this.#rows<{ name: string }>(
+      `SELECT format('%I', tablename) AS name FROM pg_tables
+       WHERE schemaname = current_schema() AND tablename NOT IN ('_prisma_migrations', 'rateLimit', 'logInEvent', 'jwks')`,
+    );
+    for (const { name } of tables) if ((await this.#rows(`SELECT 1 FROM ${name} LIMIT 1`)).length > 0) return true;
+    return false;
   }
 
   close(): Promise<void> {

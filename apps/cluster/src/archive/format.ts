@@ -29,7 +29,7 @@ const aboutSchema = z.object({
   ),
   /** Every entry except rows, the manifest and the checksums. */
   files: z.array(z.string()).optional(),
-  /** Servers whose journals were left out with `--allow-degraded`. */
+  /** The servers' journals and the databases that were left out with `--allow-degraded`. */
   omitted: z.array(z.string()).optional(),
   /** Of a cluster on several hosts: digests of the URLs of its external databases, which a restore must not reuse. */
   externalAccess: z.array(z.string()).optional(),

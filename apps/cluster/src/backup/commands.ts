@@ -11,12 +11,15 @@ import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../arc
 import { type BackupKey, readKeyFile } from "../archive/encryption.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
 import { dropPostgresEnvironment, readDatabaseEnvironment } from "../env.ts";
+import { lockFolder } from "../launch/folder-lock.ts";
 import { checkPortBase } from "../launch/options.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
-import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { handOver, spaceCheck, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import { keepers } from "./one-moment.ts";
+import { acceptDatabase } from "./parts/adopt-database.ts";
+import { type Part, restoreParts } from "./parts/restore-parts.ts";
 import { withProgress } from "./progress.ts";
 import { prune } from "./prune.ts";
 import { type Restored, restoreBackup } from "./restore.ts";
@@ -33,6 +36,8 @@ export interface BackupRequest {
   readonly keyFile?: string;
   readonly allowsDegraded?: boolean;
   readonly portBase?: number;
+  /** What `restore` puts back into an existing cluster, or `accept` accepts. */
+  readonly only?: readonly Part[];
   /** Set by the configuration manager. */
   readonly scheduled?: { readonly id: string; readonly keep: number };
   /** Set by the configuration manager, for an administrator. */
@@ -146,6 +151,13 @@ export function verify(request: BackupRequest, print: Print, interrupted: AbortS
 export function restore(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Restored> {
   const record = newRecord("backup.restore", request);
   const key = keyOf(request);
+  const { only } = request;
+  if (only !== undefined)
+    return changeParts(request, record, print, (data, cluster) =>
+      withProgress(print, (progress) =>
+        restoreParts({ file: record.file, data, cluster }, only, { key, progress, interrupted }),
+      ),
+    );
   const place = {
     data: resolve(request.data),
     portBase: checkPortBase(request.portBase),
@@ -154,4 +166,35 @@ export function restore(request: BackupRequest, print: Print, interrupted: Abort
   // Only now, because the variables complete the URLs of external databases.
   dropPostgresEnvironment();
   return withProgress(print, (progress) => restoreBackup(record, place, { key, progress, interrupted }));
+}
+
+/** It is audited like a restore. */
+export function accept(request: BackupRequest, print: Print): Promise<Restored> {
+  const name = request.only?.[0] === "auth" ? "auth" : "manager";
+  const record = { ...newRecord("backup.restore", request), file: `the database ${name}, accepted as it was` };
+  return changeParts(request, record, print, async (data, cluster) => ({
+    moment: record.startedAt,
+    warnings: await acceptDatabase({ data, cluster, name }),
+  }));
+}
+
+async function changeParts(
+  request: BackupRequest,
+  record: RunRecord,
+  print: Print,
+  change: (data: string, cluster: ClusterFile) => Promise<{ moment: string; warnings: string[] }>,
+): Promise<Restored> {
+  dropPostgresEnvironment();
+  const data = resolve(request.data);
+  const cluster = readClusterFile(data);
+  if (!cluster) throw new RefusedError(`${data} is not the data folder of a manager's host; pass that with --data`);
+  const unlock = await lockFolder(data, "restore", print);
+  try {
+    const { moment, warnings } = await change(data, cluster);
+    const result = { endedAt: new Date().toISOString(), error: null, moment, bytes: 0, warnings };
+    writeRunRecord(data, { ...record, result });
+    return { data, portBase: cluster.portBase, cluster: cluster.name, moment, warnings };
+  } finally {
+    unlock();
+  }
 }

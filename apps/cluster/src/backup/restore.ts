@@ -1,4 +1,5 @@
 /** Creates a data folder from a backup. The backup is verified before anything is written, and a failed restore is undone. */
+import { randomUUID } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -16,7 +17,7 @@ import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases } from "../runtime/databases.ts";
-import { STAMPED_DATABASES, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
+import { readDatabaseRecord, STAMPED_DATABASES, writeDatabaseRecord } from "../runtime/identity/database-record.ts";
 import { MERGED_NODES, type MergedHosts, mergeHosts, refuseFormerDatabases } from "./hosts/one-machine.ts";
 import { names } from "./inventory.ts";
 import { checkTarget, RestoreTarget } from "./restore-target.ts";
@@ -92,7 +93,11 @@ async function restoreInto(
     // They may have been prepared with a wider mode.
     for (const folder of [dataLayout(data).secrets, dataLayout(data).authority]) chmodSync(folder, 0o700);
     recordDatabases(data, place.databases);
-    for (const name of STAMPED_DATABASES) if (name in about.databases) writeDatabaseRecord(data, name, {});
+    for (const name of STAMPED_DATABASES) {
+      // A database that the backup lacks is refused, until it is restored or accepted.
+      const lacking = { ...readDatabaseRecord(data, name), stamp: { id: randomUUID(), revision: 0 } };
+      writeDatabaseRecord(data, name, name in about.databases ? {} : lacking);
+    }
     const warnings = [...inspection.warnings, ...gaps.map(rebuiltAfterRestore), ...ownerWarning(data)];
     warnings.push(...(merged?.warnings ?? []), ...authorityWarning(data, inventory.cluster));
     const result = { endedAt: new Date().toISOString(), error: null, moment: about.moment, bytes, warnings };

@@ -12,7 +12,7 @@ export interface BackupOrder {
   readonly data: string;
   readonly file: string;
   readonly keyFile: string | undefined;
-  /** A minority of the replicas' or masters' journals may be missing. */
+  /** A minority of the replicas' or masters' journals may be missing, and the manager's and the login database. */
   readonly allowsDegraded: boolean;
 }
 
@@ -34,7 +34,7 @@ export interface Snapshot {
 }
 
 export async function snapshotOfMachine({
-  order: { data },
+  order: { data, allowsDegraded },
   cleanUps,
   progress,
   interrupted,
@@ -45,7 +45,7 @@ export async function snapshotOfMachine({
   const isRunning = keepers(run).length > 0;
   // A first pass finds errors early and fills the page cache, which shortens the pause.
   let held = new HeldFiles(data);
-  const databases = new SourceDatabases(data);
+  const databases = new SourceDatabases(data, allowsDegraded);
   cleanUps.push(
     () => databases.close(),
     () => held.release(),

@@ -7,10 +7,13 @@ import type { Content } from "../archive/archive-writer.ts";
 import { brokenLink, messageOf } from "../archive/file-errors.ts";
 import { type About, ROWS_FOLDER } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
+import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { type ClusterDatabase, databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
+import { databaseProblem } from "../runtime/identity/database-record.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Progress } from "./progress.ts";
+import { lackingDatabase } from "./verify.ts";
 
 const ENTRY_CHARACTERS = 1024 * 1024;
 
@@ -36,21 +39,34 @@ const failure = (name: string, error: unknown): RefusedError =>
 
 export class SourceDatabases {
   readonly #data: string;
+  readonly #allowsDegraded: boolean;
+  /** Why the manager's or the login database is left out, by name. */
+  readonly omitted = new Map<string, string>();
   #open: OpenDatabase[] = [];
   readonly #failures: string[] = [];
   readonly #closers: (() => Promise<void>)[] = [];
 
-  constructor(data: string) {
+  /** @param allowsDegraded the manager's and the login database may be left out */
+  constructor(data: string, allowsDegraded = false) {
+    this.#allowsDegraded = allowsDegraded;
     this.#data = data;
   }
 
   get warnings(): string[] {
-    return this.#failures.map((text) => `${text}; after a restore its master copies it from the others`);
+    const ofMasters = this.#failures.map((text) => `${text}; after a restore its master copies it from the others`);
+    return [...ofMasters, ...[...this.omitted].flatMap(([name, text]) => [text, lackingDatabase(name)])];
   }
 
   /** Connects from this machine. */
   open(wanted: readonly ClusterDatabase[], isRunning: boolean): Promise<void> {
-    return this.add(wanted, async (database) => DatabaseMoment.open(await this.#urlOf(database, isRunning)));
+    return this.add(wanted, async (database) => {
+      const url = await this.#urlOf(database, isRunning);
+      const { schema: name } = database;
+      const owner = { data: this.#data, cluster: readClusterFile(this.#data)?.name ?? "" };
+      const problem = name === "master" ? undefined : await databaseProblem({ ...owner, name }, url);
+      if (problem !== undefined) throw new Error(problem);
+      return DatabaseMoment.open(url);
+    });
   }
 
   async add(
@@ -77,9 +93,12 @@ export class SourceDatabases {
   }
 
   #leaveOut({ name, schema }: Pick<ClusterDatabase, "name" | "schema">, error: unknown): void {
-    if (schema !== "master") throw failure(name, error);
+    const { message } = failure(name, error);
+    if (schema !== "master" && !this.#allowsDegraded)
+      throw new RefusedError(`${message}; pass --allow-degraded to back up the rest`);
     this.#open = this.#open.filter((each) => each.name !== name);
-    this.#failures.push(failure(name, error).message);
+    if (schema === "master") this.#failures.push(message);
+    else this.omitted.set(name, message);
   }
 
   /** A majority of the masters' databases is enough: each has all rows, and a master without one copies another's. */

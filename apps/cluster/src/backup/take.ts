@@ -61,7 +61,7 @@ export async function takeBackup(
       moment,
       databases: await databases.describe(),
       files: [...held.files.keys()].sort(),
-      omitted,
+      omitted: [...omitted, ...databases.omitted.keys()],
       ...(held.inventory.hasOtherHosts && {
         externalAccess: Object.values(externalDatabases(data)).map((url) => accessDigest(cluster, url)),
       }),

@@ -110,7 +110,7 @@ function manifestProblems(about: About, { files, rows }: Contents): string[] {
   const problems = (about.files ?? []).filter((name) => !files.has(name)).map((name) => `${name} is missing`);
   const schemas = Object.values(about.databases).map(({ schema }) => schema);
   for (const schema of ["master", "manager", "auth"] as const)
-    if (!schemas.includes(schema)) problems.push(`there is no ${schema} database`);
+    if (!schemas.includes(schema) && !about.omitted?.includes(schema)) problems.push(`there is no ${schema} database`);
   for (const [database, saved] of Object.entries(about.databases))
     for (const [table, expected] of Object.entries(saved.rows ?? {})) {
       const found = rows.get(`${database}/${table}`) ?? 0;
@@ -148,8 +148,12 @@ export async function inspectBackup(file: string, { key, progress, interrupted }
   const { fatal, gaps, warnings } = checkCompleteness(inventory, contents.files);
   if (fatal.length > 0) throw incomplete(file, [...fatal, ...gaps.map(describeGap)]);
   const rows = [...contents.rows.values()].reduce((sum, count) => sum + count, 0);
-  return { about, inventory, bytes, files: contents.files.size, rows, gaps, warnings };
+  const lacking = ["manager", "auth"].filter((name) => !(name in about.databases)).map(lackingDatabase);
+  return { about, inventory, bytes, files: contents.files.size, rows, gaps, warnings: [...warnings, ...lacking] };
 }
+
+export const lackingDatabase = (name: string): string =>
+  `the database ${name} is not in the backup; a restored cluster needs it from an earlier one (see docs/operate/lost-data.md#databases)`;
 
 export const rebuiltAfterRestore = ({ journal }: Gap): string =>
   `the journal of ${journal.server} is not in the backup; a restored cluster rebuilds it from the other servers`;

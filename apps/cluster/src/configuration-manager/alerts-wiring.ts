@@ -7,9 +7,10 @@ import { AlertSenders } from "./alerts/alert-senders.ts";
 import { Alerts } from "./alerts/alerts.ts";
 import { DirectAlerts } from "./alerts/direct-alerts.ts";
 import { lostWithout } from "./degrees/node-loss.ts";
+import type { Candidate } from "./failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
 import type { Manager } from "./manager.ts";
-import { refusalFinding } from "./resources/databases.ts";
+import { findingOf, refusalFinding } from "./resources/databases.ts";
 import { consoleAddressOf } from "./senders/console-address.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
@@ -52,20 +53,26 @@ function directAlertsOf(parts: CandidateParts): { readonly direct: DirectAlerts;
 }
 
 /**
- * No manager gets a lease from a refused database, so each one that waits for it sends the alert.
+ * No manager gets a lease from a database that is refused or down, so each one that waits for it sends the alert.
  * @returns a function that ends this
  */
-export function candidateAlerts(parts: CandidateParts, guard: DatabaseGuard): () => void {
+export function candidateAlerts(
+  parts: CandidateParts,
+  guard: DatabaseGuard,
+  candidate: Pick<Candidate, "failure">,
+): () => void {
   let alerts: ReturnType<typeof directAlertsOf> | undefined;
   const poll = (): void => {
-    const { refusal } = guard;
-    if (refusal !== undefined) {
+    const [{ refusal }, { failure }] = [guard, candidate];
+    const down = failure && findingOf("manager", `from ${parts.server.environment.node}: ${failure.slice(0, 200)}`);
+    const finding = refusal === undefined ? down : refusalFinding("manager", refusal);
+    if (finding) {
       alerts ??= directAlertsOf(parts);
-      const { kind, subject, title, detail } = refusalFinding("manager", refusal);
+      const { kind, subject, title, detail } = finding;
       const fact = { key: `${kind}:${subject}`, kind, subject, title, detail, text: detail, evidence: {} };
       alerts.direct.reported({ ...fact, severity: "critical" });
     }
-    alerts?.direct.poll(refusal === undefined ? "up" : "down", Date.now());
+    alerts?.direct.poll(finding ? "down" : "up", Date.now());
   };
   const end = inStep(poll, POLL_MS);
   return () => {

@@ -128,7 +128,7 @@ async function awaitLease(
     if (!hasLock) await lock.take();
     publishEndpoint(server, cluster);
     candidate = new Candidate({ server, cluster, url, reach, guards });
-    return candidate.awaitTerm().finally(candidateAlerts(standby, guards.manager));
+    return candidate.awaitTerm().finally(candidateAlerts(standby, guards.manager, candidate));
   });
   // The connections that were used for the warm-up do not carry the epoch.
   standby.database.stop().catch(() => undefined);

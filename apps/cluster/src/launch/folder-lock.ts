@@ -11,12 +11,13 @@ import { type LockAttempt, type LockHolder, lockHolder, takeLock } from "../adap
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
-type Purpose = "up" | "down" | "backup";
+type Purpose = "up" | "down" | "backup" | "restore";
 /** What the lock holder is doing, in the present and the past tense. */
 const DOING: Readonly<Record<Purpose, readonly [string, string]>> = {
   up: ["starts", "was starting"],
   down: ["stops", "is stopping"],
   backup: ["saves", "is saving"],
+  restore: ["restores", "is restoring"],
 };
 
 const POLL_MS = 100;

@@ -15,6 +15,7 @@ import { knownManagers } from "../runtime/joining/known-managers.ts";
 import { JoinRefusal } from "../runtime/joining/protocol.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import type { AgentHost } from "./agent-host.ts";
+import { folderClaim } from "./folder-claim.ts";
 
 const CERTIFY_RETRY_MS = 250;
 /** A node of the first host keeps its links when it is removed, and learns of it only by checking in. */
@@ -123,6 +124,7 @@ export class AgentIdentity {
         pin: authorityPin(this.authorityPem),
         nodeKeyPem: readFileSync(this.#host.nodeKeyFile, "utf8"),
         serial: own ? new X509Certificate(own).serialNumber : null,
+        folder: folderClaim(this.#server.environment.data, false),
         revokedSerials: directory?.revokedSerials,
       });
       if (certificatePem !== null) {

@@ -6,7 +6,7 @@ import { lockHolder } from "../adapters/supervisor/process-lock.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 
-const JOURNAL_FILE = /^(\d{10,16}\.(segment|archive|checkpoint|snapshot)|horizon\.json)$/;
+const JOURNAL_FILE = /^(\d{10,16}\.(segment|archive|checkpoint|snapshot)|(horizon|stamp)\.json)$/;
 
 interface Agent {
   readonly environment: Pick<ServerProcess["environment"], "data" | "node">;

@@ -33,6 +33,7 @@ import { AgentsKeeper } from "./agents-keeper.ts";
 import { emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
 import { endServer } from "./isolate-server.ts";
+import { JOURNAL_STAMP_MS, JournalStamps } from "./journal-stamps.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
@@ -73,6 +74,7 @@ class NodeAgent {
   readonly #detectors: DetectorFeeds;
   readonly #figures: FiguresReader;
   readonly #starts: ServerStarts;
+  readonly #stamps: JournalStamps;
   readonly #calls = new Calls({ send: (to, message) => this.#server.send(to, message) });
 
   constructor(server: ServerProcess) {
@@ -85,6 +87,7 @@ class NodeAgent {
     this.#supplies = new Supplies({ server, host: this.#host, calls: this.#calls, onBundle });
     this.#detectors = new DetectorFeeds(server.layout.nodeFolder(node), () => this.#reportAtOnce());
     this.#figures = new FiguresReader(server.environment.data, this.#processors);
+    this.#stamps = new JournalStamps(this.#server.environment);
     this.#starts = new ServerStarts(server.environment, server.log);
     this.#supervisor = new ProcessSupervisor({
       runDirectory: server.layout.run,
@@ -121,6 +124,9 @@ class NodeAgent {
     }, reportPeriod());
     this.#server.regularly(() => this.#renewIdentities(), IDENTITY_POLL_MS);
     this.#server.regularly(() => this.#limitLogs(), LOGS_POLL_MS);
+    this.#server.regularly(() => {
+      for (const [name, { report }] of this.#runners) if (report.state === "running") void this.#stamps.advance(name);
+    }, JOURNAL_STAMP_MS);
     if (this.#host.hasOthers) this.#server.regularly(() => void this.#supplies.refresh(), SUPPLIES_REFRESH_MS);
     passOnStartFlags({ server: this.#server, host: this.#host, calls: this.#calls }).catch((error: unknown) =>
       this.#server.log.error({ error: String(error) }, "the flags of redoubt up could not be passed on"),
@@ -215,6 +221,7 @@ class NodeAgent {
           certify: (...request) => this.#certifyServer(...request),
           prepare: (of) => this.#supplies.prepare(of, () => this.#isWanted(of)),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
+          admitJournal: (of) => this.#stamps.admit(of, this.#server.peers),
           environment: (of, incarnation) => this.#starts.environment(of, incarnation),
           command: (of) => this.#starts.command(of),
           separate: (of) => this.#starts.separate(of),

@@ -47,6 +47,8 @@ export interface RunnerDependencies {
   readonly prepare?: (order: ServerOrder) => Promise<void>;
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
+  /** Resolves with the reason if the server must not start from its journal. */
+  readonly admitJournal?: (order: ServerOrder) => Promise<string | undefined>;
   /** Prepares the files and the enclosure of the next process, if its component is separated. */
   readonly separate: (order: ServerOrder) => Promise<Separated | undefined>;
   readonly changed: () => void;
@@ -133,6 +135,11 @@ export class ServerRunner {
     try {
       this.#update({ incarnation, state: "starting", pid: null });
       await this.#dependencies.prepare?.(order);
+      const cause = await this.#dependencies.admitJournal?.(order);
+      if (cause !== undefined) {
+        this.#update({ state: "exited", lastExit: { incarnation, at: Date.now(), cause } });
+        throw new Error(cause);
+      }
       const separated = await this.#dependencies.separate(order);
       const certified = this.#writeIdentity(order, incarnation);
       // A failure is handled below, after the process has started.

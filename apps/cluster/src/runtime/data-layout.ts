@@ -22,6 +22,8 @@ export const dataLayout = (data: string) => ({
   adminToken: join(data, "secrets", "admin-token"),
   /** Regulators derive from it the keys for end users' tokens, passwords and other secrets. */
   userKey: join(data, "secrets", "user-key"),
+  /** Which user key this host has last seen: configuration-manager/resources/keys.ts. Not in backups. */
+  userKeyRecord: join(data, "user-key.json"),
   /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
   /** What this host last saw of the manager's or the login database: runtime/identity/database-record.ts. */
@@ -63,6 +65,8 @@ export const dataLayout = (data: string) => ({
   membership: (node: string) => join(data, "nodes", node, "membership.json"),
   /** The manager's state, whichever server is the manager. It is the folder of a new cluster's only manager. */
   managerMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1"),
+  /** A backup manager's copy of the active one's state, in case the database loses it. */
+  standbyMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1", "standby.json"),
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
   /** A single-use marker that lets an initial master start with an empty journal (docs/internals/protocol.md §8). */
   firstStart: (server: string) => join(data, "first-start", server),
@@ -70,6 +74,8 @@ export const dataLayout = (data: string) => ({
   ungrantedFirstStarts: join(data, "first-start", "ungranted.json"),
   /** Names the last rebuild that emptied the server's journal. It is outside the folder that the server writes to. */
   rebuildMarker: (node: string, server: string) => join(data, "nodes", node, `${server}.rebuilt`),
+  /** The newest stamp that the agent has put into the server's journal: node-agent/journal-stamps.ts. */
+  journalStamp: (node: string, server: string) => join(data, "nodes", node, `${server}.stamp`),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),
   /** The agent's copy of the directory, for a server that cannot read the node's membership. */

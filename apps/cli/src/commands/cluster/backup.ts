@@ -1,7 +1,7 @@
 /** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
 import { resolve } from "node:path";
 import { formatDuration, shellWord } from "@redoubt/shared";
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
@@ -16,6 +16,8 @@ import {
 import { launch, whenInterrupted } from "./up.ts";
 
 const KEEP_DEFAULT = 7;
+const PARTS = ["manager", "auth", "keys"];
+const AFTER_PARTS = "A running cluster recovers within seconds; start a stopped one with redoubt up.";
 
 type BackupStatus = Awaited<ReturnType<Administration["backups"]["show"]["query"]>>;
 
@@ -43,6 +45,7 @@ interface FileOptions extends CommonOptions {
   readonly allowDegraded?: boolean;
   readonly portBase?: number;
   readonly postgres?: string;
+  readonly only?: readonly string[];
   readonly database?: Record<string, string>;
 }
 
@@ -63,6 +66,12 @@ function path(text: string): string {
   return resolve(text);
 }
 
+function partList(text: string): string[] {
+  const parts = [...new Set(text.split(","))];
+  if (parts.every((part) => PARTS.includes(part))) return parts;
+  throw new InvalidArgumentError(`expected some of ${PARTS.join(", ")}, separated by commas`);
+}
+
 function timeOfDay(text: string): string {
   if (!/^([01]?\d|2[0-3]):[0-5]\d$/.test(text)) throw new InvalidArgumentError("expected a time of day such as 02:30");
   return text.padStart(5, "0");
@@ -71,10 +80,10 @@ function timeOfDay(text: string): string {
 async function run<Result extends Outcome>(
   command: string,
   file: string,
-  { data, json, keyFile, allowDegraded, portBase, database, postgres }: FileOptions,
+  { data, json, keyFile, allowDegraded, portBase, database, postgres, only }: FileOptions,
   describe: (result: Result) => string,
 ): Promise<void> {
-  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, portBase };
+  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, portBase, only };
   const result = (await launch(request, whenInterrupted(), database, postgres)) as Result;
   for (const warning of result.warnings) note(`warning: ${warning}`);
   if (json) printJson(result);
@@ -92,7 +101,10 @@ export function registerBackup(program: Command): void {
       .description("back up a running or stopped cluster into one file, which contains its secrets")
       .argument("<file>", "file to create", path)
       .option("--key-file <file>", "encrypt the backup with the key in this file", path)
-      .option("--allow-degraded", "accept that a minority of the replicas' or masters' journals is missing"),
+      .option(
+        "--allow-degraded",
+        "accept the loss of a minority of the journals, or of the manager's or login database",
+      ),
   ).action((file: string, options: FileOptions) => run("backup", file, options, describeSaved));
   subcommand(backup, "verify", "check that a backup is undamaged and complete; exit 1 if it is not")
     .argument("<file>", "the backup", path)
@@ -104,8 +116,21 @@ export function registerBackup(program: Command): void {
       .description("restore a backup into a new or empty data folder")
       .argument("<file>", "the backup", path)
       .option("--key-file <file>", "the key of an encrypted backup", path)
-      .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0)),
-  ).action((file: string, options: FileOptions) => run("restore", file, options, describeRestored));
+      .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0))
+      .addOption(
+        new Option("--only <parts>", `put only these back into an existing cluster: ${PARTS.join(", ")}`)
+          .argParser(partList)
+          .conflicts(["portBase", "postgres", "database"]),
+      ),
+  ).action((file: string, options: FileOptions) =>
+    run("restore", file, options, options.only ? describeParts(options.only) : describeRestored),
+  );
+  const database = program.command("database").description("recover the manager's or the login database");
+  subcommand(database, "accept", "use an empty or older database that the cluster refuses, and give up what it lacks")
+    .addArgument(new Argument("<name>", "the database").choices(["manager", "auth"]))
+    .action((name: string, options: FileOptions) =>
+      run("accept", "", { ...options, only: [name] }, () => `accepted the database ${name}\n${AFTER_PARTS}`),
+    );
 }
 
 const describeSaved = ({ file, bytes, moment, isEncrypted }: Saved): string =>
@@ -119,6 +144,11 @@ const describeRestored = ({ data, moment }: Outcome & { readonly data: string })
   `restored the state of ${moment} into ${data}
 Never let the restored and the original cluster serve the same clients. A backup schedule is not restored: set it again.
 Start the cluster with: redoubt up --data ${shellWord(data)}`;
+
+const describeParts =
+  (parts: readonly string[]) =>
+  ({ moment }: Outcome): string =>
+    `restored ${parts.join(", ")} from the backup of ${moment}; the application's data is unchanged\n${AFTER_PARTS}`;
 
 function registerSchedule(backup: Command): void {
   subcommand(backup, "schedule", "back up regularly, starting now; replaces the previous schedule")

@@ -107,7 +107,7 @@ export async function snapshotOfHosts(
     const servers = planned.journals.filter(({ node }) => node === name).map(({ server }) => server);
     return new RemoteNode({ calls, id, interrupted, timeouts }, name, servers);
   });
-  const databases = new SourceDatabases(data);
+  const databases = new SourceDatabases(data, allowsDegraded);
   // The nodes are closed first, so that no database waits for a dead one.
   cleanUps.push(
     () => databases.close(),

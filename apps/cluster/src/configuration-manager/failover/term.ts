@@ -6,6 +6,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { readLinkIdentity } from "../../runtime/server-process.ts";
@@ -22,6 +23,7 @@ import { SharedFiles } from "./shared-files.ts";
 /** EX_TEMPFAIL. */
 const LEASE_LOST = 75;
 const RETRY_MS = 1_000;
+const FAILURE_AFTER_MS = 15_000;
 const FILES_POLL_MS = 1_000;
 /** A backup asks for the lease twice a second. */
 const ANSWER_LIMIT_MS = 8_000;
@@ -47,8 +49,10 @@ export class Candidate {
   readonly #files: SharedFiles;
   readonly #relay: RelayParts;
   #filesStamp = "";
+  #memoryStamp = "";
   #isCheckingAuth = false;
   #problem: string | undefined;
+  #failingSinceMs = 0;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: TermParts) {
@@ -80,6 +84,11 @@ export class Candidate {
     return performance.now() - this.#answeredAtMs < ANSWER_LIMIT_MS;
   }
 
+  /** Why the lease cannot be claimed, once that has lasted longer than a restart of the database. */
+  get failure(): string | undefined {
+    return performance.now() - this.#failingSinceMs > FAILURE_AFTER_MS ? this.#problem : undefined;
+  }
+
   /** Resolves when this manager is the active one. */
   async awaitTerm(): Promise<Term> {
     const { server, url } = this.#parts;
@@ -91,6 +100,7 @@ export class Candidate {
       if (holder !== active) forwarder.disconnect();
       active = holder === server.environment.server ? undefined : holder;
       if (error === undefined) await this.#copyFiles();
+      if (error === undefined) await this.#copyMemory();
       if (error === undefined) this.#answeredAtMs = performance.now();
       this.#report(error);
     });
@@ -157,6 +167,15 @@ export class Candidate {
     this.#filesStamp = row.stamp;
   }
 
+  async #copyMemory(): Promise<void> {
+    const { server, cluster } = this.#parts;
+    const row = await this.#store.read("memory", this.#memoryStamp);
+    if (!row) return;
+    const file = server.layout.standbyMemory(cluster.nodes[0]?.name ?? server.environment.node);
+    tryWrite(() => replaceFile(file, this.#seal.open("memory", row.content), { mode: 0o600, folderMode: 0o777 }));
+    this.#memoryStamp = row.stamp;
+  }
+
   #shareFiles(writer: StateWriter): void {
     const share = (): void => {
       const text = this.#files.read();
@@ -173,6 +192,7 @@ export class Candidate {
     const { log } = this.#parts.server;
     const problem = error instanceof Error ? error.message : error === undefined ? undefined : String(error);
     if (problem === this.#problem) return;
+    if (this.#problem === undefined) this.#failingSinceMs = performance.now();
     this.#problem = problem;
     if (problem === undefined) log.info("the manager's database is available again");
     else log.error({ error: problem }, "cannot claim the manager's lease; retrying");

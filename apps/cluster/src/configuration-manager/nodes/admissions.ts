@@ -125,7 +125,9 @@ export class Admissions {
       await entry.finish({ outcome: "refused", error: (error as Error).message });
       throw error;
     }
-    if (before && before.key !== key) revokeCertificates(name);
+    // A copy of the folder may be left at the old address.
+    if (before && (before.key !== key || (before.address !== address && !nodes.isLocal(name))))
+      revokeCertificates(name);
     invitations.close(name, "used");
     if (nodes.isLocal(name)) nodes.update(name, { key, domain });
     else nodes.put({ ...record, state: nodes.get(name)?.state ?? "active" });

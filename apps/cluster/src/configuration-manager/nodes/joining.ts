@@ -17,6 +17,7 @@ import type { BaseParts } from "../links/base-parts.ts";
 import { type CertificateIssuer, readMembershipKey } from "../membership/certificates.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Admissions, type Admitter, type JoinAudit } from "./admissions.ts";
+import { CopiedHosts } from "./copied-hosts.ts";
 import { INVITATION_LIFETIME_MS, Invitations } from "./invitations.ts";
 import { JoinListener } from "./join-listener.ts";
 import { refuseInKubernetes } from "./kubernetes-refusal.ts";
@@ -28,7 +29,7 @@ export interface JoiningParts extends BaseParts<"cluster" | "registry" | "member
   readonly server: Pick<ServerProcess, "environment" | "layout" | "log" | "isConnected" | "onStop">;
   readonly nodes: NodeRecords;
   readonly certificates: CertificateIssuer;
-  readonly incidents: Pick<Incidents, "close">;
+  readonly incidents: Pick<Incidents, "close" | "report">;
 }
 
 export interface InviteRequest {
@@ -75,11 +76,13 @@ export class Joining {
   readonly #memory: MemoryFile;
   readonly #invitations: Invitations;
   readonly #admissions: Admissions;
+  readonly #copies: CopiedHosts;
   #audit: JoinAudit | undefined;
 
   constructor(parts: JoiningParts, memory: MemoryFile) {
     this.#parts = parts;
     this.#memory = memory;
+    this.#copies = new CopiedHosts(parts, memory);
     this.#invitations = new Invitations(memory);
     this.#admissions = new Admissions({
       nodes: parts.nodes,
@@ -238,6 +241,9 @@ export class Joining {
     } catch {
       throw new JoinRefusal("linkKey: expected a P-256 public key");
     }
+    const known = this.#parts.nodes.all.find(({ key, joinedAt }) => key === request.nodeKey && joinedAt !== null);
+    // Kubernetes vouches for a pod.
+    if (known && !cluster.kubernetes) await this.#copies.check(known, request, from);
     const { name, address, roles, domain } = await this.#admissions.identify(request, from);
     const certificatePem = await this.#certify(name, request);
     await this.#memory.saved();

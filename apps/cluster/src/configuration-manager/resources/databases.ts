@@ -57,7 +57,7 @@ const titleOf = (name: string): string =>
       ? "The login database"
       : `The database of state-${name}`;
 
-function findingOf(name: string, problem: string): Finding {
+export function findingOf(name: string, problem: string): Finding {
   const title = `${titleOf(name)} is ${problem === NO_ANSWER ? "slow or unavailable" : "unavailable"}`;
   const detail = `${problem}; ${consequenceOf(name)}`;
   const severity = name === "manager" ? "critical" : "warning";
@@ -65,7 +65,9 @@ function findingOf(name: string, problem: string): Finding {
 }
 
 export const refusalFinding = (name: string, refusal: string): Finding => ({
-  ...findingOf(name, refusal),
+  kind: "database-refused",
+  subject: name,
+  level: "degraded",
   severity: "critical",
   title: `${titleOf(name)} is refused`,
   detail: refusal,

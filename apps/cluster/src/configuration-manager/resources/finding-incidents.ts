@@ -9,6 +9,8 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "disk-low": "the disk has enough free space again",
   "disk-unwritable": "the disk accepts writes again",
   "database-down": "the database is available again",
+  "database-refused": "the database is accepted again",
+  "journal-refused": "the server has started",
   "file-lost": "the file is back",
   "certificate-expiring": "the certificate was replaced",
   "certificate-invalid": "a valid certificate is in use",

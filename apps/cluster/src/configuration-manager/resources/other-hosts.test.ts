@@ -14,6 +14,7 @@ test("a master on another host is judged by its reports, and not by the manager'
     registry: { servers: [master], of: () => [master], server: () => master },
     nodes: { isHere: () => false },
     degrees: {},
+    guards: { manager: {}, auth: {} },
     database: {},
   } as unknown as ResourceParts);
   let nowMs = 0;

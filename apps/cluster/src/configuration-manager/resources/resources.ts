@@ -1,6 +1,7 @@
 /** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
 import { serverNumber } from "@redoubt/protocol";
 import { messageOf } from "../../archive/file-errors.ts";
+import { JOURNAL_REFUSAL } from "../../node-agent/journal-stamps.ts";
 import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { Degrees } from "../degrees/degrees.ts";
@@ -78,6 +79,7 @@ export class Resources {
       ...this.certificates.findings,
       ...this.databases.findings,
       ...this.#keys.findings,
+      ...this.#parts.registry.servers.flatMap(journalFinding),
       ...this.#parts.storedData.retention.findings,
       ...this.#parts.rejuvenation.blocked.map(restartFinding),
       ...detectorFindings(this.#parts.detectors.reported),
@@ -126,6 +128,13 @@ export class Resources {
     this.#counters.set(master, counters);
     return reportedProblem(before, counters);
   }
+}
+
+function journalFinding({ server, node, report }: ServerView): Finding[] {
+  const detail = report?.pid === null ? report.lastExit?.cause : undefined;
+  if (!detail?.startsWith(JOURNAL_REFUSAL)) return [];
+  const title = `The journal of ${server} is refused`;
+  return [{ kind: "journal-refused", subject: server, node, level: "degraded", severity: "critical", title, detail }];
 }
 
 const restartFinding = ({ name, problem }: { name: string; problem: string }): Finding => ({

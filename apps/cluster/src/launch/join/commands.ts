@@ -8,7 +8,7 @@ import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
 import { writeFlagsFile } from "../../runtime/configuration/setting-changes.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
-import { INVITATION, parseJoinToken } from "../../runtime/joining/protocol.ts";
+import { INVITATION, JoinRefusal, parseJoinToken } from "../../runtime/joining/protocol.ts";
 import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
@@ -75,8 +75,13 @@ export function upJoined(command: HostCommand, options: LaunchOptions) {
       );
     const node = { ...before, ...addressesOf(before, options.host), dataFormat: DATA_FORMAT };
     await checkOwnAddress(node.bind);
-    if (node.address !== before.address)
-      await retried(() => askManager(data, node, node.address), MANAGER_LIMIT_MS, interrupted);
+    const announce = () => askManager(data, node, options.host.address === undefined ? undefined : node.address, true);
+    if (node.address !== before.address) await retried(announce, MANAGER_LIMIT_MS, interrupted);
+    else
+      await announce().catch((error: unknown) => {
+        // A host starts without a manager too.
+        if (!(error instanceof JoinRefusal) || error.code === "copy") throw error;
+      });
     writeNodeFile(data, node);
     writeFlagsFile(data, { flags: settings, isSettled });
     return start(command, node, false);

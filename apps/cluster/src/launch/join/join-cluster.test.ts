@@ -77,7 +77,10 @@ async function startManager(data: string) {
   nodes.onChange(() => membership.resume());
   membership.want({ "configuration-manager": 1 });
   const closed: string[][] = [];
-  const incidents = { close: async (key: string, text: string) => void closed.push([key, text]) };
+  const incidents = {
+    report: async () => undefined,
+    close: async (key: string, text: string) => void closed.push([key, text]),
+  };
   const parts = { server, cluster, nodes, membership, registry, certificates, incidents };
   const joining = new Joining(parts, memory);
   const audited: string[] = [];

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { writePrivate } from "../../node-agent/fetched-files.ts";
+import { folderClaim } from "../../node-agent/folder-claim.ts";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
@@ -67,7 +68,11 @@ export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
   mkdirSync(data, { recursive: true });
   if (!existsSync(layout.nodeKey)) writePrivate(layout.nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
   const checkIn = { pin, nodeKeyPem: readFileSync(layout.nodeKey, "utf8"), serial: null, credential, name, address };
-  const welcome = await retried(() => checkInAt([manager], checkIn), timeoutMs, options.signal);
+  const welcome = await retried(
+    () => checkInAt([manager], { ...checkIn, folder: folderClaim(data, true) }),
+    timeoutMs,
+    options.signal,
+  );
   if (before && before.name !== welcome.node.name)
     throw new RefusedError(`${data} holds the data of ${before.name}, but has joined as ${welcome.node.name}`);
   writeIdentity(data, welcome);

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MembershipMessage, ServerReport } from "@redoubt/shared";
 import { isAlive, readProcessRecord } from "../../adapters/supervisor/index.ts";
+import { folderClaim } from "../../node-agent/folder-claim.ts";
 import { SavedReports } from "../../node-agent/saved-reports.ts";
 import type { NodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
@@ -32,10 +33,10 @@ function storedMembership(data: string, { name }: NodeFile): MembershipMessage |
 }
 
 /** Asks the active manager about this node, without asking for a certificate. With an address, it also changes that. */
-export function askManager(data: string, node: NodeFile, address?: string): Promise<CheckedIn> {
+export function askManager(data: string, node: NodeFile, address?: string, isStarting = false): Promise<CheckedIn> {
   const nodeKeyPem = readFileSync(dataLayout(data).nodeKey, "utf8");
   const managers = knownManagers(storedMembership(data, node)?.directory, node);
-  return checkInAt(managers, { pin: node.pin, nodeKeyPem, serial: "", address });
+  return checkInAt(managers, { pin: node.pin, nodeKeyPem, serial: "", address, folder: folderClaim(data, isStarting) });
 }
 
 export async function joinedStatus(data: string, node: NodeFile): Promise<JoinedStatus> {

@@ -24,7 +24,7 @@ import {
 const CONNECT_TIMEOUT_MS = 4_000;
 const REPLY_TIMEOUT_MS = 20_000;
 
-export interface CheckIn extends Pick<JoinRequest, "credential" | "name" | "address" | "serial"> {
+export interface CheckIn extends Pick<JoinRequest, "credential" | "name" | "address" | "serial" | "folder"> {
   readonly pin: string;
   /** The private node key. */
   readonly nodeKeyPem: string;
@@ -82,6 +82,7 @@ async function exchange(manager: Endpoint, checkIn: CheckIn): Promise<CheckedIn>
       credential,
       name,
       address,
+      folder: checkIn.folder,
     };
     socket.write(`${JSON.stringify(request)}\n`);
     const reply = joinReplySchema.parse(await readJsonLine(socket, REPLY_BYTES_MAX));
@@ -104,7 +105,7 @@ export async function checkInAt(managers: readonly Endpoint[], checkIn: CheckIn)
     try {
       return await exchange(manager, checkIn);
     } catch (error) {
-      if (!(error instanceof JoinRefusal) || error.code === "removed") throw error;
+      if (!(error instanceof JoinRefusal) || error.code === "removed" || error.code === "copy") throw error;
       refusals.push(error);
     }
   }

@@ -12,6 +12,7 @@ export const REPLY_BYTES_MAX = 4 * 1024 * 1024;
 /** The credential that `redoubt node invite` issues. */
 export const INVITATION = "invitation";
 
+const JOURNALS_MAX = 64;
 const key = z.string().max(512);
 
 export const joinRequestSchema = z.object({
@@ -28,6 +29,18 @@ export const joinRequestSchema = z.object({
   name: z.string().max(63).optional(),
   /** Omitted, it stays as recorded. */
   address: z.string().refine(isAdvertisable, ADDRESS_EXPECTED).optional(),
+  /** What a joined host's folder holds, by which the manager tells it from a copy. */
+  folder: z
+    .object({
+      address: z.string().refine(isAdvertisable, ADDRESS_EXPECTED),
+      /** Its agent is not running, and is about to start. */
+      isStarting: z.boolean(),
+      /** The revisions of its journals' stamps, by server. */
+      journals: z
+        .record(z.string().regex(/^[\w-]{1,40}$/), z.number())
+        .refine((journals) => Object.keys(journals).length <= JOURNALS_MAX, `expected at most ${JOURNALS_MAX}`),
+    })
+    .optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
 
@@ -55,8 +68,8 @@ const welcomeSchema = z.object({
 });
 export type Welcome = z.infer<typeof welcomeSchema>;
 
-/** `retry`: the manager cannot decide at present. */
-const refusalCode = z.enum(["refused", "removed", "retry"]);
+/** `retry`: the manager cannot decide at present. `copy`: the folder is a copy of a host's. */
+const refusalCode = z.enum(["refused", "removed", "retry", "copy"]);
 
 export const joinReplySchema = z.discriminatedUnion("ok", [
   welcomeSchema,

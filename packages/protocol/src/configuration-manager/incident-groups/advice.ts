@@ -70,7 +70,22 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the database, its log and the load on its machine.",
     path: "/nodes",
   },
+  "database-refused": {
+    did: "The cluster does not use it, and keeps serving clients.",
+    asks: "Restore the database, or accept it as it is.",
+    path: "/nodes",
+  },
+  "journal-refused": {
+    did: "The server does not start.",
+    asks: "Put the right journal back, or rebuild the server.",
+    path: "/nodes",
+  },
   "file-lost": { did: "", asks: "Put the file back before any server restarts.", path: "/nodes" },
+  "node-copied": {
+    did: "The copy was refused.",
+    asks: "Stop the copy. To add it as a new host, empty its data folder and invite it.",
+    path: "/nodes",
+  },
   "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes" },
   "certificate-invalid": { did: "", asks: "Install a valid certificate, or correct the clock.", path: "/nodes" },
   "certificate-files": {
