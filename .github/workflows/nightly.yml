@@ -39,7 +39,8 @@ jobs:
           # They need a Debian 12 host (e2e/kubernetes/README.md).
           - part: kubernetes
           - part: kubernetes-upgrade
-          # It needs micromamba.
+          # They need micromamba.
+          - part: backup-s3
           - part: tracing
     uses: ./.github/workflows/suite.yml
     with:

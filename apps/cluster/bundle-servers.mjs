@@ -79,6 +79,11 @@ await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "sc
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });
 await bundle("kubernetes-client.cjs", { entryPoints: [join(dist, "adapters", "kubernetes", "client.js")] });
 await bundle("otlp-export.cjs", { entryPoints: [join(dist, "adapters", "tracing", "otlp-export.js")] });
+await bundle("s3-client.cjs", {
+  entryPoints: [join(dist, "adapters", "s3", "client.js")],
+  // The SDK's notice is about its later versions, which an operator cannot install.
+  define: { "process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED": '"true"' },
+});
 const programs = [
   ...Object.entries(components).map(([name, run]) => ({ name, run, from: name, component: name })),
   // A run of all drills starts it some sixty times.

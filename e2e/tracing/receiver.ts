@@ -1,13 +1,13 @@
 /** A real OTLP/HTTP receiver on a loopback address: MLflow's tracking server, from conda-forge, with its usage reports off. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../cluster/place.mjs";
-import { outputOf, startCommand } from "../hosts/network/command.ts";
+import { startCommand } from "../hosts/network/command.ts";
+import { installFromCondaForge } from "../support/conda-forge.ts";
 
 /** Kept between runs. Nothing is installed on the machine. */
 const WORK_FOLDER = process.env.E2E_TRACING_FOLDER || "/var/tmp/redoubt-tracing";
 const PACKAGES = "mlflow=3.10.1 python=3.12";
-const INSTALL_MS = 15 * 60_000;
 const START_MS = 180_000;
 
 /** For OTEL_EXPORTER_OTLP_HEADERS. The receiver refuses spans without it. */
@@ -34,19 +34,8 @@ export interface Receiver {
   stop(): Promise<void>;
 }
 
-async function install(): Promise<string> {
-  const [folder, marker] = [join(WORK_FOLDER, "env"), join(WORK_FOLDER, "conda-forge.done")];
-  if (existsSync(marker)) return folder;
-  const script = `command -v micromamba || { echo "micromamba must be on the PATH" >&2; exit 1; }
-    micromamba create -y -q --no-pyc -p "$FOLDER" --override-channels -c conda-forge ${PACKAGES}`;
-  const environment = { ...(process.env as Record<string, string>), FOLDER: folder };
-  await outputOf("conda-forge", startCommand(["/bin/sh", "-ec", script], { environment, limitMs: INSTALL_MS }));
-  writeFileSync(marker, "");
-  return folder;
-}
-
 export async function startReceiver(folder: string, port: number): Promise<Receiver> {
-  const bin = join(await install(), "bin");
+  const bin = join(await installFromCondaForge(WORK_FOLDER, PACKAGES), "bin");
   mkdirSync(folder, { recursive: true });
   const environment = {
     PATH: bin,

@@ -297,6 +297,7 @@ export const furtherParts = [
     limitMs: 15 * minuteMs,
     run: clusterTests("e2e/cluster/suites/backup-layouts.e2e.ts", "backup-layouts"),
   },
+  { name: "backup-s3", limitMs: 25 * minuteMs, run: clusterTests("e2e/backup-s3", "backup-s3") },
   { name: "upgrade", limitMs: 20 * minuteMs, run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade") },
   {
     name: "upgrade-742ba4d",

@@ -1,11 +1,16 @@
 /** The CLI's environment variables. No other file of the CLI reads `process.env`. */
 import { fstatSync } from "node:fs";
+import { isUrl, S3_ACCESS_MISSING, type S3Access, s3AccessFrom } from "@redoubt/shared";
 import { z } from "zod";
 import { CommandFailure } from "./failure.ts";
 
 const schema = z.object({
   /** Data folder of the cluster; `--data` wins. */
-  REDOUBT_DATA: z.string().min(1).optional(),
+  REDOUBT_DATA: z
+    .string()
+    .min(1)
+    .refine((text) => !isUrl(text), "REDOUBT_DATA must be a local path, not a URL")
+    .optional(),
   /** Used instead of the data folder's administration token. */
   REDOUBT_API_TOKEN: z
     .string()
@@ -52,6 +57,15 @@ export type SecretVariable = Extract<
 >;
 
 export const readSecretVariable = (name: SecretVariable): string | undefined => process.env[name];
+
+/** The credentials that a backup schedule stores. */
+export function readLastingS3Access(): S3Access {
+  const access = s3AccessFrom(process.env);
+  if (access === undefined) throw new CommandFailure(S3_ACCESS_MISSING);
+  if (access.sessionToken !== undefined)
+    throw new CommandFailure("AWS_SESSION_TOKEN: temporary credentials expire, so a schedule needs a permanent key");
+  return access;
+}
 
 /** systemd names the device and inode of the journal's socket in JOURNAL_STREAM. */
 export function isOutputJournal(): boolean {

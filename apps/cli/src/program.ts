@@ -1,6 +1,7 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
 import { DATA_FORMAT, PRODUCT_VERSION } from "@redoubt/shared";
 import { type Command, CommanderError } from "commander";
+import { guardPaths } from "./arguments/paths.ts";
 import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
 import { registerPeople } from "./commands/access/people.ts";
@@ -110,6 +111,7 @@ export function buildProgram(): Command {
   allowWords(program, "hosts", "list");
   allowWords(program, "signatures", "list");
   checkRequestIds(program);
+  guardPaths(program);
   return program;
 }
 

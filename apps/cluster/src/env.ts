@@ -3,7 +3,7 @@
  * writes these variables for the servers it starts; `redoubt up` writes them for the agents.
  */
 import { delimiter, resolve } from "node:path";
-import { COMPONENTS } from "@redoubt/shared";
+import { COMPONENTS, type S3Access, s3AccessFrom } from "@redoubt/shared";
 import { z } from "zod";
 import { ALLOCATOR_ENVIRONMENT } from "./engine-flags.ts";
 
@@ -92,6 +92,9 @@ export const readAdministratorEnvironment = (): { email?: string | undefined; pa
 
 /** The token of `redoubt join`, which is not passed as an argument either. */
 export const readJoinToken = (): string | undefined => process.env.REDOUBT_JOIN_TOKEN;
+
+/** The credentials for a backup in a bucket. Throws an error that names the variable at fault. */
+export const readS3Environment = (): S3Access | undefined => s3AccessFrom(process.env);
 
 /** The variables of a container in Kubernetes; launch/pod/pod-settings.ts validates them. */
 export const readPodEnvironment = (): unknown => ({ ...process.env });

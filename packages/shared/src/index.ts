@@ -51,6 +51,7 @@ export * from "./messages/system-requests.ts";
 export * from "./messages/table.ts";
 export * from "./messages/traffic-regulator.ts";
 export * from "./nodes.ts";
+export * from "./object-storage.ts";
 export * from "./output-limits.ts";
 export * from "./recently-used.ts";
 export * from "./result.ts";

@@ -59,3 +59,24 @@ test.each([
 ])("the default reason of quarantine %s says %s", async (verb, past) => {
   expect(await parse("quarantine", verb, "42bfef")).toMatchObject({ reason: `${past} from the command line` });
 });
+
+test.each([
+  ["backup schedule --every 1h --folder gs://bucket/x", "--folder: expected a local path or s3://BUCKET/PATH"],
+  ["backup https://ann:hush@localhost/x", "file: expected a local path or s3://BUCKET/PATH"],
+  ["restore s3://ann:hush@bucket/x", "file: expected s3://BUCKET/PATH"],
+  ["backup verify s3:/bucket/x", "file: expected s3://BUCKET/PATH"],
+  ["backup x --key-file s3://bucket/key", "--key-file: expected a local path"],
+  ["restore x --data s3://bucket/x", "--data: expected a local path"],
+  ["retention set --archive s3://bucket/x", "--archive: expected a local path"],
+  ["data export s3://bucket/x", "file: expected a local path"],
+  ["new file:///tmp/x", "folder: expected a local path"],
+])("redoubt %s does not take the URL for a path", async (line, message) => {
+  const error = await parse(...line.split(" ")).catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject({ exitCode: 2, message: expect.stringContaining(message) });
+  expect(String(error)).not.toContain("hush");
+});
+
+test("a backup's folder may be in a bucket, or have a colon in its name", async () => {
+  const folderOf = async (text: string) => (await parse("backup", "schedule", "--folder", text)).folder;
+  expect([await folderOf("s3://bucket/x"), await folderOf("/mnt/a:/b")]).toEqual(["s3://bucket/x", "/mnt/a:/b"]);
+});

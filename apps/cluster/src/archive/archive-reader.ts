@@ -1,7 +1,7 @@
 /** Reads a backup entry by entry and compares every entry with its checksum. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { pipeline } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { ByteReader, collect } from "./byte-reader.ts";
 import { type BackupKey, decrypt } from "./encryption.ts";
@@ -24,6 +24,8 @@ export interface ArchiveVisitor {
 
 export interface ReadOptions {
   readonly key?: BackupKey | undefined;
+  /** The content of a backup that is not a local file. */
+  readonly pieces?: AsyncIterable<Buffer> | undefined;
   readonly signal?: AbortSignal;
   /** Called with the size of each piece that is read from the file. */
   readonly onBytes?: (bytes: number) => void;
@@ -34,7 +36,9 @@ export interface ReadOptions {
  * @throws RefusedError that describes what is wrong with the file
  */
 export async function readArchive(file: string, visitor: ArchiveVisitor, options: ReadOptions = {}): Promise<About> {
-  const source = createReadStream(file, { highWaterMark: PIECE_BYTES });
+  const source = options.pieces
+    ? Readable.from(options.pieces)
+    : createReadStream(file, { highWaterMark: PIECE_BYTES });
   async function* stored(): AsyncGenerator<Buffer, void> {
     try {
       for await (const piece of source as AsyncIterable<Buffer>) {

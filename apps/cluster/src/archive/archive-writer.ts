@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
+import { addAbortSignal, pipeline as connect } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { constants, createGzip } from "node:zlib";
 import { tryOr } from "../adapters/try-or.ts";
@@ -60,6 +61,22 @@ async function* tarOf(contents: AsyncIterable<Content> | Iterable<Content>): Asy
   yield Buffer.alloc(2 * BLOCK_BYTES);
 }
 
+/** The bytes of an archive. */
+export async function* archiveOf(
+  contents: AsyncIterable<Content> | Iterable<Content>,
+  key: BackupKey | undefined,
+  signal?: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
+  // An error destroys the last stream, and so reaches its reader.
+  const packed = connect(tarOf(contents), createGzip({ level: constants.Z_BEST_SPEED }), () => undefined);
+  if (signal) addAbortSignal(signal, packed);
+  try {
+    yield* key ? encrypt(packed, key) : packed;
+  } finally {
+    packed.destroy();
+  }
+}
+
 /** Creates the file synchronously, so that a clean-up after a failure cannot race with its creation. */
 export const newFile = (path: string, mode: number): WriteStream =>
   createWriteStream(path, { fd: openSync(path, "wx", mode), flush: true });
@@ -96,9 +113,7 @@ export async function writeArchive(
   try {
     refuseExisting(file);
     await withDraft(file, async (draft, output) => {
-      const packed = createGzip({ level: constants.Z_BEST_SPEED });
-      const seal = (source: AsyncIterable<Uint8Array>) => (key ? encrypt(source, key) : source);
-      await pipeline(tarOf(contents), packed, seal, output, { ...(signal && { signal }) });
+      await pipeline(archiveOf(contents, key, signal), output, { ...(signal && { signal }) });
       await check?.(draft);
     });
     await syncFolder(dirname(file));

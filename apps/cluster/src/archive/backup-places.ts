@@ -22,6 +22,8 @@ export function checkTargetFolder(data: string, folder: string): string | undefi
   const managed = MANAGED.map((name) => join(data, name)).find((path) => isWithin(folder, path));
   if (managed !== undefined)
     throw new RefusedError(`backups cannot be stored in ${managed}; choose a folder outside the data folder`);
+  // Earlier versions took a URL for a relative path, and their schedules are still in force.
+  if (/\/s3:(\/|$)/.test(folder)) return `${folder} is a local folder, not a bucket`;
   return isWithin(folder, data) && deviceOf(folder) === deviceOf(data)
     ? `${folder} is inside the data folder, so a backup there is lost together with the data`
     : undefined;

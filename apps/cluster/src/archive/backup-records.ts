@@ -8,6 +8,7 @@
 
 import { chownSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { parseS3Url } from "@redoubt/shared";
 import { z } from "zod";
 import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { tryOr } from "../adapters/try-or.ts";
@@ -22,9 +23,17 @@ const absolutePath = z
   .max(1_000, "expected at most 1000 characters")
   .regex(/^\/[^\0]*$/, "expected an absolute path");
 
+const folderSchema = z
+  .string()
+  .max(1_000, "expected at most 1000 characters")
+  .refine(
+    (text) => absolutePath.safeParse(text).success || (parseS3Url(text) !== undefined && !text.endsWith("/")),
+    "expected an absolute path, or s3://BUCKET/PATH without a slash at the end",
+  );
+
 export const scheduleSchema = z
   .object({
-    folder: absolutePath,
+    folder: folderSchema,
     keep: z.int().min(1, "expected at least 1").max(KEEP_MAX, `expected at most ${KEEP_MAX}`),
     intervalSeconds: z
       .int()
@@ -57,6 +66,8 @@ const runSchema = z.object({
   id: z.uuid(),
   action: z.enum(["backup.create", "backup.restore"]),
   file: z.string(),
+  /** The host or the S3 server that has the file. Earlier versions did not record it. */
+  site: z.string().optional(),
   isScheduled: z.boolean(),
   isEncrypted: z.boolean(),
   /** The operating system's user. */

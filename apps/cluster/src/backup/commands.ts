@@ -4,10 +4,14 @@ import { existsSync, rmSync } from "node:fs";
 import { userInfo } from "node:os";
 import { resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { isUrl } from "@redoubt/shared";
+import { openObjectStorage } from "../adapters/s3/index.ts";
 import { recordOwnProcess } from "../adapters/supervisor/index.ts";
 import { ownProcessIdentity } from "../adapters/supervisor/process-identity.ts";
 import { tryOr } from "../adapters/try-or.ts";
 import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../archive/backup-records.ts";
+import { bucketStore } from "../archive/backup-store.ts";
+import { accessFor, siteOf } from "../archive/bucket-access.ts";
 import { type BackupKey, readKeyFile } from "../archive/encryption.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
 import { dropPostgresEnvironment, readDatabaseEnvironment } from "../env.ts";
@@ -16,6 +20,7 @@ import { checkPortBase } from "../launch/options.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { openBackup } from "./bucket.ts";
 import { handOver, spaceCheck, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import { keepers } from "./one-moment.ts";
 import { acceptDatabase } from "./parts/adopt-database.ts";
@@ -24,7 +29,7 @@ import { withProgress } from "./progress.ts";
 import { prune } from "./prune.ts";
 import { type Restored, restoreBackup } from "./restore.ts";
 import { type Backup, takeBackup } from "./take.ts";
-import { type Verified, verifyBackup } from "./verify.ts";
+import { type Source, type Verified, verifyBackup } from "./verify.ts";
 
 const AUDIT_WAIT_MS = 5_000;
 const AUDIT_POLL_MS = 100;
@@ -49,6 +54,17 @@ type Print = (line: string) => void;
 const keyOf = ({ keyFile }: BackupRequest): BackupKey | undefined =>
   keyFile === undefined ? undefined : readKeyFile(keyFile);
 
+const absolute = (file: string): string => (isUrl(file) ? file.replace(/\/$/, "") : resolve(file));
+
+async function locate(
+  { data, file = "" }: BackupRequest,
+  print: Print,
+  interrupted: AbortSignal,
+): Promise<{ readonly file: string; readonly source?: Source }> {
+  if (!isUrl(file)) return { file: resolve(file) };
+  return openBackup(openObjectStorage(accessFor(data), interrupted), absolute(file), print);
+}
+
 function userName(): string {
   return tryOr(() => userInfo().username, `uid ${process.getuid?.()}`);
 }
@@ -59,7 +75,7 @@ const newRecord = (
 ): RunRecord => ({
   id: (scheduled ?? requested)?.id ?? randomUUID(),
   action,
-  file: resolve(file),
+  file: absolute(file),
   isScheduled: scheduled !== undefined,
   isEncrypted: keyFile !== undefined,
   ...(keyFile !== undefined && { keyFile: resolve(keyFile) }),
@@ -97,11 +113,14 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     writeRunRecord(data, record);
     // So that `redoubt down` stops it.
     if (isOfManager) recordOwnProcess(layout.run, "scheduled-backup");
-    const order = { id: record.id, data, file, keyFile, allowsDegraded };
+    const access = isUrl(file) ? accessFor(data) : undefined;
+    const storage = access && openObjectStorage(access, interrupted);
+    record.site = siteOf(data, access);
+    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
     const take = (signal: AbortSignal) => withProgress(print, (progress) => takeBackup(order, progress, signal));
     const saved = await (requested ? keepingReserve(spaceCheck(data, file), interrupted, take) : take(interrupted));
-    const pruned = prune(earlier, file, scheduled?.keep ?? 0);
+    const pruned = await prune(earlier, file, scheduled?.keep ?? 0, storage && bucketStore(storage));
     const warnings = [...saved.warnings, ...pruned.warnings];
     await finish({ error: null, moment: saved.moment, bytes: saved.bytes, warnings }, pruned.forgotten);
     return saved;
@@ -143,19 +162,21 @@ async function untilAudited(data: string, id: string): Promise<void> {
   while (existsSync(runFile(data, id)) && performance.now() < deadline) await pause(AUDIT_POLL_MS);
 }
 
-export function verify(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Verified> {
+export async function verify(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Verified> {
   const key = keyOf(request);
-  return withProgress(print, (progress) => verifyBackup(resolve(request.file ?? ""), { key, progress, interrupted }));
+  const { file, source } = await locate(request, print, interrupted);
+  return withProgress(print, (progress) => verifyBackup(file, { source, key, progress, interrupted }));
 }
 
-export function restore(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Restored> {
-  const record = newRecord("backup.restore", request);
+export async function restore(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Restored> {
   const key = keyOf(request);
+  const { file, source } = await locate(request, print, interrupted);
+  const record = newRecord("backup.restore", { ...request, file });
   const { only } = request;
   if (only !== undefined)
     return changeParts(request, record, print, (data, cluster) =>
       withProgress(print, (progress) =>
-        restoreParts({ file: record.file, data, cluster }, only, { key, progress, interrupted }),
+        restoreParts({ file, data, cluster }, only, { source, key, progress, interrupted }),
       ),
     );
   const place = {
@@ -165,7 +186,7 @@ export function restore(request: BackupRequest, print: Print, interrupted: Abort
   };
   // Only now, because the variables complete the URLs of external databases.
   dropPostgresEnvironment();
-  return withProgress(print, (progress) => restoreBackup(record, place, { key, progress, interrupted }));
+  return withProgress(print, (progress) => restoreBackup(record, place, { source, key, progress, interrupted }));
 }
 
 /** It is audited like a restore. */

@@ -15,8 +15,11 @@ import { type Inventory, names, readInventory } from "./inventory.ts";
 
 const FIRST_START = "first-start";
 const SMALL_FOLDERS = [names.authority, names.secrets, FIRST_START];
-/** Two clusters must not share external databases, so their URLs stay behind. So does a joined host's copy of `--tls-cert`. */
-const NOT_SAVED = [names.databases, ...Object.values(names.clientTls)];
+/**
+ * Two clusters must not share external databases or a schedule's bucket, so their credentials stay behind. So does a joined host's copy
+ * of `--tls-cert`.
+ */
+const NOT_SAVED = [names.databases, names.bucketAccess, ...Object.values(names.clientTls)];
 const BUNDLE = /^[0-9a-f]{64}$/;
 
 export interface SourceFile extends HeldFile {

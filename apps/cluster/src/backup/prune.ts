@@ -1,7 +1,7 @@
 /** Deletes old scheduled backups. It runs only after a new backup has been written and verified. */
-import { lstatSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import type { BackupState } from "../archive/backup-records.ts";
+import { type BackupStore, localStore } from "../archive/backup-store.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 
 export interface Pruned {
@@ -15,16 +15,20 @@ export interface Pruned {
  * @param earlier oldest first
  * @param keep includes the new file
  */
-export function prune(earlier: BackupState["scheduledFiles"], newFile: string, keep: number): Pruned {
+export async function prune(
+  earlier: BackupState["scheduledFiles"],
+  newFile: string,
+  keep: number,
+  store: BackupStore = localStore,
+): Promise<Pruned> {
   const pruned: Pruned = { forgotten: [], warnings: [] };
   let kept = 1;
   for (const { file, bytes } of [...earlier].reverse()) {
     if (file === newFile || dirname(file) !== dirname(newFile)) continue;
     try {
-      const stats = lstatSync(file, { throwIfNoEntry: false });
-      const isOurs = stats?.isFile() === true && stats.size === bytes;
+      const isOurs = await store.holds(file, bytes);
       if (isOurs && ++kept <= keep) continue;
-      if (isOurs) rmSync(file);
+      if (isOurs) await store.remove(file);
       pruned.forgotten.push(file);
     } catch (error) {
       pruned.warnings.push(`an old backup was not deleted: ${messageOf(fileError(error, "write", file))}`);

@@ -132,7 +132,7 @@ interface Extraction {
 async function extract(
   { file, data, databases, gathered: merged }: Extraction,
   { about, inventory, gaps, bytes }: Inspection,
-  { key, progress, interrupted }: Reading,
+  { source, key, progress, interrupted }: Reading,
 ): Promise<Set<string>> {
   const folders = new Set<string>();
   const restoreEntry = async (name: string, pieces: AsyncIterable<Buffer>): Promise<void> => {
@@ -162,7 +162,8 @@ async function extract(
   };
   progress.step(`restoring into ${data}`, bytes);
   const onBytes = (count: number): void => progress.add(count);
-  await readArchive(file, { about: checkSame, file: restoreEntry }, { key, signal: interrupted, onBytes });
+  const options = { key, pieces: source?.read(), signal: interrupted, onBytes };
+  await readArchive(file, { about: checkSame, file: restoreEntry }, options);
   return folders;
 }
 

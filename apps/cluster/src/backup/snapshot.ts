@@ -1,4 +1,5 @@
 /** The snapshot that a backup is written from, and how it is taken when the whole cluster is on this machine. */
+import type { ObjectStorage } from "../adapters/s3/index.ts";
 import { lockFolder } from "../launch/folder-lock.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { HeldFiles } from "./held-files.ts";
@@ -11,6 +12,8 @@ export interface BackupOrder {
   readonly id: string;
   readonly data: string;
   readonly file: string;
+  /** Set if the file is an `s3://` URL. */
+  readonly storage?: ObjectStorage | undefined;
   readonly keyFile: string | undefined;
   /** A minority of the replicas' or masters' journals may be missing, and the manager's and the login database. */
   readonly allowsDegraded: boolean;

@@ -2,7 +2,7 @@
 import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
-import { type Content, refuseExisting, writeArchive } from "../archive/archive-writer.ts";
+import { archiveOf, type Content, refuseExisting, writeArchive } from "../archive/archive-writer.ts";
 import { checkTargetFolder, readKeyOutside } from "../archive/backup-places.ts";
 import type { BackupKey } from "../archive/encryption.ts";
 import { fileError } from "../archive/file-errors.ts";
@@ -10,13 +10,14 @@ import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { externalDatabases } from "../runtime/databases.ts";
+import { checkNewObject, uploadBackup } from "./bucket.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
 import type { HeldFiles } from "./held-files.ts";
 import { accessDigest } from "./hosts/one-machine.ts";
 import { snapshotOfHosts, spansHosts } from "./hosts/snapshot-of-hosts.ts";
-import type { Progress } from "./progress.ts";
+import { type Progress, withProgress } from "./progress.ts";
 import { type BackupOrder, type Snapshot, type SnapshotTask, snapshotOfMachine } from "./snapshot.ts";
-import { listProblems, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
+import { listProblems, type Reading, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
 
 export interface Backup {
   readonly file: string;
@@ -40,7 +41,7 @@ export async function takeBackup(
     : snapshotOfMachine,
 ): Promise<Backup> {
   const { data, file, keyFile } = order;
-  const placeWarning = checkTarget(data, file);
+  const placeWarning = await checkTarget(order);
   const key = keyFile === undefined ? undefined : readKeyOutside(data, keyFile);
   const { run } = dataLayout(data);
   mkdirSync(run, { recursive: true });
@@ -66,10 +67,7 @@ export async function takeBackup(
         externalAccess: Object.values(externalDatabases(data)).map((url) => accessDigest(cluster, url)),
       }),
     };
-    const bytes = await writeArchive(file, contents(about, snapshot, progress), interrupted, {
-      key,
-      check: (draft) => verifyBackup(draft, { key, progress, interrupted }),
-    });
+    const bytes = await save(order, contents(about, snapshot, progress), { key, progress, interrupted });
     warnings.push(...databases.warnings, ...(placeWarning === undefined ? [] : [placeWarning]));
     return { file, bytes, cluster, moment, stillMs, isEncrypted: key !== undefined, warnings };
   } finally {
@@ -77,7 +75,26 @@ export async function takeBackup(
   }
 }
 
-function checkTarget(data: string, file: string): string | undefined {
+/** @returns the size of the verified backup */
+function save({ file, storage }: BackupOrder, entries: AsyncIterable<Content>, reading: Reading): Promise<number> {
+  const { key, progress, interrupted } = reading;
+  if (!storage)
+    return writeArchive(file, entries, interrupted, { key, check: (draft) => verifyBackup(draft, reading) });
+  // It runs during the upload, whose progress is the one to show.
+  const check = (copy: AsyncIterable<Buffer>) =>
+    withProgress(
+      () => undefined,
+      (silent) => verifyBackup(file, { ...reading, progress: silent, source: { bytes: 0, read: () => copy } }),
+    );
+  return uploadBackup(storage, file, archiveOf(entries, key, interrupted), check, progress);
+}
+
+/** @returns a warning */
+async function checkTarget({ data, file, keyFile, storage }: BackupOrder): Promise<string | undefined> {
+  if (storage) {
+    await checkNewObject(storage, file);
+    return keyFile ? undefined : "whoever can read the bucket can read the cluster's secrets; encrypt with --key-file";
+  }
   try {
     accessSync(dirname(file), constants.W_OK);
     refuseExisting(file);

@@ -22,7 +22,14 @@ const JOURNALS_MAX = 128;
 const PROBLEMS_SHOWN = 12;
 const NEWLINE = 0x0a;
 
+/** A backup that is not a local file. */
+export interface Source {
+  readonly bytes: number;
+  readonly read: () => AsyncIterable<Buffer>;
+}
+
 export interface Reading {
+  readonly source?: Source | undefined;
   readonly key: BackupKey | undefined;
   readonly progress: Progress;
   readonly interrupted: AbortSignal;
@@ -128,14 +135,15 @@ function sizeOf(file: string): number {
 }
 
 /** @throws RefusedError unless a working cluster can be restored from the file */
-export async function inspectBackup(file: string, { key, progress, interrupted }: Reading): Promise<Inspection> {
-  const bytes = sizeOf(file);
+export async function inspectBackup(file: string, reading: Reading): Promise<Inspection> {
+  const { source, key, progress, interrupted } = reading;
+  const bytes = source?.bytes ?? sizeOf(file);
   progress.step(`verifying ${file}`, bytes);
   const contents = new Contents();
   const about = await readArchive(
     file,
     { about: async () => undefined, file: (name, pieces, size) => contents.add(file, name, pieces, size) },
-    { key, signal: interrupted, onBytes: (count) => progress.add(count) },
+    { key, pieces: source?.read(), signal: interrupted, onBytes: (count) => progress.add(count) },
   );
   const problems = manifestProblems(about, contents);
   if (problems.length > 0) throw incomplete(file, problems);

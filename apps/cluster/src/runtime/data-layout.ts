@@ -51,6 +51,8 @@ export const dataLayout = (data: string) => ({
   /** The backup schedule, and runs that await their audit entry: archive/backup-records.ts. */
   backupState: join(data, "backups.json"),
   backupRuns: join(data, "backup-runs"),
+  /** The credentials of a schedule whose folder is in a bucket. */
+  bucketAccess: join(data, "secrets", "backup-bucket.json"),
   /** For backups that are taken from the console while there is no schedule. */
   defaultBackups: join(data, "backups"),
   /** Exists until a restore into this folder is complete. */

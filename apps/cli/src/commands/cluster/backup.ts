@@ -1,8 +1,9 @@
 /** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
-import { resolve } from "node:path";
-import { formatDuration, shellWord } from "@redoubt/shared";
+import { formatDuration, isUrl, type S3Access, shellWord } from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
+import { localPath, pathOrS3Url } from "../../arguments/paths.ts";
+import { readLastingS3Access } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import {
@@ -16,10 +17,12 @@ import {
 import { launch, whenInterrupted } from "./up.ts";
 
 const KEEP_DEFAULT = 7;
+const BACKUP_TO_READ = "the backup: a path, its s3:// URL, or that of a folder for its newest backup";
 const PARTS = ["manager", "auth", "keys"];
 const AFTER_PARTS = "A running cluster recovers within seconds; start a stopped one with redoubt up.";
 
 type BackupStatus = Awaited<ReturnType<Administration["backups"]["show"]["query"]>>;
+type NewSchedule = NonNullable<BackupStatus["schedule"]> & { readonly s3?: S3Access };
 
 /** What the launcher's three commands have in common. */
 interface Outcome {
@@ -60,12 +63,6 @@ interface ScheduleOptions extends CommonOptions {
 
 const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
 
-/** An empty value, as from an unset shell variable, must not mean the current folder or no encryption. */
-function path(text: string): string {
-  if (text === "") throw new InvalidArgumentError("expected a path");
-  return resolve(text);
-}
-
 function partList(text: string): string[] {
   const parts = [...new Set(text.split(","))];
   if (parts.every((part) => PARTS.includes(part))) return parts;
@@ -99,23 +96,23 @@ export function registerBackup(program: Command): void {
     backup
       .command("create", { isDefault: true })
       .description("back up a running or stopped cluster into one file, which contains its secrets")
-      .argument("<file>", "file to create", path)
-      .option("--key-file <file>", "encrypt the backup with the key in this file", path)
+      .argument("<file>", "file to create: a path or s3://BUCKET/PATH", pathOrS3Url)
+      .option("--key-file <file>", "encrypt the backup with the key in this file", localPath)
       .option(
         "--allow-degraded",
         "accept the loss of a minority of the journals, or of the manager's or login database",
       ),
   ).action((file: string, options: FileOptions) => run("backup", file, options, describeSaved));
   subcommand(backup, "verify", "check that a backup is undamaged and complete; exit 1 if it is not")
-    .argument("<file>", "the backup", path)
-    .option("--key-file <file>", "the key of an encrypted backup", path)
+    .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
+    .option("--key-file <file>", "the key of an encrypted backup", localPath)
     .action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
   registerSchedule(backup);
   withCommonOptions(
     withDatabases(program.command("restore"))
       .description("restore a backup into a new or empty data folder")
-      .argument("<file>", "the backup", path)
-      .option("--key-file <file>", "the key of an encrypted backup", path)
+      .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
+      .option("--key-file <file>", "the key of an encrypted backup", localPath)
       .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0))
       .addOption(
         new Option("--only <parts>", `put only these back into an existing cluster: ${PARTS.join(", ")}`)
@@ -135,7 +132,7 @@ export function registerBackup(program: Command): void {
 
 const describeSaved = ({ file, bytes, moment, isEncrypted }: Saved): string =>
   `saved and verified ${file} (${megabytes(bytes)}): everything acknowledged before ${moment}
-${isEncrypted ? "It is encrypted and cannot be restored without the key file." : "It is not encrypted and contains the cluster's keys and passwords; only you can read it (0600)."}`;
+${isEncrypted ? "It is encrypted and cannot be restored without the key file." : `It is not encrypted and contains the cluster's keys and passwords${isUrl(file) ? "" : "; only you can read it (0600)"}.`}`;
 
 const describeVerified = ({ file, cluster, moment, journals, databases, rows }: Verified): string =>
   `${file} is a valid backup of ${cluster} at ${moment}: ${journals.length} journals, ${databases.length} databases, ${rows} rows`;
@@ -154,9 +151,13 @@ function registerSchedule(backup: Command): void {
   subcommand(backup, "schedule", "back up regularly, starting now; replaces the previous schedule")
     .addOption(new Option("--every <time>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
     .option("--at <hh:mm>", "every day at this time, in UTC", timeOfDay)
-    .option("--folder <dir>", "where the backups are stored; created if it is missing", path)
+    .option(
+      "--folder <dir>",
+      "where the backups are stored: a folder, created if missing, or s3://BUCKET/PATH",
+      pathOrS3Url,
+    )
     .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
-    .option("--key-file <file>", "encrypt the backups with the key in this file", path)
+    .option("--key-file <file>", "encrypt the backups with the key in this file", localPath)
     .addOption(
       new Option("--off", "stop scheduled backups; existing files stay").conflicts([
         "every",
@@ -174,12 +175,13 @@ function registerSchedule(backup: Command): void {
     .action(async (options: CommonOptions) => show(await apiOf(options.data).backups.show.query(), options));
 }
 
-function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NonNullable<BackupStatus["schedule"]> {
+function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NewSchedule {
   if (folder === undefined || (every === undefined && at === undefined))
     throw new CommandFailure("expected --folder with --every or --at, or else --off", 2);
   if (every !== undefined && every < 60_000) throw new CommandFailure("--every: expected at least 1m", 2);
   const intervalSeconds = every === undefined ? null : every / 1_000;
-  return { folder, keep, intervalSeconds, dailyAt: at ?? null, keyFile: keyFile ?? null };
+  const schedule = { folder, keep, intervalSeconds, dailyAt: at ?? null, keyFile: keyFile ?? null };
+  return isUrl(folder) ? { ...schedule, folder: folder.replace(/\/$/, ""), s3: readLastingS3Access() } : schedule;
 }
 
 /** The lines that `redoubt status` prints too. */
@@ -204,7 +206,8 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
     printJson(status);
     return;
   }
-  const { schedule, history } = status;
+  // The manager of an earlier version does not report missing files.
+  const { schedule, history, missing = [] } = status;
   if (schedule !== null) {
     const { intervalSeconds, dailyAt, folder, keep, keyFile } = schedule;
     const when =
@@ -218,11 +221,13 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
   print("");
   printTable(
     ["started", "kind", "file", "result"],
-    history.map(({ startedAt, action, isScheduled, file, error, bytes, warnings }) => [
+    history.map(({ id, startedAt, action, isScheduled, file, error, bytes, warnings }) => [
       startedAt,
       action === "backup.restore" ? "restore" : isScheduled ? "scheduled" : "manual",
       file,
-      error === null ? [`ok, ${megabytes(bytes)}`, ...warnings].join("\n") : `failed: ${error}`,
+      error === null
+        ? [missing.includes(id) ? "gone or changed" : `ok, ${megabytes(bytes)}`, ...warnings].join("\n")
+        : `failed: ${error}`,
     ]),
   );
 }

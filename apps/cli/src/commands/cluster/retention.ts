@@ -1,8 +1,8 @@
 /** `redoubt retention`: limits on the history that a cluster keeps, and the growth of its disks. */
-import { resolve } from "node:path";
 import { formatBytes, formatDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
+import { localPath } from "../../arguments/paths.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
@@ -42,11 +42,6 @@ export const ageLimit = limitIn(AGE_UNITS, "an age such as 36h or 90d");
 export const sizeLimit = (text: string): number =>
   limitIn(SIZE_UNITS, "a size such as 500MiB, 20GiB or 1TB")(text.toLowerCase());
 
-function folder(text: string): string {
-  if (text === "") throw new InvalidArgumentError("expected a path");
-  return resolve(text);
-}
-
 export function registerRetention(program: Command): void {
   const retention = program.command("retention").description("limit the history that the cluster keeps");
   withCommonOptions(
@@ -58,7 +53,11 @@ export function registerRetention(program: Command): void {
   subcommand(retention, "set", "drop history that exceeds either limit, for good; what is not given stays as it is")
     .option("--max-age <time>", "age of history, such as 90d, or none", ageLimit)
     .option("--max-size <size>", "size of each replica's uncompressed history, such as 20GiB, or none", sizeLimit)
-    .option("--archive <dir>", "move dropped segments to this folder, which must exist on each replica's host", folder)
+    .option(
+      "--archive <dir>",
+      "move dropped segments to this folder, which must exist on each replica's host",
+      localPath,
+    )
     .option("--no-archive", "delete dropped segments, also those that still wait to be archived")
     .action(({ maxAge, maxSize, archive, ...options }: SetOptions) => {
       const change: Change = {

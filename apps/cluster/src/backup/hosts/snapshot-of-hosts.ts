@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, statfsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { isUrl } from "@redoubt/shared";
 import type { RunRecord } from "../../archive/backup-records.ts";
 import { messageOf } from "../../archive/file-errors.ts";
 import { handOverRun, readMemory } from "../../archive/host-operations.ts";
@@ -52,7 +53,7 @@ export async function handOver(data: string, record: RunRecord): Promise<boolean
 
 /** A function that throws once the backup leaves too little space for the cluster. */
 export function spaceCheck(data: string, file: string): () => void {
-  if (statSync(data).dev !== statSync(dirname(file)).dev) return () => undefined;
+  if (isUrl(file) || statSync(data).dev !== statSync(dirname(file)).dev) return () => undefined;
   return () => {
     const { bavail, bsize } = statfsSync(data);
     if (bavail * bsize < RESERVE_BYTES)

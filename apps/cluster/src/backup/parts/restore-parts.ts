@@ -44,7 +44,8 @@ async function openBackup(file: string, reading: Reading): Promise<Backup> {
       if (isWanted(name)) return take(name, await collect(pieces));
       for await (const _piece of pieces);
     };
-    await readArchive(file, { about: checkSame, file: entry }, { key: reading.key, signal: reading.interrupted });
+    const options = { key: reading.key, pieces: reading.source?.read(), signal: reading.interrupted };
+    await readArchive(file, { about: checkSame, file: entry }, options);
   };
   return { about, read };
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/test/promtool.ts";
@@ -59,10 +59,12 @@ afterEach(() => {
 function writeRun(changes: Partial<RunRecord>, error?: string | null): void {
   const now = new Date().toISOString();
   const result = { endedAt: now, error: error ?? null, moment: error ? null : now, bytes: 5, warnings: [] };
+  const { file = join(scratch.path, "manual.backup") } = changes;
+  if (error === null) writeFileSync(file, "12345");
   writeRunRecord(data, {
     id: randomUUID(),
     action: "backup.create",
-    file: "/mnt/manual.backup",
+    file,
     isScheduled: false,
     isEncrypted: false,
     user: "ann",
@@ -205,6 +207,7 @@ test("a schedule is refused for a folder inside the data folder, a missing key, 
   const set = (changes: Partial<BackupSchedule>, actor = admin) =>
     backups.setSchedule({ ...schedule, ...changes }, actor);
   await expect(set({ folder: join(data, "backups") })).rejects.toThrow("is inside the data folder");
+  await expect(set({ folder: join(scratch.path, "s3:/bucket") })).rejects.toThrow("is a local folder, not a bucket");
   await expect(set({ keyFile: "/no/such.key" })).rejects.toThrow("cannot read /no/such.key");
   await expect(set({}, { ...admin, via: "token" })).rejects.toThrow("on the cluster's machine");
   expect(backups.show().schedule).toBeNull();
@@ -226,15 +229,16 @@ test("a requested backup runs once at a time, is audited under its user, and use
   expect(started[1]?.scheduled, "so that it prunes nothing").toBeUndefined();
 });
 
-test("a damaged backup stops counting as good, but one that was moved away does not", async () => {
+test("a damaged backup stops counting as good, and one that was moved away is not called damaged", async () => {
   const ids = { older: randomUUID(), newer: randomUUID() };
   for (const [name, id] of Object.entries(ids)) {
     writeRun({ id, file: join(scratch.path, name) }, null);
     await backups.poll(audit);
   }
+  rmSync(join(scratch.path, "newer"));
   await expect(backups.verify(ids.newer)).rejects.toThrow("cannot read");
-  expect(backups.show().lastGood?.id).toBe(ids.newer);
-  writeFileSync(join(scratch.path, "newer"), "");
+  expect(backups.show().history[0]?.verification).toBeUndefined();
+  writeFileSync(join(scratch.path, "newer"), "12345");
   for (const [error, lastGood] of [
     ["it is truncated", ids.older],
     [null, ids.newer],
@@ -245,4 +249,32 @@ test("a damaged backup stops counting as good, but one that was moved away does 
     startManager();
     expect(backups.show()).toMatchObject({ lastGood: { id: lastGood }, history: [{ verification: { error } }, {}] });
   }
+});
+
+test("a backup whose file is gone or truncated is not the last good one, until the file is back", async () => {
+  const older = randomUUID();
+  writeRun({ id: older }, null);
+  await backups.setSchedule(schedule, admin);
+  await pollAt(0);
+  await finish(null);
+  const file = started[0]?.file ?? "";
+  const expectAfterCheck = (expected: object, incidents: string[]) =>
+    vi.waitFor(async () => {
+      expect(await backups.showChecked()).toMatchObject(expected);
+      await backups.poll(audit);
+      expect([...open]).toEqual(incidents);
+    }, 10_000);
+  rmSync(file);
+  await expectAfterCheck({ lastGood: { id: older }, failure: `${file} is gone or has changed` }, ["backup-failed"]);
+  writeFileSync(join(scratch.path, "manual.backup"), "12");
+  await expectAfterCheck({ lastGood: null, lastGoodAt: null }, ["backup-failed"]);
+  writeFileSync(file, "12345");
+  await expectAfterCheck({ lastGood: { file }, failure: null, missing: [] }, []);
+});
+
+test("a backup on another host is not looked for on this one", async () => {
+  writeRun({ site: "host-2" }, null);
+  rmSync(join(scratch.path, "manual.backup"));
+  await pollAt(0);
+  expect((await backups.showChecked()).lastGood).toMatchObject({ site: "host-2" });
 });

@@ -3,13 +3,14 @@
  * and opens an incident while the schedule fails or is overdue. It never waits for the backup folder, which may be a hung mount.
  */
 import { randomUUID } from "node:crypto";
-import { constants, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { access, mkdir, rm } from "node:fs/promises";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { isUrl, type S3Access } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { isSameProcess } from "../../adapters/supervisor/index.ts";
 import { draftOf } from "../../archive/archive-writer.ts";
-import { checkTargetFolder, readKeyOutside } from "../../archive/backup-places.ts";
 import {
   type BackupSchedule,
   type BackupState,
@@ -24,6 +25,7 @@ import {
   writeBackupState,
   writeRunRecord,
 } from "../../archive/backup-records.ts";
+import { storeAccess } from "../../archive/bucket-access.ts";
 import { fileError, messageOf } from "../../archive/file-errors.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -33,9 +35,12 @@ import { type Actor, AdministrationError, type AuditRecord, type AuditTrail } fr
 import type { Incidents } from "../incidents/incidents.ts";
 import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
 import { isOverdue, nextStartAt } from "./due-times.ts";
+import { MissingFiles } from "./missing-files.ts";
+import { prepareTarget, requireFiles } from "./targets.ts";
 import type { BackupStatus, BackupSummary } from "./types.ts";
 
 const POLL_MS = 1_000;
+const CHECK_WAIT_MS = 1_000;
 const HISTORY_MAX = 20;
 const FAILED = "backup-failed";
 const OVERDUE = "backup-overdue";
@@ -64,6 +69,7 @@ const failure = (error: string): RunResult => ({
 
 export class Backups {
   readonly #parts: BackupParts;
+  readonly #missing: MissingFiles;
   #state: BackupState = emptyState();
   /** Why the stored state could not be read. */
   #stateProblem: string | null = null;
@@ -78,6 +84,11 @@ export class Backups {
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
+    this.#missing = new MissingFiles(
+      parts.data,
+      () => this.#goodRuns(),
+      () => this.isRunning,
+    );
     try {
       this.#state = readBackupState(parts.data);
     } catch (error) {
@@ -97,25 +108,49 @@ export class Backups {
     return this.#hasLiveRun || this.#started !== undefined;
   }
 
+  /** Newest first, whether or not their files still exist. */
+  #goodRuns(): FinishedRun[] {
+    const { lastGood, history } = this.#state;
+    const others = history.filter((run) => run.id !== lastGood?.id && this.#isGood(run));
+    return lastGood === null ? others : [lastGood, ...others];
+  }
+
+  #isGood(run: FinishedRun): boolean {
+    return isWritten(run) && !run.verification?.error && !this.#isPruned(run);
+  }
+
+  get #lastGood(): FinishedRun | null {
+    return this.#goodRuns().find(({ id }) => !this.#missing.ids.has(id)) ?? null;
+  }
+
   summary(): BackupSummary {
-    const { schedule, lastGood, lastScheduled } = this.#state;
+    const { schedule, lastScheduled } = this.#state;
+    const isGone = lastScheduled !== null && this.#missing.ids.has(lastScheduled.id);
     const now = Date.now();
-    const moment = lastGood?.moment ?? null;
+    const moment = this.#lastGood?.moment ?? null;
     return {
       lastGoodAt: moment,
       ageSeconds: moment === null ? null : Math.max(0, Math.floor((now - Date.parse(moment)) / 1_000)),
       nextAt: schedule && new Date(Math.max(now, nextStartAt(schedule, this.#state, now))).toISOString(),
       isRunning: this.isRunning,
       isOverdue: schedule !== null && isOverdue(schedule, this.#state, this.#parts.cluster.startedAt, now),
-      failure: this.#stateProblem ?? lastScheduled?.error ?? null,
+      failure:
+        this.#stateProblem ?? (isGone ? `${lastScheduled.file} is gone or has changed` : lastScheduled?.error) ?? null,
     };
   }
 
+  /** Checks the files first, unless their storage is slow. */
+  async showChecked(): Promise<BackupStatus> {
+    await Promise.race([this.#missing.check(), pause(CHECK_WAIT_MS, undefined, { ref: false })]);
+    return this.show();
+  }
+
   show(): BackupStatus {
-    const { schedule, lastGood, history } = this.#state;
+    const { schedule, history } = this.#state;
     const pruned = history.filter((run) => this.#isPruned(run)).map(({ id }) => id);
     const target = { folder: this.#folder, isDefault: schedule === null, isEncrypted: Boolean(schedule?.keyFile) };
-    return { ...this.summary(), schedule, lastGood, history, pruned, verifying: this.#verifying, target };
+    const files = { lastGood: this.#lastGood, pruned, missing: [...this.#missing.ids] };
+    return { ...this.summary(), schedule, history, ...files, verifying: this.#verifying, target };
   }
 
   get #folder(): string {
@@ -140,7 +175,7 @@ export class Backups {
     const { data, log, runVerification = runVerifyProcess } = this.#parts;
     const run = this.#state.history.find((each) => each.id === id && isWritten(each));
     if (!run) throw new AdministrationError("not-found", "id: no recent backup has this ID.", "id");
-    await requireFiles(run);
+    await requireFiles(data, run);
     if (this.#verifying !== null) throw new AdministrationError("conflict", "Another backup is being verified.");
     this.#verifying = id;
     runVerification({ data, file: run.file, keyFile: run.keyFile })
@@ -155,13 +190,15 @@ export class Backups {
     this.#verifying = null;
     run.verification = { at: new Date().toISOString(), error };
     if (error === null || state.lastGood?.id === run.id)
-      state.lastGood =
-        state.history.find((each) => isWritten(each) && !each.verification?.error && !this.#isPruned(each)) ?? null;
+      state.lastGood = state.history.find((each) => this.#isGood(each)) ?? null;
     this.#save();
   }
 
-  /** Null turns the schedule off. Existing backups stay. */
-  async setSchedule(schedule: BackupSchedule | null, actor: Actor): Promise<BackupStatus> {
+  /**
+   * Null turns the schedule off. Existing backups stay.
+   * @param s3 for a folder in a bucket; kept until the schedule is replaced
+   */
+  async setSchedule(schedule: BackupSchedule | null, actor: Actor, s3?: S3Access): Promise<BackupStatus> {
     // A schedule writes every secret to a path of the caller's choice.
     if (actor.via !== "local")
       throw new AdministrationError(
@@ -169,7 +206,8 @@ export class Backups {
         "Set the backup schedule on the cluster's machine, without an API token.",
       );
     try {
-      if (schedule !== null) await this.#prepare(schedule);
+      if (schedule !== null) await prepareTarget(this.#parts.data, schedule, s3);
+      storeAccess(this.#parts.data, schedule && isUrl(schedule.folder) ? s3 : undefined);
       const state = {
         ...this.#state,
         schedule,
@@ -187,17 +225,6 @@ export class Backups {
     return this.show();
   }
 
-  async #prepare({ folder, keyFile }: BackupSchedule): Promise<void> {
-    const { data } = this.#parts;
-    // Asynchronous, so that a hung mount blocks this request and not the manager.
-    await access(folder).catch(() => undefined);
-    const warning = checkTargetFolder(data, folder);
-    if (warning !== undefined) throw new RefusedError(`${warning}; choose another folder`);
-    if (keyFile !== null) readKeyOutside(data, keyFile);
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    await access(folder, constants.W_OK);
-  }
-
   /** Takes the record of a backup that was taken on another manager's host. False if it is this host's own. */
   takeRun(record: RunRecord): boolean {
     const { data } = this.#parts;
@@ -213,6 +240,7 @@ export class Backups {
     try {
       await this.#collectRuns(audit);
       this.#startIfDue();
+      this.#missing.checkIfDue();
     } catch (error) {
       this.#parts.log.warn({ error: messageOf(error) }, "a backup could not be recorded; retrying");
     } finally {
@@ -252,7 +280,8 @@ export class Backups {
     state.history = [run, ...state.history].slice(0, HISTORY_MAX);
     if (run.action !== "backup.create") return;
     if (run.error === null) state.lastGood = run;
-    else if (run.isScheduled || run.requestedBy) void rm(draftOf(run.file), { force: true }).catch(() => undefined);
+    else if ((run.isScheduled || run.requestedBy) && !isUrl(run.file))
+      void rm(draftOf(run.file), { force: true }).catch(() => undefined);
     if (!run.isScheduled) return;
     if (run.error === null) {
       const others = state.scheduledFiles.filter(({ file }) => file !== run.file && !record.forgotten?.includes(file));
@@ -277,7 +306,8 @@ export class Backups {
     const { data, cluster, runProcess = runBackupProcess } = this.#parts;
     const { keep = 0, keyFile = null } = this.#state.schedule ?? {};
     const startedAt = new Date().toISOString();
-    const file = join(this.#folder, `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`);
+    const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
+    const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
     const id = randomUUID();
     const isEncrypted = keyFile !== null;
     const run: Run = { id, action: "backup.create", file, isScheduled: !by, isEncrypted, user: "", startedAt };
@@ -314,16 +344,6 @@ export class Backups {
 }
 
 const isWritten = ({ action, error }: FinishedRun): boolean => action === "backup.create" && error === null;
-
-/** A file that was moved, or is on another manager's host, is not a damaged one. */
-async function requireFiles({ file, isEncrypted, keyFile }: FinishedRun): Promise<void> {
-  const refusal = (cause: string) => new AdministrationError("refused", `${cause}. Use redoubt backup verify instead.`);
-  if (isEncrypted && keyFile === undefined) throw refusal("The key file of this backup was not recorded");
-  for (const path of keyFile === undefined ? [file] : [file, keyFile])
-    await access(path, constants.R_OK).catch(() => {
-      throw refusal(`The active manager's host cannot read ${path}`);
-    });
-}
 
 /** Oldest first. A run whose process is gone without a result gets one. */
 function readRunRecords(data: string): RunRecord[] {

@@ -2,7 +2,7 @@
 import type { BackupSchedule, FinishedRun } from "../../archive/backup-records.ts";
 
 export interface BackupSummary {
-  /** Snapshot time of the last backup that was written and verified, scheduled or not. */
+  /** Snapshot time of the last backup that was written and verified, scheduled or not, and whose file is not known to be gone. */
   lastGoodAt: string | null;
   ageSeconds: number | null;
   /** Null without a schedule. */
@@ -20,6 +20,8 @@ export interface BackupStatus extends BackupSummary {
   history: FinishedRun[];
   /** The IDs of the runs whose file the schedule has deleted. */
   pruned: string[];
+  /** The IDs of the runs after the last good one whose file is gone or has changed. */
+  missing: string[];
   /** The ID of the run whose file is being verified. */
   verifying: string | null;
   /** Where a backup that is requested now would go. The default folder is inside the data folder. */

@@ -12,6 +12,7 @@ const PATHS: readonly string[] = [
   ...["smtp", "sms", "xmpp", "heartbeat", "effects", "single-sign-on"].map((name) => `secrets/${name}.json`),
   "secrets/webhook-key",
   "secrets/client-key",
+  "secrets/backup-bucket.json",
   "backups.json",
   "run/console-url",
   "run/console-proxies",

@@ -85,6 +85,7 @@ function Result({ run, backups }: { run: Run; backups: Backups }) {
   const { id, action, error, warnings, endedAt, verification } = run;
   if (backups.verifying === id) return <Status tone="accent">Verifying…</Status>;
   if (backups.pruned.includes(id)) return <Status tone="idle">Deleted by the schedule</Status>;
+  if (backups.missing.includes(id)) return <Status tone="bad">The file is gone or has changed</Status>;
   if (error !== null || verification?.error)
     return (
       <Status tone="bad" wrap>
