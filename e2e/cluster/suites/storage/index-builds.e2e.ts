@@ -168,7 +168,7 @@ const refused = check("duplicates abort the deployment and are listed", [seeded]
   await cleaned();
 });
 
-const cancelled = check("a build can be cancelled", [refused], async () => {
+check("a build can be cancelled", [refused], async () => {
   const { stop } = startLoad();
   expect((await command("deploy", second, "--detach")).value.state).toBe("building");
   expect((await command("cancel")).value.state).toBe("cancelled");
@@ -177,7 +177,7 @@ const cancelled = check("a build can be cancelled", [refused], async () => {
   expect((await command("versions")).value.versions).toHaveLength(1);
 });
 
-const resumed = check("a build continues after kill -9 of every process", [cancelled], async () => {
+check("a build continues after kill -9 of every process", [seeded], async () => {
   const { stop } = startLoad();
   await command("deploy", second, "--detach");
   const { done } = await buildWhen("half is indexed", (build) => build.done >= OBJECTS / 2);
@@ -200,9 +200,12 @@ function kill(pid: number): void {
   }
 }
 
-const measured = check("no request fails during a build, and writes keep half their rate", [resumed], async () => {
-  expect((await command("rollback")).value.version).toBe(1);
-  await cleaned();
+const measured = check("no request fails during a build, and writes keep half their rate", [seeded], async () => {
+  // If this check runs alone, there is only the first version.
+  if ((await command("versions")).value.versions.length > 1) {
+    expect((await command("rollback")).value.version).toBe(1);
+    await cleaned();
+  }
   const { load, stop } = startLoad();
   const rateDuring = async (work: () => Promise<unknown>): Promise<number> => {
     const [writes, startedAt] = [load.writes, performance.now()];
@@ -226,7 +229,7 @@ const measured = check("no request fails during a build, and writes keep half th
 
 check(
   "an upgrade of indexed values is indexed again, and later writes follow it",
-  [resumed, after([measured])],
+  [seeded, after([measured])],
   async () => {
     expect((await command("deploy", folders.make(3, UPGRADED))).value).toMatchObject({ version: 3, state: "current" });
     for (const item of model.values()) if (item.shelf === "shelf-0") model.set(item.id, { ...item, shelf: "front" });
