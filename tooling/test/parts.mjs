@@ -246,6 +246,7 @@ export const furtherParts = [
   hostPart("hosts-failover", "failover", 25),
   hostPart("hosts-replace", "replace", 12),
   hostPart("hosts-backup", "backup", 12),
+  hostPart("hosts-rotation", "rotation", 12),
   hostPart("hosts-growth", "growth", 20),
   { name: "kubernetes", limitMs: 45 * minuteMs, run: clusterTests("e2e/kubernetes/kubernetes.e2e.ts", "kubernetes") },
   {

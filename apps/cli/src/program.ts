@@ -16,6 +16,7 @@ import { registerDev } from "./commands/application/dev.ts";
 import { registerEffects } from "./commands/application/effects.ts";
 import { registerNew } from "./commands/application/new.ts";
 import { registerBackup } from "./commands/cluster/backup.ts";
+import { registerRotate } from "./commands/security/rotate.ts";
 import { registerConfig } from "./commands/cluster/config.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
 import { registerJoin } from "./commands/cluster/join.ts";
@@ -70,6 +71,7 @@ export function buildProgram(): Command {
     registerJoin,
     registerNode,
     registerConfig,
+    registerRotate,
     registerBackup,
     registerRetention,
     registerStatus,

@@ -52,6 +52,19 @@ function firstAdministrator(): Record<string, string> {
   return { REDOUBT_ADMIN_EMAIL: email, REDOUBT_ADMIN_PASSWORD: password };
 }
 
+/**
+ * The file has one secret on each line, the newest first. With several, better-auth signs and encrypts with the newest, and
+ * decrypts with the one that a value names, or with the oldest if it names none.
+ */
+function authSecrets(): Record<string, string> {
+  const secrets = readFileSync(join(layout.secrets, "auth-secret"), "utf8").trim().split("\n");
+  const versions = secrets.map((secret, index) => `${secrets.length - index}:${secret}`);
+  return {
+    BETTER_AUTH_SECRET: secrets.at(-1) ?? "",
+    ...(secrets.length > 1 && { BETTER_AUTH_SECRETS: versions.join() }),
+  };
+}
+
 function runConsole(): void {
   const entry = join(import.meta.dirname, "..", "..", "console", ".next", "standalone", "apps", "console", "server.js");
   const { http, https } = readProxyEnvironment();
@@ -66,7 +79,7 @@ function runConsole(): void {
       PORT: settings.port ?? "",
       HOSTNAME: "127.0.0.1",
       AUTH_DATABASE_URL: database.url(),
-      BETTER_AUTH_SECRET: readFileSync(join(layout.secrets, "auth-secret"), "utf8").trim(),
+      ...authSecrets(),
       BETTER_AUTH_URL: `http://127.0.0.1:${settings.port}`,
       REDOUBT_ENDPOINTS: layout.endpoints,
       ...firstAdministrator(),

@@ -39,6 +39,7 @@ import { RunningCluster } from "./launch/running-cluster.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
 import { warnAboutSeparation } from "./launch/separation-warning.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
+import { refuseMissedRotation } from "./launch/join/missed-rotation.ts";
 import { checkFreeSpace, startFailureCause, systemFailure } from "./launch/start-failure.ts";
 import { whileReporting } from "./launch/timeouts.ts";
 import { RefusedError, UsageError } from "./runtime/command-errors.ts";
@@ -98,6 +99,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       );
     const migrations = migrationsOf(readClusterFile(data)?.dataFormat ?? DATA_FORMAT);
     if (!agent) await endDeadCluster(data, print);
+    if (!agent) await refuseMissedRotation(data);
     interrupted.throwIfAborted();
     print("preparing the cluster");
     const { saved, flags } = await firstHostStart(options, print);

@@ -6,6 +6,7 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { STAGED_FILE } from "../adapters/certificates/staged-secrets.ts";
 import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
 import type { ReadContent } from "../archive/archive-writer.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
@@ -16,10 +17,15 @@ import { type Inventory, names, readInventory } from "./inventory.ts";
 const FIRST_START = "first-start";
 const SMALL_FOLDERS = [names.authority, names.secrets, FIRST_START];
 /**
- * Two clusters must not share external databases or a schedule's bucket, so their credentials stay behind. So does a joined host's copy
- * of `--tls-cert`.
+ * Two clusters must not share external databases or a schedule's bucket, so their credentials stay behind. So do a joined host's
+ * copy of `--tls-cert`, and the secrets of an unfinished rotation, which the restored cluster starts again.
  */
-const NOT_SAVED = [names.databases, names.bucketAccess, ...Object.values(names.clientTls)];
+const NOT_SAVED = [
+  names.databases,
+  names.bucketAccess,
+  join(names.authority, STAGED_FILE),
+  ...Object.values(names.clientTls),
+];
 const BUNDLE = /^[0-9a-f]{64}$/;
 
 export interface SourceFile extends HeldFile {

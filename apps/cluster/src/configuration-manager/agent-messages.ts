@@ -21,7 +21,7 @@ export interface AgentMessageParts extends BaseParts<"registry" | "membership" |
 }
 
 export function takeAgentMessage(parts: AgentMessageParts, node: string, message: ControlMessage): void {
-  if (!parts.registry.node(node)) return;
+  if (!parts.registry.node(node) || parts.nodes.isLockedOut(node)) return;
   if (message.kind === "call" || message.kind === "callReply") parts.agents.take(node, message);
   if (message.kind !== "healthReport" && message.kind !== "certify") return;
   const field = parts.nodes.isHere(node) ? undefined : invalidField(message);

@@ -6,7 +6,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { openCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import type { CertificateAuthority } from "../adapters/certificates/index.ts";
 import { openKubernetesApi } from "../adapters/kubernetes/index.ts";
 import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
@@ -15,8 +14,6 @@ import type { ServerEnvironment } from "../env.ts";
 import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
-import { certifyHere } from "../runtime/identity-files.ts";
-import { IDENTITY_POLL_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { candidateAlerts } from "./alerts-wiring.ts";
@@ -24,6 +21,7 @@ import { startAdministrationServer } from "./api/server.ts";
 import { bundleUpload } from "./applications/procedures.ts";
 import { AuditLog } from "./audit/audit.ts";
 import { AuditHead } from "./audit/audit-head.ts";
+import { readRetiredKeys } from "./audit/retired-keys.ts";
 import { addBackupMetrics } from "./backups/backup-metrics.ts";
 import { authUrlOf, guardsOf, watchDatabases } from "./database-watch.ts";
 import { HostReach } from "./failover/host-reach.ts";
@@ -31,6 +29,7 @@ import { Candidate, type TermParts } from "./failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
 import { Manager } from "./manager.ts";
 import { readMembershipKey } from "./membership/certificates.ts";
+import { keepIdentity } from "./membership/own-identity.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
 import { LogInAudit } from "./people/log-in-audit.ts";
@@ -38,6 +37,7 @@ import { People } from "./people/people.ts";
 import { ConsoleSessions } from "./people/sessions.ts";
 import { SingleSignOnProvider } from "./people/single-sign-on.ts";
 import { addRetentionMetrics } from "./retention/retention-metrics.ts";
+import { runRotations } from "./rotation-wiring.ts";
 import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
@@ -74,14 +74,16 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   const port = portsOf(cluster.portBase).managerPostgres(1);
   const database = new ManagerDatabase(server, port, externalUrl, guards.manager);
   if (cluster.host && externalUrl !== undefined) {
-    const authority = await openCertificateAuthority(server.layout.authority);
-    await keepIdentity(server, authority);
+    const currentAuthority = await keepIdentity(server);
     await openLinks();
     const storage = await awaitLease({ server, cluster, lock, database }, { hasLock, url: externalUrl, reach, guards });
+    const authority = await currentAuthority();
     manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
-    if (!manager.nodes.get(environment.node) && manager.nodes.removed.some(({ name }) => name === environment.node)) {
+    const { nodes } = manager;
+    const isRemoved = !nodes.get(environment.node) && nodes.removed.some(({ name }) => name === environment.node);
+    if (isRemoved || nodes.isLockedOut(environment.node)) {
       // A host that was replaced can come back and win the lease before its agent learns of the removal.
-      server.log.error("this node was removed from the cluster; giving up the manager's lease");
+      server.log.error("this node was removed from the cluster or locked out; giving up the manager's lease");
       await server.stop();
       process.exit(1);
     }
@@ -96,13 +98,13 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   };
   // Start the database first: it takes longest, and mostly runs in another process.
   let isFirst = hasLock && startDatabase();
-  const authority = await openCertificateAuthority(server.layout.authority);
-  await keepIdentity(server, authority);
+  const currentAuthority = await keepIdentity(server);
   if (!hasLock) {
     await openLinks();
     await standBy({ server, cluster, lock, database }, () => lock.take());
     isFirst = startDatabase();
   }
+  const authority = await currentAuthority();
   publishEndpoint(server, cluster);
   manager = new Manager(server, cluster, authority, { database, guards });
   await manager.open(isFirst, hasLock ? openLinks : async () => undefined);
@@ -199,21 +201,6 @@ async function warmUp(
   }
 }
 
-/** A manager issues its own certificate: it holds the CA, and nothing else is running at a cold start. */
-async function keepIdentity(server: ServerProcess, authority: CertificateAuthority): Promise<void> {
-  const { layout, environment, log } = server;
-  const folder = layout.tls(environment.node, environment.server);
-  const certify = (): Promise<void> => certifyHere(authority, environment, folder);
-  await certify();
-  server.regularly(() => {
-    if (isIdentityOld(folder))
-      certify().then(
-        () => server.identityChanged(),
-        (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate could not be renewed"),
-      );
-  }, IDENTITY_POLL_MS);
-}
-
 /** Serves the administration API at the same address as the previous manager. */
 async function serveAdministration(manager: Manager, authority: CertificateAuthority): Promise<void> {
   const { server, cluster, feed, consoleAddress } = manager;
@@ -228,7 +215,9 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   const opened = manager.openRecords();
   const people = new People({ client: () => sessions.client, consoleUrl: () => consoleAddress.url });
   const privateKey = readMembershipKey(layout.authority);
-  const audit = new AuditLog(manager, new AuditHead({ file: layout.auditHead, cluster: cluster.name, privateKey }));
+  const retiredKeys = () => readRetiredKeys(layout.authority);
+  const head = new AuditHead({ file: layout.auditHead, cluster: cluster.name, privateKey, retiredKeys });
+  const audit = new AuditLog(manager, head);
   const tokens = new ApiTokens(manager.database);
   const singleSignOn = new SingleSignOnProvider({ secretsFolder: layout.secrets, console: consoleAddress });
   const parts = { audit, tokens, people, singleSignOn };
@@ -256,6 +245,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
     apiTokens: tokens,
     feed,
     adminToken: readFileSync(layout.adminToken, "utf8").trim(),
+    otherAdminTokens: () => manager.rotation.otherAdminTokens,
     jwks: sessions,
     sessions,
     allowedOrigins: () => [...origins, ...consoleAddress.origins],
@@ -284,6 +274,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   manager.joining.start(audit);
   manager.configuration.start(audit);
   manager.moves.open(audit);
+  runRotations(manager, parts);
   manager.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }

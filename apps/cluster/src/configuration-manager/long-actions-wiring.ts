@@ -18,6 +18,7 @@ export function longActionsOf(manager: Manager): LongActions {
       ...manager.degrees.actions,
       ...manager.moves.actions,
       ...manager.rejuvenation.actions,
+      ...manager.rotation.actions,
       ...manager.convictions.actions,
       ...manager.applications.actions,
       ...(manager.storedData.backups.isRunning ? [BACKUP] : []),

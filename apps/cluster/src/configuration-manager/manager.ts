@@ -68,6 +68,8 @@ import type { Rejuvenation } from "./rejuvenation/rejuvenation.ts";
 import { rejuvenationOf } from "./rejuvenation-wiring.ts";
 import type { Repairs } from "./repairs/repairs.ts";
 import { repairsOf } from "./repairs-wiring.ts";
+import type { Rotation } from "./rotation/rotation.ts";
+import { rotationOf } from "./rotation-wiring.ts";
 import { Rules } from "./rules/rules.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./senders/console-address.ts";
 import { takeServerMessage } from "./server-messages.ts";
@@ -103,6 +105,7 @@ export class Manager {
   readonly holders: LeaseHolders;
   readonly admission: MemberAdmission;
   readonly rejuvenation: Rejuvenation;
+  readonly rotation: Rotation;
   readonly marks = new StorageMarks();
   readonly traffic: TrafficView;
   readonly degrees: Degrees;
@@ -196,6 +199,7 @@ export class Manager {
       onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
     });
     this.rejuvenation = rejuvenationOf(this, memory);
+    this.rotation = rotationOf(this, memory);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
     const folder = layout.applications;
     this.applications = new ApplicationVersions({ ...common, folder, regulator, state: this.state, request });

@@ -48,6 +48,7 @@ import { repairProcedures } from "./repairs/procedures.ts";
 import { requestProcedures } from "./requests/procedures.ts";
 import { Requests } from "./requests/request-history.ts";
 import { retentionProcedures } from "./retention/procedures.ts";
+import { rotationProcedures } from "./rotation/procedures.ts";
 import { ruleProcedures } from "./rules/procedures.ts";
 import { reachedRoute, senderProcedures } from "./senders/procedures.ts";
 import { serverProcedures } from "./servers/procedures.ts";
@@ -112,6 +113,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     repairs: repairProcedures(manager.repairs),
     requests: requestProcedures(new Requests(manager, retention, search)),
     retention: retentionProcedures(retention),
+    rotation: rotationProcedures(manager.rotation),
     rules: ruleProcedures(rules),
     senders: senderProcedures(manager.consoleAddress, alerts.senders, (channel) => alerts.retryNow(channel)),
     servers: serverProcedures(new Servers(manager), rejuvenation),

@@ -19,6 +19,7 @@ import {
   renewedCertificateAuthority,
 } from "../adapters/certificates/certificate-authority.ts";
 import { generateEvidenceKeyPair } from "../adapters/certificates/index.ts";
+import { publicMembershipKeys } from "../adapters/certificates/staged-secrets.ts";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -202,7 +203,7 @@ export function firstAdministrator(
 
 async function enrolAgents(data: string, cluster: ClusterFile, authority: CertificateAuthority): Promise<void> {
   const layout = dataLayout(data);
-  const membershipKey = readFileSync(join(layout.authority, `${MEMBERSHIP_KEY}.pub`), "utf8");
+  const membershipKey = publicMembershipKeys(layout.authority);
   for (const node of cluster.nodes) {
     const folder = layout.tls(node.name, node.name);
     await certifyHere(authority, { component: "node-agent", server: node.name }, folder);

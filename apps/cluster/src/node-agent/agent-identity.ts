@@ -6,7 +6,8 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CertificateMessage, CertifyMessage, MembershipMessage } from "@redoubt/shared";
-import { authorityPin, generateLinkKeyPair } from "../adapters/certificates/index.ts";
+import { generateLinkKeyPair } from "../adapters/certificates/index.ts";
+import { pinsOf } from "../adapters/certificates/trust.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
 import { writeKeys } from "../runtime/identity-files.ts";
 import { identityAge } from "../runtime/identity-renewal.ts";
@@ -15,6 +16,7 @@ import { knownManagers } from "../runtime/joining/known-managers.ts";
 import { JoinRefusal } from "../runtime/joining/protocol.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import type { AgentHost } from "./agent-host.ts";
+import { writePrivate } from "./fetched-files.ts";
 import { folderClaim } from "./folder-claim.ts";
 
 const CERTIFY_RETRY_MS = 250;
@@ -31,8 +33,8 @@ const processName = ({ server, incarnation }: { server: string; incarnation: str
   `${server} ${incarnation}`;
 
 export class AgentIdentity {
-  readonly authorityPem: string;
-  readonly membershipKey: string;
+  authorityPem: string;
+  membershipKey: string;
   readonly #server: ServerProcess;
   readonly #host: AgentHost;
   readonly #folder: string;
@@ -47,6 +49,15 @@ export class AgentIdentity {
     this.#folder = server.layout.tls(server.environment.node, server.environment.server);
     this.authorityPem = readFileSync(join(this.#folder, TLS_FILES.authority), "utf8");
     this.membershipKey = readFileSync(join(this.#folder, "membership-key.pem"), "utf8");
+  }
+
+  /** Replaces the trust bundle and the keys that verify memberships. */
+  trust(authorityPem: string, membershipKey: string): void {
+    if (membershipKey !== this.membershipKey) writePrivate(join(this.#folder, "membership-key.pem"), membershipKey);
+    this.membershipKey = membershipKey;
+    if (authorityPem !== this.authorityPem) writePrivate(join(this.#folder, TLS_FILES.authority), authorityPem);
+    this.authorityPem = authorityPem;
+    this.#server.identityChanged();
   }
 
   get isExpired(): boolean {
@@ -116,12 +127,13 @@ export class AgentIdentity {
   async checkIn(listener?: IdentityListener): Promise<void> {
     if (this.#isCheckingIn) return;
     this.#isCheckingIn = true;
-    const { log } = this.#server;
+    const { log, environment } = this.#server;
     try {
       const directory = this.#server.storedDirectory;
       const own = this.isExpired ? undefined : readFileSync(join(this.#folder, TLS_FILES.certificate));
       const { certificatePem, privateKeyPem, membership } = await checkInAt(knownManagers(directory, this.#host), {
-        pin: authorityPin(this.authorityPem),
+        pin: pinsOf(this.authorityPem),
+        member: { cluster: environment.cluster, node: environment.node, isJoined: this.#host.isJoined },
         nodeKeyPem: readFileSync(this.#host.nodeKeyFile, "utf8"),
         serial: own ? new X509Certificate(own).serialNumber : null,
         folder: folderClaim(this.#server.environment.data, false),

@@ -19,6 +19,7 @@ import {
 } from "../adapters/supervisor/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { Calls } from "../runtime/calls/calls.ts";
+import { followRotation } from "../runtime/calls/rotation-operations.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { readNodeFile, writeNodeFile } from "../runtime/configuration/node-file.ts";
 import { IDENTITY_POLL_MS } from "../runtime/identity-renewal.ts";
@@ -37,6 +38,7 @@ import { JOURNAL_STAMP_MS, JournalStamps } from "./journal-stamps.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
+import { RotationFollower } from "./rotation-follower.ts";
 import { SavedReports } from "./saved-reports.ts";
 import { ServerRunner } from "./server-runner.ts";
 import { ServerStarts } from "./server-starts.ts";
@@ -116,6 +118,7 @@ class NodeAgent {
     recordOwnProcess(this.#server.layout.run, this.#server.environment.server);
     const membership = readMembership(this.#server.layout.membership(node), this.#identity.membershipKey);
     if (membership) this.#take(membership, this.#saved.read());
+    this.#followRotations();
     // Report immediately: the node counts as down until the manager hears from this agent.
     this.#report();
     this.#server.regularly((lateMs) => {
@@ -137,6 +140,16 @@ class NodeAgent {
       this.#detectors.close();
       this.#supervisor.close();
     });
+  }
+
+  #followRotations(): void {
+    const refresh = (): void => {
+      this.#report();
+      this.#renewIdentities();
+    };
+    const parts = { host: this.#host, identity: this.#identity, supplies: this.#supplies, runners: this.#runners };
+    const follower = new RotationFollower({ server: this.#server, ...parts, refresh });
+    this.#calls.answer(followRotation, (state) => follower.follow(state));
   }
 
   /** Restarts the other agents of this machine; undefined without the cluster file that lists them. */
@@ -216,7 +229,7 @@ class NodeAgent {
       if (!runner) {
         runner = new ServerRunner(order, {
           supervisor: this.#supervisor,
-          authorityPem: this.#identity.authorityPem,
+          authorityPem: () => this.#identity.authorityPem,
           tlsFolder: (name) => this.#server.layout.tls(this.#server.environment.node, name),
           certify: (...request) => this.#certifyServer(...request),
           prepare: (of) => this.#supplies.prepare(of, () => this.#isWanted(of)),

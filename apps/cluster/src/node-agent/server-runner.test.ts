@@ -32,7 +32,7 @@ beforeEach(async () => {
   runner = new ServerRunner(ORDER, {
     supervisor: { start } as unknown as ProcessSupervisor,
     tlsFolder: () => "/nowhere",
-    authorityPem: "",
+    authorityPem: () => "",
     certify: () => Promise.reject(new Error("nobody asks")),
     environment: () => ({}),
     command: () => ["server"],

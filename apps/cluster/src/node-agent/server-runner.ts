@@ -34,7 +34,7 @@ const SETTLED_AFTER_MS = 10_000;
 export interface RunnerDependencies {
   readonly supervisor: ProcessSupervisor;
   readonly tlsFolder: (server: string) => string;
-  readonly authorityPem: string;
+  readonly authorityPem: () => string;
   /** Retries the request to the manager until it is answered. Rejects if the server should no longer run. */
   readonly certify: (
     order: ServerOrder,
@@ -278,7 +278,7 @@ export class ServerRunner {
     // The server has a newer incarnation by now, so this certificate is unused.
     if (this.#report.incarnation !== incarnation) return { serial: "", evidenceKeyPem: "" };
     const write = (file: string, text: string): void => writeForServer(join(folder, file), text);
-    write(TLS_FILES.authority, this.#dependencies.authorityPem);
+    write(TLS_FILES.authority, this.#dependencies.authorityPem());
     if (evidence) write(TLS_FILES.evidenceKey, evidence.privateKeyPem);
     writeKeys(folder, keys.privateKeyPem, certificatePem);
     return { serial, evidenceKeyPem: evidence?.publicKeyPem ?? "" };

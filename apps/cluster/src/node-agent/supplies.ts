@@ -46,14 +46,19 @@ export class Supplies {
 
   /** Called periodically: retries failed bundles, and follows renewed secrets. Never rejects. */
   async refresh(): Promise<void> {
-    const { host, server } = this.#parts;
-    if (!host.hasOthers) return;
-    const hasSecrets = this.#orders.some(({ component }) => WITH_SECRETS.includes(component));
+    if (!this.#parts.host.hasOthers) return;
     const onFailure = (error: unknown): void => this.#warn(error);
-    if (host.isJoined && (hasSecrets || existsSync(server.layout.fetchedFiles))) this.#fetchFiles().catch(onFailure);
+    this.fetchFiles().catch(onFailure);
     if (this.#orders.length === 0) return;
     for (const hash of [...this.#deployed, ...(this.#candidate ? [this.#candidate] : [])])
       await this.#bundle(hash).catch(onFailure);
+  }
+
+  /** Resolves when a joined host has the manager's current secrets for its servers. */
+  async fetchFiles(): Promise<void> {
+    const { host, server } = this.#parts;
+    const hasSecrets = this.#orders.some(({ component }) => WITH_SECRETS.includes(component));
+    if (host.isJoined && (hasSecrets || existsSync(server.layout.fetchedFiles))) await this.#fetchFiles();
   }
 
   /** Resolves when the server can start. Retries while the start is wanted. */

@@ -10,6 +10,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { isOfFirstAuthority } from "../adapters/certificates/trust.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import { TLS_FILES } from "./data-layout.ts";
 
 /** A third of a certificate's lifetime, which leaves two more attempts before it expires. */
@@ -22,31 +24,48 @@ const IDENTITY_FILE_POLL_MS = 10;
 export const identityTime = (folder: string): number | undefined =>
   statSync(join(folder, TLS_FILES.certificate), { throwIfNoEntry: false })?.mtimeMs;
 
+/** Changes with the certificate and with the trust bundle; undefined if there is no certificate. */
+export function identityVersion(folder: string): string | undefined {
+  const time = identityTime(folder);
+  const bundle = statSync(join(folder, TLS_FILES.authority), { throwIfNoEntry: false });
+  return time === undefined ? undefined : `${time} ${bundle?.mtimeMs}`;
+}
+
 /** Waits for the certificate, the last file written: a process starts while its agent is still requesting it. */
 export async function identityWritten(folder: string): Promise<void> {
   while (identityTime(folder) === undefined) await pause(IDENTITY_FILE_POLL_MS);
 }
 
-/** `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */
+/** `old`: due for renewal, by its age or because its authority is being replaced. `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */
 export type IdentityAge = "fresh" | "old" | "ended";
 
 /** The age class of the certificate in this folder; undefined if there is none. */
 export function identityAge(folder: string, now = Date.now()): IdentityAge | undefined {
   if (identityTime(folder) === undefined) return undefined;
-  const { begin, end } = validityOf(folder);
+  const { begin, end, isOfIssuer } = validityOf(folder);
   if (now < begin || now >= end) return "ended";
-  return now - begin > RENEW_AFTER_MS ? "old" : "fresh";
+  return now - begin > RENEW_AFTER_MS || !isOfIssuer ? "old" : "fresh";
+}
+
+interface Validity {
+  readonly text: string;
+  readonly bundle: string;
+  readonly begin: number;
+  readonly end: number;
+  readonly isOfIssuer: boolean;
 }
 
 /** Cached by folder, because parsing a certificate costs an idle agent more than all its other work. */
-const validities = new Map<string, { readonly text: string; readonly begin: number; readonly end: number }>();
+const validities = new Map<string, Validity>();
 
-function validityOf(folder: string): { readonly begin: number; readonly end: number } {
+function validityOf(folder: string): Validity {
   const text = readFileSync(join(folder, TLS_FILES.certificate), "utf8");
+  const bundle = tryOr(() => readFileSync(join(folder, TLS_FILES.authority), "utf8"), "");
   const known = validities.get(folder);
-  if (known?.text === text) return known;
+  if (known?.text === text && known.bundle === bundle) return known;
   const { validFrom, validTo } = new X509Certificate(text);
-  const validity = { text, begin: Date.parse(validFrom), end: Date.parse(validTo) };
+  const isOfIssuer = tryOr(() => isOfFirstAuthority(bundle, text), true);
+  const validity = { text, bundle, begin: Date.parse(validFrom), end: Date.parse(validTo), isOfIssuer };
   validities.set(folder, validity);
   return validity;
 }

@@ -6,6 +6,7 @@ import { replaceFile } from "../adapters/disk/replace-file.ts";
 import { existsSync, readFileSync } from "node:fs";
 import { type MembershipMessage, membershipText, type ServerOrder } from "@redoubt/shared";
 import { openEvidenceSigner, openEvidenceVerifier } from "../adapters/certificates/index.ts";
+import { pemBlocks } from "../adapters/certificates/trust.ts";
 
 export function signMembership(
   membership: Omit<MembershipMessage, "signature">,
@@ -15,9 +16,10 @@ export function signMembership(
   return { ...membership, signature };
 }
 
+/** During a rotation there are two public keys in a row, and either is accepted. */
 export function isSignedMembership(membership: MembershipMessage, publicKeyPem: string): boolean {
-  const verify = openEvidenceVerifier(publicKeyPem);
-  return verify?.(Buffer.from(membershipText(membership)), Buffer.from(membership.signature, "hex")) ?? false;
+  const [text, signature] = [Buffer.from(membershipText(membership)), Buffer.from(membership.signature, "hex")];
+  return pemBlocks(publicKeyPem).some((key) => openEvidenceVerifier(key)?.(text, signature));
 }
 
 export function writeMembership(file: string, membership: MembershipMessage): void {

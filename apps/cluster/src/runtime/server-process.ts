@@ -25,11 +25,12 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import type { Logger } from "pino";
+import { trustStamp } from "../adapters/certificates/trust.ts";
 import { type LinkIdentity, type LinkServer, listenForLinks, PeerLinks, Revocations } from "../adapters/link/index.ts";
 import { createLogger } from "../adapters/logging/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
-import { IDENTITY_POLL_MS, identityWritten, identityTime } from "./identity-renewal.ts";
+import { IDENTITY_POLL_MS, identityVersion, identityWritten } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
 import { isWildcard } from "./joining/addresses.ts";
 import { ManagerFence } from "./manager-fence.ts";
@@ -76,6 +77,8 @@ export class ServerProcess {
   readonly layout: ReturnType<typeof dataLayout>;
   /** If set, it decides when and in which form each message is sent. */
   sendThrough: ((message: WireMessage, send: (message: WireMessage) => void) => void) | undefined;
+  /** Identifies the authorities that the links use; see adapters/certificates/trust.ts. */
+  trustStamp = 0;
   #links: PeerLinks | undefined;
   #listener: LinkServer | undefined;
   readonly #revocations = new Revocations();
@@ -118,7 +121,9 @@ export class ServerProcess {
   async open(handlers: ServerProcessHandlers): Promise<void> {
     const { cluster, node, server, address, port } = this.environment;
     await identityWritten(this.layout.tls(node, server));
+    const version = identityVersion(this.layout.tls(node, server));
     const identity = readLinkIdentity(this.layout.tls(node, server));
+    this.trustStamp = trustStamp(identity);
     const needsProtocol = (peer: string): boolean =>
       isOnRequestPath(this.environment.component) && isOnRequestPath(peer);
     this.#links = new PeerLinks({
@@ -168,7 +173,7 @@ export class ServerProcess {
       },
     });
     if (this.#heldBack.size > 0) this.#listener.pause();
-    this.#watchIdentity(this.layout.tls(node, server));
+    this.#watchIdentity(this.layout.tls(node, server), version);
     this.onStop(() => this.#listener?.close() ?? Promise.resolve());
     this.onStop(async () => this.#links?.close());
   }
@@ -263,6 +268,7 @@ export class ServerProcess {
       const { server, incarnation } = this.environment;
       const own = part();
       const received = [...this.#received].map(([component, count]) => [`received.${component}`, count] as const);
+      const common = { lagMs, protocolRevision: PROTOCOL_REVISION, trustStamp: this.trustStamp };
       const message: ServerHealthMessage = {
         kind: "serverHealth",
         server,
@@ -270,7 +276,7 @@ export class ServerProcess {
         pid: process.pid,
         violations: this.takeViolations(),
         ...own,
-        counters: { lagMs, protocolRevision: PROTOCOL_REVISION, ...Object.fromEntries(received), ...own.counters },
+        counters: { ...common, ...Object.fromEntries(received), ...own.counters },
         ...(this.#condition && { condition: this.#condition }),
       };
       for (const peer of this.#peers) if (peer.component === "configuration-manager") this.send(peer.server, message);
@@ -315,17 +321,19 @@ export class ServerProcess {
     this.#checkIdentity?.();
   }
 
-  /** Reloads the certificate when it is renewed. */
-  #watchIdentity(folder: string): void {
-    let knownTime = identityTime(folder);
+  /** Reloads the certificate when it is renewed, and the trust bundle. */
+  #watchIdentity(folder: string, loaded: string | undefined): void {
+    let known = loaded;
     const poll = (): void => {
-      const time = identityTime(folder);
-      if (time === undefined || time === knownTime) return;
+      const version = identityVersion(folder);
+      if (version === undefined || version === known) return;
       try {
         const identity = readLinkIdentity(folder);
         this.#links?.updateIdentity(identity);
         this.#listener?.updateIdentity(identity);
-        knownTime = time;
+        known = version;
+        this.trustStamp = trustStamp(identity);
+        this.healthChanged();
         this.log.info("a new certificate is in use");
       } catch (error) {
         this.log.warn({ error: error instanceof Error ? error.message : error }, "a new certificate is not usable yet");

@@ -16,7 +16,7 @@ import type { HealthPart, ServerProcessHandlers } from "../runtime/server-proces
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
 import { RegulatorBackup, type Takeover } from "./backup.ts";
 import { ClientListener } from "./client-listener.ts";
-import { readUserKeys } from "./end-users/user-keys.ts";
+import { followUserKeys } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
 import { RegulatorPeers } from "./regulator-peers.ts";
 import { ServedVersions } from "./served-versions.ts";
@@ -38,7 +38,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     clientOf: (digest) => (role instanceof RegulatorBackup ? role.clientOf(digest) : undefined),
     current: () => versions.of((role instanceof RegulatorBackup && peers.primaryVersion) || role?.applicationVersion),
     versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
-    readUserKeys: () => readUserKeys(readableFiles(environment).userKey),
+    readUserKeys: followUserKeys(readableFiles(environment).userKey),
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
   const tracing = traceRequests(server, listener, versions, () => role);

@@ -144,6 +144,12 @@ export class AuthPeople {
     return (await this.#client.session.deleteMany({ where: which })).count;
   }
 
+  /** Deletes all sessions, password links and unfinished logins, and the keys that sign tokens for the manager. */
+  async revokeLogins(): Promise<void> {
+    const { session, verification, jwks } = this.#client;
+    await this.#client.$transaction([session.deleteMany(), verification.deleteMany(), jwks.deleteMany()]);
+  }
+
   async #idOf(email: string): Promise<string | undefined> {
     return (await this.#client.user.findUnique({ where: { email }, select: { id: true } }))?.id;
   }

@@ -13,6 +13,7 @@ import { join } from "node:path";
 import * as x509 from "@peculiar/x509";
 import { generateLinkKeyPair, parseLinkPublicKey } from "./keys.ts";
 import { checkName, clusterUri, parseClusterName, serverUri } from "./names.ts";
+import { AUTHORITY_CERTIFICATE, stagedVersions } from "./staged-secrets.ts";
 
 const KEY_FILE = "key.pem";
 const CERTIFICATE_FILE = "certificate.pem";
@@ -58,6 +59,8 @@ export interface IssuedCertificate {
 export interface CertificateAuthority {
   readonly clusterName: string;
   readonly certificatePem: string;
+  /** The trust bundle: this certificate and, during a rotation, that of the other authority. */
+  readonly trustedPem: string;
   /** Throws RangeError naming the field that is wrong. */
   issueCertificate(request: CertificateRequest): Promise<IssuedCertificate>;
   /** A certificate (PEM) for an HTTPS server with these host names and addresses. No link accepts it as an identity. */
@@ -84,6 +87,12 @@ export function certificateAuthorityExists(directory: string): boolean {
   return existsSync(join(directory, CERTIFICATE_FILE));
 }
 
+/** The key and certificate of a new authority. Nothing is written. */
+export async function newAuthority(clusterName: string): Promise<{ privateKeyPem: string; certificatePem: string }> {
+  const { privateKeyPem, publicKeyPem } = await generateLinkKeyPair();
+  return { privateKeyPem, certificatePem: await signAuthority(clusterName, privateKeyPem, publicKeyPem) };
+}
+
 /** Creates an authority in `directory` (created if missing, mode 0700). Throws if one exists. */
 export async function createCertificateAuthority(
   directory: string,
@@ -92,8 +101,7 @@ export async function createCertificateAuthority(
   checkName("clusterName", clusterName);
   if (certificateAuthorityExists(directory))
     throw new Error(`there is a certificate authority in ${directory} already`);
-  const { privateKeyPem, publicKeyPem } = await generateLinkKeyPair();
-  const certificatePem = await signAuthority(clusterName, privateKeyPem, publicKeyPem);
+  const { privateKeyPem, certificatePem } = await newAuthority(clusterName);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   // The certificate is written last: without it, a key left by a crash has signed nothing and may be replaced.
   replaceFile(join(directory, KEY_FILE), privateKeyPem, { mode: 0o600, isShared: true });
@@ -146,7 +154,7 @@ async function signAuthority(clusterName: string, privateKeyPem: string, publicK
  */
 export async function openCertificateAuthority(directory: string): Promise<CertificateAuthority> {
   const keyPath = join(directory, KEY_FILE);
-  const certificatePem = readFileSync(join(directory, CERTIFICATE_FILE), "utf8");
+  const inFile = readFileSync(join(directory, CERTIFICATE_FILE), "utf8");
   const mode = statSync(keyPath).mode & 0o777;
   if ((mode & 0o077) !== 0) {
     throw new Error(
@@ -154,18 +162,21 @@ export async function openCertificateAuthority(directory: string): Promise<Certi
     );
   }
   const privateKeyPem = readFileSync(keyPath, "utf8");
+  // A rotation replaces the two files one after the other, so the key decides which authority this is.
+  const staged = stagedVersions(directory, AUTHORITY_CERTIFICATE);
+  const isOfKey = (pem: string): boolean => new NodeCertificate(pem).checkPrivateKey(createPrivateKey(privateKeyPem));
+  const certificatePem = staged.find(isOfKey) ?? inFile;
   const parsed = new NodeCertificate(certificatePem);
   const clusterName = parseClusterName(parsed);
   if (clusterName === undefined || !parsed.ca) throw new Error(`${directory} holds no cluster CA certificate`);
-  if (!parsed.checkPrivateKey(createPrivateKey(privateKeyPem))) {
-    throw new Error(`${keyPath} is not the key of the certificate beside it`);
-  }
+  if (!isOfKey(certificatePem)) throw new Error(`${keyPath} is not the key of the certificate beside it`);
   const signingKey = await importSigningKey(privateKeyPem);
   const authority = new x509.X509Certificate(certificatePem);
   const authorityKey = await x509.AuthorityKeyIdentifierExtension.create(authority.publicKey, false, webcrypto);
   return {
     clusterName,
     certificatePem,
+    trustedPem: [...new Set([certificatePem, ...staged])].join("\n"),
     issueCertificate: (request) => issue(request, clusterName, authority.subject, signingKey, authorityKey),
     async issueHostCertificate(names, publicKeyPem) {
       const notBefore = new Date(Date.now() - BACKDATE_MS);

@@ -9,6 +9,7 @@
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
+import { issuerIn } from "../certificates/trust.ts";
 import { acknowledgeData } from "./acknowledgements.ts";
 import { DEFAULT_FRAME_BYTES_MAX, FrameDecoder } from "./frames.ts";
 import { Revocations } from "./revocations.ts";
@@ -66,6 +67,7 @@ export interface LinkServerStatistics {
 interface Connection {
   readonly socket: TLSSocket;
   readonly peer: PeerIdentity;
+  readonly certificatePem: string;
 }
 
 /** Starts to listen. Rejects with the system's error (EADDRINUSE, …). */
@@ -96,6 +98,8 @@ export class LinkServer {
   readonly #connections = new Set<Connection>();
   /** All TCP connections, including unauthenticated ones. */
   readonly #sockets = new Set<Socket>();
+  /** Set once the identity has been updated. */
+  #authorityPem: string | undefined;
   #isPaused = false;
   #framesIn = 0;
   #bytesIn = 0;
@@ -169,19 +173,24 @@ export class LinkServer {
       this.#reportNameless(parsed.reason);
       return;
     }
+    const certificatePem = String(socket.getPeerX509Certificate());
+    // A handshake is checked against the authorities that were trusted when it began.
+    const isRetired = !this.#trusts(certificatePem);
     // A server of another release is not misbehaving: an upgrade is about to replace one of the two.
-    if (isOfOtherProtocol(socket, parsed.identity.component, this.#options.needsProtocol)) {
+    if (isRetired || isOfOtherProtocol(socket, parsed.identity.component, this.#options.needsProtocol)) {
       socket.destroy();
       return;
     }
-    const connection: Connection = { socket, peer: parsed.identity };
+    const connection: Connection = { socket, peer: parsed.identity, certificatePem };
     this.#closeOldest(parsed.identity);
     this.#connections.add(connection);
     const cancelExpiry = closeAtExpiry(parsed.expiresAtMs, () => socket.destroy());
     socket.on("close", () => {
       cancelExpiry();
       this.#connections.delete(connection);
-      this.#options.onPeerDisconnected?.(connection.peer);
+      // A peer that closes a connection in good order while it has another is reconnecting, and has not gone.
+      const hasAnother = this.peers.some(({ server }) => server === connection.peer.server);
+      if (!(socket.readableEnded && hasAnother)) this.#options.onPeerDisconnected?.(connection.peer);
     });
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
@@ -236,9 +245,15 @@ export class LinkServer {
     for (const { socket } of this.#connections) socket.resume();
   }
 
-  /** Uses this certificate for new connections; existing ones stay open. */
+  /** Uses this certificate for new connections. Existing ones stay open, unless their peer's authority is no longer trusted. */
   updateIdentity(identity: LinkIdentity): void {
     this.#server.setSecureContext(secureContextOptions(identity));
+    this.#authorityPem = identity.authorityPem;
+    for (const { socket, certificatePem } of this.#connections) if (!this.#trusts(certificatePem)) socket.destroy();
+  }
+
+  #trusts(certificatePem: string): boolean {
+    return this.#authorityPem === undefined || issuerIn(this.#authorityPem, certificatePem) !== undefined;
   }
 
   /** Closes the port and all connections. */

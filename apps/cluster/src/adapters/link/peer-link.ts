@@ -24,6 +24,7 @@ const RETRY_DELAY_FIRST_MS = 20;
 const RETRY_DELAY_MAX_MS = 250;
 const SETTLED_AFTER_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 5_000;
+const RECONNECT_GRACE_MS = 2_000;
 const KEEP_ALIVE_DELAY_MS = 10_000;
 /** Acknowledgements are single bytes, two a second. More than this at once is other data. */
 const ACKNOWLEDGEMENT_BYTES_MAX = 1_024;
@@ -62,6 +63,8 @@ export class PeerLink {
   readonly #queue: SendQueue;
   #address: PeerAddress;
   #socket: TLSSocket | undefined;
+  /** The connection that is about to replace the current one. */
+  #next: { readonly socket: TLSSocket; isSecure: boolean } | undefined;
   #peer: PeerIdentity | undefined;
   /** Set on a connection whose receiver acknowledges data. */
   #onWritten: (() => void) | undefined;
@@ -101,7 +104,7 @@ export class PeerLink {
     this.isFlushQueued = false;
     if (this.#queue.bytes === 0 || this.#isClosed) return;
     if (this.#socket === undefined) this.#dialWhenAllowed();
-    else if (this.#peer !== undefined && !this.#socket.destroyed) this.#write(this.#socket);
+    else if (this.#peer !== undefined && this.#socket.writable) this.#write(this.#socket);
   }
 
   #write(socket: TLSSocket): void {
@@ -143,13 +146,12 @@ export class PeerLink {
     }, waitMs);
   }
 
-  #dial(): void {
+  #connect(): TLSSocket {
     const { address, port } = this.#address;
     const { localAddress, secureContext, counters } = this.#shared;
     counters.dials++;
     const stallTimeoutMs = this.#shared.stallTimeoutMs(address);
-    this.#onWritten = undefined;
-    const socket = connect({
+    return connect({
       host: address,
       port,
       ...(localAddress === undefined ? {} : { localAddress }),
@@ -159,6 +161,13 @@ export class PeerLink {
       // The certificate names a server, not a host; #verify checks it before anything is written.
       checkServerIdentity: () => undefined,
     });
+  }
+
+  #dial(): void {
+    const stallTimeoutMs = this.#shared.stallTimeoutMs(this.#address.address);
+    const { socket, isSecure } = this.#next ?? { socket: this.#connect(), isSecure: false };
+    this.#next = undefined;
+    this.#onWritten = undefined;
     this.#socket = socket;
     let establishedAtMs = Number.POSITIVE_INFINITY;
     let cancelExpiry = () => {};
@@ -169,7 +178,7 @@ export class PeerLink {
       const refused: Error | string | null = socket.authorizationError;
       if (refused) this.#reportPeer(`the certificate is refused (${String(refused)})`);
     });
-    socket.once("secureConnect", () => {
+    const onSecure = (): void => {
       socket.setTimeout(0);
       socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
       const expiresAtMs = this.#verify(socket);
@@ -179,7 +188,7 @@ export class PeerLink {
         this.#onWritten = expectAcknowledgements(socket, stallTimeoutMs);
       cancelExpiry = closeAtExpiry(expiresAtMs, () => socket.destroy());
       this.flush();
-    });
+    };
     socket.on("data", (bytes: Buffer) => {
       if (this.#onWritten && bytes.length <= ACKNOWLEDGEMENT_BYTES_MAX) return;
       socket.destroy();
@@ -189,6 +198,8 @@ export class PeerLink {
       cancelExpiry();
       this.#onClose(performance.now() - establishedAtMs);
     });
+    if (isSecure) onSecure();
+    else socket.once("secureConnect", onSecure);
   }
 
   /** Authenticates the peer. Returns the certificate's expiry time, or undefined if it is not the expected server. */
@@ -233,7 +244,9 @@ export class PeerLink {
     this.#nextDialAtMs = this.#isMoving ? 0 : performance.now() + delayMs * (0.5 + Math.random() / 2);
     this.#isMoving = false;
     if (peer !== undefined) this.#shared.onPeerDisconnected?.(peer);
-    this.flush();
+    if (this.#next?.socket.destroyed) this.#next = undefined;
+    if (this.#next) this.#dial();
+    else this.flush();
   }
 
   /** Closes the connection if the peer's certificate is revoked. */
@@ -256,9 +269,44 @@ export class PeerLink {
     if (address.address === before.address && address.port === before.port && address.component === before.component)
       return;
     this.#address = address;
+    this.#next?.socket.destroy();
     this.#isMoving = this.#socket !== undefined;
     this.#socket?.destroy();
     this.wake();
+  }
+
+  /** Of the established connection's peer. */
+  get certificatePem(): string | undefined {
+    return this.#peer && this.#socket?.getPeerX509Certificate()?.toString();
+  }
+
+  /**
+   * Replaces the connection. The new one is made first, because a peer takes a closed connection for a crash. It is used
+   * once the peer has read all of the old one, so no frame is lost or overtaken.
+   */
+  reconnect(): void {
+    const old = this.#socket;
+    if (old === undefined) return;
+    this.#isMoving = true;
+    this.#next?.socket.destroy();
+    if (this.#peer === undefined) {
+      old.destroy();
+      return;
+    }
+    const next = { socket: this.#connect(), isSecure: false };
+    this.#next = next;
+    const timer = setTimeout(() => next.socket.destroy(), CONNECT_TIMEOUT_MS).unref();
+    const endOld = (): void => {
+      clearTimeout(timer);
+      if (this.#next !== next) return;
+      old.end();
+      setTimeout(() => old.destroy(), RECONNECT_GRACE_MS).unref();
+    };
+    next.socket.on("error", () => undefined).once("close", endOld);
+    next.socket.once("secureConnect", () => {
+      next.isSecure = true;
+      endOld();
+    });
   }
 
   /** Drops the connection; it reconnects when there is something to send. */
@@ -272,6 +320,7 @@ export class PeerLink {
     this.#isClosed = true;
     clearTimeout(this.#retryTimer);
     this.#queue.clear();
+    this.#next?.socket.destroy();
     const socket = this.#socket;
     if (socket === undefined) return;
     const closed = new Promise<void>((resolve) => socket.once("close", () => resolve()));

@@ -6,6 +6,7 @@
  */
 import { createSecureContext } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
+import { issuerIn } from "../certificates/trust.ts";
 import { STALL_TIMEOUT_MS } from "./acknowledgements.ts";
 import { DEFAULT_FRAME_BYTES_MAX } from "./frames.ts";
 import { type PeerAddress, PeerLink, type SharedLinkState } from "./peer-link.ts";
@@ -57,12 +58,14 @@ export class PeerLinks {
   readonly #links = new Map<string, PeerLink>();
   /** Links to removed servers that are still closing. */
   readonly #closing = new Set<Promise<void>>();
+  #identity: LinkIdentity;
   #toFlush: PeerLink[] = [];
   #droppedWithPeers = 0;
   #unaddressedFrames = 0;
 
   constructor(options: PeerLinksOptions) {
     const revocations = options.revocations ?? new Revocations();
+    this.#identity = options.identity;
     this.#frameBytesMax = options.frameBytesMax ?? DEFAULT_FRAME_BYTES_MAX;
     this.#shared = {
       clusterName: options.clusterName,
@@ -155,9 +158,16 @@ export class PeerLinks {
     this.#links.get(server)?.disconnect();
   }
 
-  /** Uses this certificate for new connections; existing ones stay open. */
+  /** Uses this certificate for new connections. Existing ones stay open, unless a rotation has replaced the authority of either end. */
   updateIdentity(identity: LinkIdentity): void {
     this.#shared.secureContext = createSecureContext(secureContextOptions(identity));
+    const issuerOf = ({ authorityPem, certificatePem }: LinkIdentity) => issuerIn(authorityPem, certificatePem);
+    const hasNewIssuer = issuerOf(identity) !== issuerOf(this.#identity);
+    const isRetired = ({ certificatePem }: PeerLink): boolean =>
+      identity.authorityPem !== this.#identity.authorityPem &&
+      (certificatePem === undefined || issuerIn(identity.authorityPem, certificatePem) === undefined);
+    for (const link of this.#links.values()) if (hasNewIssuer || isRetired(link)) link.reconnect();
+    this.#identity = identity;
   }
 
   get statistics(): PeerLinksStatistics {

@@ -11,7 +11,7 @@ import type { Revocations } from "./revocations.ts";
 export interface LinkIdentity {
   readonly certificatePem: string;
   readonly privateKeyPem: string;
-  /** The certificate of the cluster's authority. */
+  /** The certificate of the cluster's authority, and during a rotation that of the other one. */
   readonly authorityPem: string;
 }
 

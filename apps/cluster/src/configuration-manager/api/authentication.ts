@@ -25,6 +25,8 @@ export interface ApiTokenDirectory {
 export interface AuthenticationOptions {
   /** Content of `DATA/secrets/admin-token`. */
   adminToken: string;
+  /** Accepted too, while a rotation replaces the file host by host. */
+  otherAdminTokens?: (() => readonly string[]) | undefined;
   jwks: JwksProvider;
   apiTokens: ApiTokenDirectory;
 }
@@ -74,7 +76,8 @@ export function createAuthentication(options: AuthenticationOptions): Authentica
     const token = /^Bearer (\S+)$/.exec(authorization)?.[1];
     if (token === undefined) return null;
     // Digests have a fixed length, so the comparison takes the same time for every wrong token.
-    if (timingSafeEqual(sha256(token), adminDigest)) {
+    const accepted = [adminDigest, ...(options.otherAdminTokens?.() ?? []).map(sha256)];
+    if (accepted.some((digest) => timingSafeEqual(sha256(token), digest))) {
       return { actor: { name: "local", role: "admin", via: "local" }, sessionId: null, expiresAtMs: null };
     }
     if (!token.startsWith(API_TOKEN_PREFIX)) return sessionOf(token, verifyKeys);

@@ -84,6 +84,9 @@ export const permissions = {
   "retention.manage": admin,
   /** Listeners, trusted proxies, token issuers and the other cluster settings. */
   "config.manage": admin,
+  /** The state of a rotation, and the names of the secrets that it leaves. */
+  "secret.read": ["admin", "auditor"],
+  "secret.rotate": admin,
   "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
   /** Console users and their sessions. */
@@ -98,8 +101,8 @@ export function isAllowed(role: Role, permission: Permission): boolean {
   return allowed.includes(role);
 }
 
-/** Denied to API tokens of any role: with these, a token could create access that outlives its own expiry or revocation. */
-export const deniedToTokens: readonly Permission[] = ["token.manage", "people.manage"];
+/** Denied to API tokens of any role: with these, a token could create access that outlives its own expiry or revocation, or revoke everyone else's. */
+export const deniedToTokens: readonly Permission[] = ["token.manage", "people.manage", "secret.rotate"];
 
 export function permissionsOf(role: Role): Permission[] {
   return (Object.keys(permissions) as Permission[]).filter((permission) => isAllowed(role, permission));

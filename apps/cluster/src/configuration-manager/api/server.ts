@@ -41,6 +41,7 @@ export interface AdministrationServerOptions {
   apiTokens: ApiTokenDirectory;
   feed: EventFeed;
   adminToken: string;
+  otherAdminTokens?: () => readonly string[];
   jwks: JwksProvider;
   /** Null if revocation cannot be checked (login database down). Tokens still expire within five minutes. */
   sessions: SessionDirectory | null;
@@ -67,7 +68,7 @@ const openingTimeoutMs = 5_000;
 export async function startAdministrationServer(options: AdministrationServerOptions): Promise<AdministrationServer> {
   const opening = watchOpening(options.opened ?? Promise.resolve());
   const { router, routes, upload, audit, apiTokens } = options;
-  const authenticate = createAuthentication({ adminToken: options.adminToken, jwks: options.jwks, apiTokens });
+  const authenticate = createAuthentication(options);
   const handlerUpTo = (maxBodySize: number): RequestListener =>
     createHTTPHandler({
       router,

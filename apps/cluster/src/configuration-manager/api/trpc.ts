@@ -99,7 +99,7 @@ const authorise = t.middleware(({ ctx, meta, next }) => {
     throw new TRPCError({
       code: "FORBIDDEN",
       message:
-        "An API token cannot manage tokens or users. Use the console, or run the command on the manager's host without a token.",
+        "An API token cannot manage tokens or users, or rotate secrets. Use the console, or run the command on the manager's host without a token.",
     });
   return next({ ctx: { ...ctx, actor: ctx.actor } });
 });

@@ -7,6 +7,7 @@ import { createHmac } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { openEvidenceSigner, openEvidenceVerifier } from "../../adapters/certificates/index.ts";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
+import type { RetiredKey } from "./retired-keys.ts";
 import { type SignedAuditHead, signedHeadSchema } from "./types.ts";
 
 export interface AuditHeadParts {
@@ -14,6 +15,7 @@ export interface AuditHeadParts {
   readonly cluster: string;
   /** Ed25519, in PEM. */
   readonly privateKey: string;
+  readonly retiredKeys?: () => readonly RetiredKey[];
 }
 
 const textOf = ({ cluster, entry, hash, at }: Omit<SignedAuditHead, "signature">): Buffer =>
@@ -47,15 +49,26 @@ export class AuditHead {
   }
 
   /** Authenticates what is added to an entry after its hash was computed. */
-  seal(fields: readonly (string | null)[]): Buffer {
-    return createHmac("sha256", this.#parts.privateKey)
+  seal(fields: readonly (string | null)[], privateKey = this.#parts.privateKey): Buffer {
+    return createHmac("sha256", privateKey)
       .update(JSON.stringify(["redoubt audit result 1", ...fields]))
       .digest();
   }
 
+  /** @param at the time of the entry */
+  isSealed(fields: readonly (string | null)[], seal: Uint8Array, at: Date): boolean {
+    return this.#isOfValidKey(at, (key) => this.seal(fields, key).equals(seal));
+  }
+
   isSigned({ signature, ...head }: SignedAuditHead): boolean {
-    const { cluster, privateKey } = this.#parts;
-    const verify = openEvidenceVerifier(privateKey);
-    return head.cluster === cluster && (verify?.(textOf(head), Buffer.from(signature, "hex")) ?? false);
+    const isOf = (key: string): boolean =>
+      openEvidenceVerifier(key)?.(textOf(head), Buffer.from(signature, "hex")) ?? false;
+    return head.cluster === this.#parts.cluster && this.#isOfValidKey(new Date(head.at), isOf);
+  }
+
+  #isOfValidKey(at: Date, isOf: (privateKey: string) => boolean): boolean {
+    const { privateKey, retiredKeys = () => [] } = this.#parts;
+    const wasValid = ({ until }: RetiredKey): boolean => until === null || at.getTime() <= until;
+    return isOf(privateKey) || retiredKeys().some((key) => wasValid(key) && isOf(key.privateKey));
   }
 }

@@ -84,11 +84,9 @@ export class AuditLog {
 
   async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditCompletion): Promise<void> {
     const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
-    await this.#parts.database.answering((store) => store.audit.setResult(result, (stored) => this.#seal(row, stored)));
-  }
-
-  #seal({ hash }: AuditRow, { outcome, summary, error }: Omit<AuditResult, "seal">): Buffer {
-    return this.#head.seal([hex(hash), outcome, summary, error]);
+    await this.#parts.database.answering((store) =>
+      store.audit.setResult(result, (stored) => this.#head.seal(sealedFields(row, stored))),
+    );
   }
 
   /** The oldest entry whose result this cluster did not write. */
@@ -97,7 +95,8 @@ export class AuditLog {
     for (let before: bigint | undefined; ; ) {
       const rows = await this.#parts.database.answering((store) => store.audit.list({ limit: EXPORT_PAGE, before }));
       for (const row of rows)
-        if (row.result && !this.#seal(row, row.result).equals(row.result.seal)) altered = Number(row.sequence);
+        if (row.result && !this.#head.isSealed(sealedFields(row, row.result), row.result.seal, row.at))
+          altered = Number(row.sequence);
       if (rows.length < EXPORT_PAGE) return altered;
       before = rows.at(-1)?.sequence;
     }
@@ -169,6 +168,11 @@ export class AuditLog {
     return { at, intact, entries, firstBadEntry, sentence: `${sentence}${signed}` };
   }
 }
+
+const sealedFields = (
+  { hash }: AuditRow,
+  { outcome, summary, error }: Omit<AuditResult, "seal">,
+): (string | null)[] => [hex(hash), outcome, summary, error];
 
 const endIn = ({ entry, hash }: SignedAuditHead) => ({ sequence: BigInt(entry), hash: Buffer.from(hash, "hex") });
 

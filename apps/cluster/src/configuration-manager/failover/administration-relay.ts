@@ -8,16 +8,16 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { type LinkIdentity, Revocations } from "../../adapters/link/index.ts";
 import { identifyPeer, secureContextOptions } from "../../adapters/link/tls.ts";
+import { succeeds } from "../../adapters/try-or.ts";
 
 const LOOPBACK = "127.0.0.1";
 const CONNECT_TIMEOUT_MS = 2_000;
 const KEEP_ALIVE_DELAY_MS = 10_000;
 const CONNECTIONS_MAX = 1_024;
-const IDENTITY_RELOAD_MS = 10_000;
 
 export interface RelayParts {
   readonly clusterName: string;
-  /** Read again regularly, because certificates are renewed. */
+  /** Read for every connection, because certificates are renewed. */
   readonly identity: () => LinkIdentity;
   readonly administrationPort: number;
   readonly relayPort: number;
@@ -62,9 +62,15 @@ export async function acceptForwarded(parts: RelayParts, address: string): Promi
     local.pipe(remote).pipe(local);
   });
   server.on("tlsClientError", (_error, socket) => socket.destroy());
-  const reload = setInterval(() => server.setSecureContext(secureContextOptions(parts.identity())), IDENTITY_RELOAD_MS);
-  reload.unref();
-  server.once("close", () => clearInterval(reload));
+  let loaded = "";
+  // While the files are being replaced, the previous ones stay in use.
+  const reload = (): void => {
+    const identity = parts.identity();
+    if (loaded === identity.certificatePem + identity.authorityPem) return;
+    server.setSecureContext(secureContextOptions(identity));
+    loaded = identity.certificatePem + identity.authorityPem;
+  };
+  server.prependListener("connection", () => succeeds(reload));
   return listen(server, address, parts.relayPort);
 }
 

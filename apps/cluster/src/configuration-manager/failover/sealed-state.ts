@@ -12,11 +12,16 @@ const TAG_BYTES = 16;
 const RETRY_MS = 200;
 const SAVE_TIMEOUT_MS = 10_000;
 
+const keyOf = (secret: string): Buffer => Buffer.from(hkdfSync("sha256", secret, "", "redoubt manager state 1", 32));
+
 export class StateSeal {
   readonly #key: Buffer;
+  readonly #keys: readonly Buffer[];
 
-  constructor(secret: string) {
-    this.#key = Buffer.from(hkdfSync("sha256", secret, "", "redoubt manager state 1", 32));
+  /** @param others also open the state, during a rotation */
+  constructor(secret: string, ...others: readonly string[]) {
+    this.#key = keyOf(secret);
+    this.#keys = [this.#key, ...others.map(keyOf)];
   }
 
   seal(name: string, text: string): Buffer {
@@ -26,13 +31,20 @@ export class StateSeal {
   }
 
   open(name: string, sealed: Buffer): string {
-    try {
-      const cipher = createDecipheriv(CIPHER, this.#key, sealed.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-      cipher.setAAD(Buffer.from(name)).setAuthTag(sealed.subarray(-TAG_BYTES));
-      return Buffer.concat([cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]).toString("utf8");
-    } catch {
-      throw new Error(`the manager state "${name}" in the database is damaged or belongs to another cluster`);
+    for (const key of this.#keys) {
+      try {
+        const cipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
+        cipher.setAAD(Buffer.from(name)).setAuthTag(sealed.subarray(-TAG_BYTES));
+        return Buffer.concat([cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()]).toString(
+          "utf8",
+        );
+      } catch {
+        // It may be sealed with the next key.
+      }
     }
+    throw new Error(
+      `the manager state "${name}" in the database is damaged or belongs to another cluster, or this host has missed a rotation`,
+    );
   }
 }
 

@@ -5,13 +5,13 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
+import { membershipKeys } from "../../adapters/certificates/staged-secrets.ts";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { readLinkIdentity } from "../../runtime/server-process.ts";
 import type { BaseParts } from "../links/base-parts.ts";
-import { readMembershipKey } from "../membership/certificates.ts";
 import type { ManagerStorage } from "../storage/database.ts";
 import type { SharedMemory } from "../storage/memory.ts";
 import { acceptForwarded, forwardAdministration, type RelayParts } from "./administration-relay.ts";
@@ -45,7 +45,6 @@ export class Candidate {
   readonly #parts: TermParts;
   readonly #store: LeaseStore;
   readonly #lease: ManagerLease;
-  readonly #seal: StateSeal;
   readonly #files: SharedFiles;
   readonly #relay: RelayParts;
   #filesStamp = "";
@@ -61,7 +60,6 @@ export class Candidate {
     const ports = portsOf(cluster.portBase);
     this.#parts = parts;
     this.#store = new LeaseStore(url);
-    this.#seal = new StateSeal(readMembershipKey(layout.authority));
     this.#files = new SharedFiles(environment.data, layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
     this.#lease = new ManagerLease({
       store: this.#store,
@@ -77,6 +75,12 @@ export class Candidate {
       administrationPort: ports.administration,
       relayPort: ports.managerRelay,
     };
+  }
+
+  /** From the current files, which a rotation replaces while this manager is a backup. */
+  get #seal(): StateSeal {
+    const [current = "", ...others] = membershipKeys(this.#parts.server.layout.authority);
+    return new StateSeal(current, ...others);
   }
 
   /** The database has lately answered this manager, and its copy of the shared files is current. */
@@ -119,6 +123,8 @@ export class Candidate {
     const files = new StateWriter({ ...term, name: "files", onFailure });
     writers.push(memory, files);
     this.#shareFiles(files);
+    // A rotation retires the key with which the previous manager has sealed them.
+    await files.saved();
     // Nobody may learn of a decision that the next manager would not find.
     server.sendThrough = (message, send) =>
       memory.afterSave(() => this.#lease.isHeld && send(Object.assign({ managerEpoch: epoch }, message)));
@@ -126,7 +132,7 @@ export class Candidate {
     server.onStop(() => relay.close());
     return {
       url: fencedUrl(url, epoch),
-      memory: { epoch, stored: stored && this.#seal.open("memory", stored.content), writer: memory },
+      memory: { epoch, stored: stored && term.seal.open("memory", stored.content), writer: memory },
     };
   }
 

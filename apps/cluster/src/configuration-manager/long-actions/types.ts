@@ -1,7 +1,7 @@
 /** API types for actions that take a while. */
 
 export interface LongAction {
-  kind: "degree-change" | "moves" | "rejuvenation" | "replacement" | "deployment" | "backup";
+  kind: "degree-change" | "moves" | "rejuvenation" | "replacement" | "deployment" | "backup" | "rotation";
   title: string;
   /** Its current step, or what it is waiting for. */
   detail: string;

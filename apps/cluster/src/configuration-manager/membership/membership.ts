@@ -250,6 +250,8 @@ export class Membership {
       .update(JSON.stringify(this.nodes.map(({ name }) => this.#contentOf(name))))
       .update(JSON.stringify(this.#peers))
       .update(JSON.stringify(this.#applications))
+      // Agents must store a membership with the new signature before a rotation retires the old key.
+      .update(this.#signingKey)
       .update(`${this.#server.environment.server}${this.#memory.epoch ?? ""}`)
       .digest("hex");
     if (ordered !== this.#ordered && ordered !== this.#memory.value.orderedDigest) {

@@ -2,7 +2,7 @@
 import { nodeNameProblem, type NodeRecord, shortRoles } from "@redoubt/shared";
 import { LINK_PROTOCOL } from "../../adapters/link/index.ts";
 import { isLoopback } from "../../runtime/joining/addresses.ts";
-import { INVITATION, JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
+import { howToReturn, INVITATION, JoinRefusal, type JoinRequest } from "../../runtime/joining/protocol.ts";
 import { serialQueue } from "../../runtime/async/promises.ts";
 import { AdministrationError, type AuditCompletion, type AuditRecord } from "../api/actor.ts";
 import type { Invitations } from "./invitations.ts";
@@ -77,10 +77,14 @@ export class Admissions {
     });
   }
 
-  /** Throws if the key is that of a removed node. */
+  /** Throws if the key is that of a node that is removed or locked out. */
   #byKey(nodeKey: string): NodeRecord | undefined {
     const { nodes } = this.#parts;
     const known = nodes.all.find(({ key }) => key === nodeKey);
+    if (known && nodes.isLockedOut(known.name)) {
+      const steps = howToReturn(known.name, !nodes.isLocal(known.name));
+      throw new JoinRefusal(`${known.name} was down while the cluster's secrets were rotated; ${steps}`, "locked-out");
+    }
     const removed = known ? undefined : nodes.removed.find(({ key }) => key === nodeKey);
     if (!removed) return known;
     throw new JoinRefusal(
@@ -90,10 +94,10 @@ export class Admissions {
   }
 
   async #admitInvited(secret: string, request: JoinRequest, from: string): Promise<NodeRecord> {
-    const { invitations } = this.#parts;
+    const { invitations, nodes } = this.#parts;
     const admission = (): Admission => {
       const { name, roles, domain, slots, invitedBy } = invitations.check(secret);
-      return { name, roles, domain, slots, by: `an invitation of ${invitedBy}` };
+      return { name, roles, domain, slots, by: `an invitation of ${invitedBy}`, replacesKey: nodes.isLockedOut(name) };
     };
     try {
       return await this.#admit(admission, request, from);
@@ -131,6 +135,7 @@ export class Admissions {
     invitations.close(name, "used");
     if (nodes.isLocal(name)) nodes.update(name, { key, domain });
     else nodes.put({ ...record, state: nodes.get(name)?.state ?? "active" });
+    nodes.setLockedOut(name, false);
     await entry.finish({ outcome: "succeeded" });
     return record;
   }

@@ -6,6 +6,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from "node:tls";
 import { trimOldest } from "@redoubt/shared";
 import { openEvidenceVerifier } from "../../adapters/certificates/index.ts";
+import { issuerIn } from "../../adapters/certificates/trust.ts";
 import type { LinkIdentity } from "../../adapters/link/index.ts";
 import { secureContextOptions } from "../../adapters/link/tls.ts";
 import { publicNodeKey } from "../../runtime/joining/client.ts";
@@ -110,7 +111,7 @@ export class JoinListener {
       const identity = this.#parts.identity();
       if (identity.certificatePem === this.#certificatePem) return true;
       // A joining host learns the authority's certificate from this chain.
-      const cert = `${identity.certificatePem}\n${identity.authorityPem}`;
+      const cert = `${identity.certificatePem}\n${issuerIn(identity.authorityPem, identity.certificatePem) ?? identity.authorityPem}`;
       this.#tls.setSecureContext({ ...secureContextOptions(identity), cert });
       this.#certificatePem = identity.certificatePem;
       return true;

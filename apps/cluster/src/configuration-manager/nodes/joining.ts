@@ -1,20 +1,20 @@
 /** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/operate/hosts.md). */
-import { createPublicKey } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState } from "@redoubt/shared";
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import { parseLinkPublicKey } from "../../adapters/certificates/keys.ts";
+import { publicMembershipKeys } from "../../adapters/certificates/staged-secrets.ts";
 import { secondManagerHostProblem } from "../../runtime/databases.ts";
 import { endpointText } from "../../runtime/joining/addresses.ts";
 import { publicNodeKey } from "../../runtime/joining/client.ts";
-import { JoinRefusal, type JoinRequest, joinToken, type Welcome } from "../../runtime/joining/protocol.ts";
+import { howToReturn, JoinRefusal, type JoinRequest, joinToken, type Welcome } from "../../runtime/joining/protocol.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { readLinkIdentity, type ServerProcess } from "../../runtime/server-process.ts";
 import { type Actor, AdministrationError } from "../api/actor.ts";
 import type { Incidents } from "../incidents/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
-import { type CertificateIssuer, readMembershipKey } from "../membership/certificates.ts";
+import type { CertificateIssuer } from "../membership/certificates.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Admissions, type Admitter, type JoinAudit } from "./admissions.ts";
 import { CopiedHosts } from "./copied-hosts.ts";
@@ -166,15 +166,25 @@ export class Joining {
   }
 
   invite(request: InviteRequest, actor: Actor): Invited {
-    const { name, roles = DEFAULT_NODE_ROLES, domain = name, slots = DEFAULT_NODE_SLOTS } = request;
-    refuseInKubernetes(this.#parts.cluster);
+    const { nodes, cluster } = this.#parts;
+    // A host that returns after a rotation stays what it was.
+    const returning = nodes.isLockedOut(request.name) ? nodes.get(request.name) : undefined;
+    const { name, roles = DEFAULT_NODE_ROLES, domain = name, slots = DEFAULT_NODE_SLOTS } = returning ?? request;
+    refuseInKubernetes(cluster);
+    if ((this.#memory.value.rotation?.phase ?? "done") !== "done")
+      throw new AdministrationError(
+        "refused",
+        "Secrets are being rotated; wait until redoubt rotate status shows the end.",
+      );
+    if (returning && nodes.isLocal(name))
+      throw new AdministrationError("refused", `The first host cannot be invited: ${howToReturn(name, false)}`, "name");
     const joinAddress = this.#joinAddress;
     if (joinAddress === null)
       throw new AdministrationError(
         "refused",
         "Other hosts cannot reach this cluster. Stop it with redoubt down, and start it with: redoubt up --address IP",
       );
-    if (this.#parts.nodes.get(name) || this.#parts.nodes.isLocal(name))
+    if (!returning && (nodes.get(name) || nodes.isLocal(name)))
       throw new AdministrationError("conflict", `The name ${name} is taken by a node of this cluster.`, "name");
     if (actor.via === "token" && roles.includes("configuration-manager"))
       throw new AdministrationError(
@@ -226,6 +236,17 @@ export class Joining {
     await incidents.close(`node-down:${name}`, NODE_REMOVED);
   }
 
+  /** Refuses a node's key and certificates until it joins again with an invitation. */
+  lockOut(name: string): void {
+    this.#revokeCertificates(name);
+    this.#parts.nodes.setLockedOut(name, true);
+  }
+
+  withdrawInvitations(): void {
+    for (const { name } of this.#invitations.open) this.#invitations.close(name, "withdrawn");
+    this.#memory.write();
+  }
+
   /** The change of the node's record that follows publishes the revocations. */
   #revokeCertificates(node: string): void {
     const { certificates, registry } = this.#parts;
@@ -247,7 +268,6 @@ export class Joining {
     const { name, address, roles, domain } = await this.#admissions.identify(request, from);
     const certificatePem = await this.#certify(name, request);
     await this.#memory.saved();
-    const membershipKey = createPublicKey(readMembershipKey(server.layout.authority));
     return {
       ok: true,
       cluster: cluster.name,
@@ -255,7 +275,7 @@ export class Joining {
       node: { name, address, roles: [...roles], domain },
       manager: server.environment.server,
       authorityPem: this.#identity.authorityPem,
-      membershipKey: membershipKey.export({ type: "spki", format: "pem" }).toString(),
+      membershipKey: publicMembershipKeys(server.layout.authority),
       certificatePem,
       membership: membership.isPlaced ? membership.membershipOf(name) : null,
       isLinked: registry.node(name)?.state === "up" && server.isConnected(name),

@@ -66,6 +66,18 @@ export class NodeRecords {
     }
   }
 
+  /** True if the node was down during a rotation of the authority. It keeps its record and servers, but is refused. */
+  isLockedOut(name: string): boolean {
+    return this.#memory.value.lockedOutNodes?.includes(name) ?? false;
+  }
+
+  setLockedOut(name: string, isLockedOut: boolean): void {
+    if (isLockedOut === this.isLockedOut(name)) return;
+    const others = (this.#memory.value.lockedOutNodes ?? []).filter((each) => each !== name && this.get(each));
+    this.#memory.value.lockedOutNodes = isLockedOut ? [...others, name] : others;
+    this.#changed();
+  }
+
   /** Called after a node was added, changed or removed. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);

@@ -65,6 +65,10 @@ export class People {
     return { ended };
   }
 
+  revokeLogins(): Promise<void> {
+    return this.#asking((people) => people.revokeLogins());
+  }
+
   async #change(address: string, work: (people: AuthPeople, email: string) => Promise<ChangeOutcome>): Promise<Person> {
     const email = addressOf(address);
     const outcome = await this.#asking((people) => work(people, email));

@@ -26,7 +26,7 @@ const recordedUserKey = (data: string): UserKeyRecord | undefined =>
 /** The fingerprint is of a part that no rotation changes. Undefined if the file is damaged. */
 function presentUserKey(data: string): UserKeyRecord | undefined {
   const keys = tryOr(() => readUserKeys(dataLayout(data).userKey), undefined);
-  return keys && { fingerprint: createHash("sha256").update(keys.digests).digest("hex"), generation: 0 };
+  return keys && { fingerprint: createHash("sha256").update(keys.digests).digest("hex"), generation: keys.generation };
 }
 
 function userKeyProblem(data: string): string | undefined {

@@ -17,6 +17,7 @@ import { convictionBookSchema } from "./conviction-records.ts";
 import { drillLeftSchema } from "./drill-record.ts";
 import { moveJobSchema } from "./stored-moves.ts";
 import { storedNodesShape } from "./stored-nodes.ts";
+import { storedRotationSchema } from "./stored-rotation.ts";
 import { storedSettingsSchema } from "./stored-settings.ts";
 
 const versionChoice = z.object({
@@ -114,6 +115,7 @@ const memorySchema = z.object({
     .optional(),
   ...storedNodesShape,
   settings: storedSettingsSchema.optional(),
+  rotation: storedRotationSchema.optional(),
   moveJob: moveJobSchema.optional(),
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),

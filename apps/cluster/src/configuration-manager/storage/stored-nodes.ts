@@ -38,6 +38,8 @@ export const storedNodesShape = {
   localNodes: z
     .record(z.string(), record.pick({ roles: true, domain: true, slots: true, state: true, key: true }).partial())
     .optional(),
+  /** The nodes that were down during a rotation of the authority, until they join again. */
+  lockedOutNodes: z.array(z.string()).optional(),
   invitations: z.array(invitation).optional(),
   /** The initial masters of a cluster on several hosts, and the claim to which each one's first start was granted. */
   firstStarts: z.record(z.string(), z.string().nullable()).optional(),

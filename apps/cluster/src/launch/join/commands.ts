@@ -80,7 +80,7 @@ export function upJoined(command: HostCommand, options: LaunchOptions) {
     else
       await announce().catch((error: unknown) => {
         // A host starts without a manager too.
-        if (!(error instanceof JoinRefusal) || error.code === "copy") throw error;
+        if (!(error instanceof JoinRefusal) || ["copy", "locked-out", "rotated"].includes(error.code)) throw error;
       });
     writeNodeFile(data, node);
     writeFlagsFile(data, { flags: settings, isSettled });

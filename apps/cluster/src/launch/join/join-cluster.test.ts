@@ -150,6 +150,17 @@ describe("an invitation", () => {
     expect([manager.audited, manager.joining.list().invitations.length]).toEqual([[], 1]);
   });
 
+  test("lets a host return that a rotation has locked out, with its roles and a new node key", async () => {
+    const node = await joinWith(invite("b", ["state-replica"]));
+    const oldKey = manager.nodes.get("b")?.key;
+    manager.joining.lockOut("b");
+    const withoutToken = { ...node, data: join(scratch.path, "b"), manager: `127.0.0.1:${manager.port}` };
+    await expect(joinCluster(withoutToken)).rejects.toThrow("run redoubt node invite b");
+    expect(await joinWith(invite("b", ["traffic-regulator"]))).toEqual(node);
+    expect([manager.nodes.isLockedOut("b"), manager.nodes.get("b")?.key === oldKey]).toEqual([false, false]);
+    expect(() => invite("b")).toThrow("is taken");
+  });
+
   test("stays valid when the address belongs to another node", async () => {
     const token = invite("b");
     await expect(joinWith(token, "b", "127.0.0.1")).rejects.toThrow("a has the same address");

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
-import { writePrivate } from "../../node-agent/fetched-files.ts";
+import { keepHostFiles, writePrivate } from "../../node-agent/fetched-files.ts";
 import { folderClaim } from "../../node-agent/folder-claim.ts";
 import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
 import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
@@ -63,16 +63,27 @@ export async function joinCluster(options: JoinOptions): Promise<NodeFile> {
   const before = readNodeFile(data);
   if (!before && existsSync(layout.clusterFile))
     throw new RefusedError(`${data} holds a cluster of its own; choose an empty folder with --data`);
-  if (before && before.pin !== pin)
-    throw new RefusedError(`${data} is ${before.name} of another cluster; choose an empty folder with --data`);
   mkdirSync(data, { recursive: true });
-  if (!existsSync(layout.nodeKey)) writePrivate(layout.nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
-  const checkIn = { pin, nodeKeyPem: readFileSync(layout.nodeKey, "utf8"), serial: null, credential, name, address };
-  const welcome = await retried(
-    () => checkInAt([manager], { ...checkIn, folder: folderClaim(data, true) }),
-    timeoutMs,
-    options.signal,
-  );
+  const makeKey = async (): Promise<void> =>
+    writePrivate(layout.nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
+  if (!existsSync(layout.nodeKey)) await makeKey();
+  const member = before && { cluster: before.cluster, node: before.name, isJoined: true };
+  const ask = (): Promise<CheckedIn> => {
+    const nodeKeyPem = readFileSync(layout.nodeKey, "utf8");
+    const checkIn = { pin, member, nodeKeyPem, serial: null, credential, name, address };
+    return retried(
+      () => checkInAt([manager], { ...checkIn, folder: folderClaim(data, true) }),
+      timeoutMs,
+      options.signal,
+    );
+  };
+  const welcome = await ask().catch(async (error: unknown) => {
+    // The pinned manager has locked out this node key. The old secrets go with it, or a manager would start with them.
+    if (!(error instanceof JoinRefusal && error.code === "locked-out" && credential)) throw error;
+    keepHostFiles(data, {});
+    await makeKey();
+    return ask();
+  });
   if (before && before.name !== welcome.node.name)
     throw new RefusedError(`${data} holds the data of ${before.name}, but has joined as ${welcome.node.name}`);
   writeIdentity(data, welcome);

@@ -7,6 +7,7 @@ import { folderClaim } from "../../node-agent/folder-claim.ts";
 import { SavedReports } from "../../node-agent/saved-reports.ts";
 import type { NodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
+import { trustedPins } from "../../runtime/identity-files.ts";
 import { type CheckedIn, checkInAt } from "../../runtime/joining/client.ts";
 import { knownManagers } from "../../runtime/joining/known-managers.ts";
 import { JoinRefusal } from "../../runtime/joining/protocol.ts";
@@ -36,7 +37,15 @@ function storedMembership(data: string, { name }: NodeFile): MembershipMessage |
 export function askManager(data: string, node: NodeFile, address?: string, isStarting = false): Promise<CheckedIn> {
   const nodeKeyPem = readFileSync(dataLayout(data).nodeKey, "utf8");
   const managers = knownManagers(storedMembership(data, node)?.directory, node);
-  return checkInAt(managers, { pin: node.pin, nodeKeyPem, serial: "", address, folder: folderClaim(data, isStarting) });
+  const member = { cluster: node.cluster, node: node.name, isJoined: true };
+  return checkInAt(managers, {
+    pin: trustedPins(data, node.name),
+    member,
+    nodeKeyPem,
+    serial: "",
+    address,
+    folder: folderClaim(data, isStarting),
+  });
 }
 
 export async function joinedStatus(data: string, node: NodeFile): Promise<JoinedStatus> {

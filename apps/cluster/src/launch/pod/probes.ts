@@ -8,6 +8,7 @@ import { createServer } from "node:http";
 import { keepsState, serverNumber } from "@redoubt/protocol";
 import { SavedReports } from "../../node-agent/saved-reports.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
+import { trustedPins } from "../../runtime/identity-files.ts";
 import type { Endpoint } from "../../runtime/joining/addresses.ts";
 import { checkInAt } from "../../runtime/joining/client.ts";
 import { JoinRefusal } from "../../runtime/joining/protocol.ts";
@@ -22,7 +23,6 @@ const LOCAL_TIMEOUT_MS = 2_000;
 const ports = portsOf(POD_PORT_BASE);
 
 export interface PodIdentity {
-  readonly pin: string;
   readonly nodeKeyFile: string;
 }
 
@@ -80,13 +80,14 @@ export class Probes {
   }
 
   /** To be called regularly while the agent runs. */
-  async askManager({ pin, nodeKeyFile }: PodIdentity): Promise<void> {
+  async askManager({ nodeKeyFile }: PodIdentity): Promise<void> {
     const process = this.#process;
     const isReady = process !== undefined && process === this.#readyProcess;
     if (this.#isAsking || (isReady && this.#isIntroduced && !keepsState(this.#settings.pod.component))) return;
     if (performance.now() - this.#askedAtMs < (isReady ? READY_POLL_MS : UNREADY_POLL_MS)) return;
     this.#isAsking = true;
     try {
+      const pin = trustedPins(this.#settings.data, this.#settings.pod.name);
       const checkIn = { pin, nodeKeyPem: readFileSync(nodeKeyFile, "utf8"), serial: "" };
       const introduce = () => checkInAt(this.#managers, { ...checkIn, credential: credentialOf(this.#settings) });
       const introduced = this.#isIntroduced ? undefined : await introduce().catch(() => undefined);

@@ -1,9 +1,7 @@
 /** A pod is a host with one role and one slot. It prepares its data folder or joins, and runs its agent until it is stopped. */
-import { chmodSync, existsSync, readFileSync } from "node:fs";
+import { chmodSync, existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { authorityPin } from "../../adapters/certificates/index.ts";
 import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
 import type { ProcessStart } from "../../adapters/supervisor/index.ts";
 import { readPostgresEnvironment } from "../../env.ts";
@@ -12,6 +10,7 @@ import { RefusedError } from "../../runtime/command-errors.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
+import { trustedPins } from "../../runtime/identity-files.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { LogOutput } from "./log-output.ts";
@@ -38,8 +37,7 @@ async function prepareFirstHost(settings: PodSettings, print: Print): Promise<Pr
   const { data, pod, logLevel } = settings;
   const layout = dataLayout(data);
   const cluster = await prepareFirstManager(settings, print);
-  const pin = authorityPin(readFileSync(join(layout.authority, "certificate.pem"), "utf8"));
-  return { starts: agentStarts(data, cluster, logLevel), pin, nodeKeyFile: layout.localNodeKey(pod.name) };
+  return { starts: agentStarts(data, cluster, logLevel), nodeKeyFile: layout.localNodeKey(pod.name) };
 }
 
 /** A pod that has joined before starts without a manager, because it may be the only one left. */
@@ -47,7 +45,7 @@ async function prepareJoined(settings: PodSettings, print: Print, signal: AbortS
   const { data, pod, pin, logLevel } = settings;
   const layout = dataLayout(data);
   const before = readNodeFile(data);
-  if (before && pin !== undefined && before.pin !== pin)
+  if (before && pin !== undefined && before.pin !== pin && !trustedPins(data, before.name).includes(pin))
     throw new RefusedError(`the volume claim data-${pod.name} holds the data of another cluster`);
   const joined = before && !before.isRemoved ? before : await joinAsPod(settings, print, signal);
   const node = { ...joined, dataFormat: DATA_FORMAT };
@@ -60,7 +58,7 @@ async function prepareJoined(settings: PodSettings, print: Print, signal: AbortS
     });
     print(`using ${describeBuild(build)}`);
   }
-  return { starts: [keeperStart(joinedAgentStart(data, node, logLevel))], pin: node.pin, nodeKeyFile: layout.nodeKey };
+  return { starts: [keeperStart(joinedAgentStart(data, node, logLevel))], nodeKeyFile: layout.nodeKey };
 }
 
 /** Resolves after the signal, when the server has stopped. */

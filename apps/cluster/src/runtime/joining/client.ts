@@ -13,6 +13,7 @@ import { LINK_PROTOCOL } from "../../adapters/link/index.ts";
 import { type Endpoint, endpointText } from "./addresses.ts";
 import {
   connectionProof,
+  howToReturn,
   JoinRefusal,
   type JoinRequest,
   joinReplySchema,
@@ -25,7 +26,10 @@ const CONNECT_TIMEOUT_MS = 4_000;
 const REPLY_TIMEOUT_MS = 20_000;
 
 export interface CheckIn extends Pick<JoinRequest, "credential" | "name" | "address" | "serial" | "folder"> {
-  readonly pin: string;
+  /** Of the authority, or of both during a rotation. */
+  readonly pin: string | readonly string[];
+  /** Set if the node has been a member before. */
+  readonly member?: { readonly cluster: string; readonly node: string; readonly isJoined: boolean } | undefined;
   /** The private node key. */
   readonly nodeKeyPem: string;
   readonly revokedSerials?: readonly string[] | undefined;
@@ -37,11 +41,25 @@ export type CheckedIn = Welcome & { readonly privateKeyPem: string };
 export const publicNodeKey = (keyPem: string): string =>
   createPublicKey(keyPem).export({ type: "spki", format: "pem" }).toString();
 
+/** Nothing proves what the peer's authority claims, so this only chooses the refusal. */
+function memberRefusal(socket: TLSSocket, manager: Endpoint, { pin, member }: CheckIn): JoinRefusal | undefined {
+  const raw = socket.getPeerCertificate(true).issuerCertificate?.raw;
+  if (!member || !raw) return undefined;
+  const isPinned = [pin].flat().includes(authorityPin(raw));
+  if (isPinned === (parseClusterName(new X509Certificate(raw)) === member.cluster)) return undefined;
+  if (isPinned)
+    return new JoinRefusal(`this folder is ${member.node} of another cluster; choose an empty one with --data`);
+  return new JoinRefusal(
+    `${endpointText(manager)} has another certificate authority than this host knows: the cluster's secrets were rotated while this host was down, or it was restored, or that is an impostor. Nothing was sent to it. If redoubt rotate status lists this host, ${howToReturn(member.node, member.isJoined)}`,
+    "rotated",
+  );
+}
+
 /** Why the peer is not a manager of the pinned authority; undefined if it is. */
 function peerProblem(socket: TLSSocket, { pin, revokedSerials = [] }: CheckIn): string | undefined {
   const { raw, issuerCertificate } = socket.getPeerCertificate(true);
   const other = "has another certificate authority than expected: it belongs to another cluster, or is an impostor";
-  if (!issuerCertificate?.raw || authorityPin(issuerCertificate.raw) !== pin) return other;
+  if (!issuerCertificate?.raw || ![pin].flat().includes(authorityPin(issuerCertificate.raw))) return other;
   const [leaf, authority] = [new X509Certificate(raw), new X509Certificate(issuerCertificate.raw)];
   if (!leaf.verify(authority.publicKey)) return other;
   const parsed = parsePeerIdentity(leaf, parseClusterName(authority) ?? "");
@@ -67,6 +85,8 @@ async function exchange(manager: Endpoint, checkIn: CheckIn): Promise<CheckedIn>
   socket.on("error", () => undefined);
   try {
     await once(socket, "secureConnect");
+    const refusal = memberRefusal(socket, manager, checkIn);
+    if (refusal) throw refusal;
     const problem = peerProblem(socket, checkIn);
     if (problem !== undefined) throw new JoinRefusal(`${endpointText(manager)} ${problem}. Nothing was sent to it`);
     clearTimeout(timer);
@@ -110,5 +130,6 @@ export async function checkInAt(managers: readonly Endpoint[], checkIn: CheckIn)
     }
   }
   const texts = refusals.map(({ message }) => message).join("; ");
-  throw refusals.find(({ code }) => code === "refused") ?? new JoinRefusal(texts || "no manager is known", "retry");
+  const final = refusals.find(({ code }) => code === "rotated") ?? refusals.find(({ code }) => code !== "retry");
+  throw final ?? new JoinRefusal(texts || "no manager is known", "retry");
 }

@@ -68,8 +68,11 @@ const welcomeSchema = z.object({
 });
 export type Welcome = z.infer<typeof welcomeSchema>;
 
-/** `retry`: the manager cannot decide at present. `copy`: the folder is a copy of a host's. */
-const refusalCode = z.enum(["refused", "removed", "retry", "copy"]);
+/**
+ * `retry`: the manager cannot decide at present. `copy`: the folder is a copy of a host's. `locked-out`: the node was down
+ * during a rotation. `rotated`: the node supposes that, because the peer has another authority with its cluster's name.
+ */
+const refusalCode = z.enum(["refused", "removed", "retry", "copy", "locked-out", "rotated"]);
 
 export const joinReplySchema = z.discriminatedUnion("ok", [
   welcomeSchema,
@@ -87,6 +90,12 @@ export class JoinRefusal extends Error {
     this.code = code;
   }
 }
+
+/** For a node that was locked out by a rotation. A joined host keeps its data, but the first host's folder cannot join. */
+export const howToReturn = (node: string, isJoined: boolean): string =>
+  isJoined
+    ? `run redoubt node invite ${node} on a manager's host, and then, in the data folder of ${node}, redoubt down and the redoubt join command that it prints (see docs/security/rotation.md#a-host-that-was-down)`
+    : `run redoubt node remove ${node} on a manager's host, and join the host under a new name with an empty data folder (see docs/security/rotation.md#a-host-that-was-down)`;
 
 /** The same on both ends of one connection, and on no other (RFC 8446, section 7.5). */
 export const connectionProof = (socket: TLSSocket): Buffer =>

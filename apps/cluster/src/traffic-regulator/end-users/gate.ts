@@ -30,7 +30,7 @@ const AUTHORIZATION = /^(\S+)(?: +(.*))?$/;
 export interface GateParts {
   /** The version that admits requests. */
   readonly current: () => { readonly contract: ContractJson; readonly version: string };
-  /** Called when a key is first needed, and again after it has thrown. */
+  /** Called whenever a key is needed, because a rotation replaces them. May throw. */
   readonly readKeys: () => UserKeys;
   readonly issuers: readonly UserIssuer[];
   /** It answers through {@link EndUserGate.onAnswer}. */
@@ -60,7 +60,6 @@ export class EndUserGate {
   readonly #openByAddress = new Map<string, number>();
   #open = 0;
   #last = 0;
-  #userKeys: UserKeys | undefined;
 
   constructor(parts: GateParts) {
     const { issuers, logError, now = Date.now, pause = wait, passwordCost = PASSWORD_COST } = parts;
@@ -203,8 +202,7 @@ export class EndUserGate {
 
   #keys(): UserKeys {
     try {
-      this.#userKeys ??= this.#parts.readKeys();
-      return this.#userKeys;
+      return this.#parts.readKeys();
     } catch (error) {
       this.#parts.logError({ reason: error instanceof Error ? error.message : "" }, "cannot read the user key");
       throw unavailable("The service cannot read its key for passwords and tokens.");

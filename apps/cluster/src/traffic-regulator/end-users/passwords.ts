@@ -32,9 +32,9 @@ function parse(verifier: string | null): Verifier | undefined {
   return { cost: Number(cost), lanes: Number(lanes), keyId, ...bytes, fingerprint };
 }
 
-function hashOf(keys: UserKeys, password: string, salt: Buffer, { cost, lanes }: Work): Promise<Buffer> {
+function hashOf(key: Buffer, password: string, salt: Buffer, { cost, lanes }: Work): Promise<Buffer> {
   // Keyboards differ in how they compose the same characters.
-  const keyed = keyedDigest(keys.passwords, password.normalize("NFKC"));
+  const keyed = keyedDigest(key, password.normalize("NFKC"));
   const options = { N: 2 ** cost, r: 8, p: lanes, maxmem: 256 * 1024 * 1024 };
   return new Promise((resolve, reject) =>
     scrypt(keyed, salt, 32, options, (error, hash) => (error ? reject(error) : resolve(hash))),
@@ -45,7 +45,7 @@ function hashOf(keys: UserKeys, password: string, salt: Buffer, { cost, lanes }:
 const lanesMissing = (work: Work, cost: number): number => LANES - Math.floor(work.lanes * 2 ** (work.cost - cost));
 
 export async function makeVerifier(keys: UserKeys, password: string, salt: Buffer, cost: number): Promise<string> {
-  const hash = await hashOf(keys, password, salt, { cost, lanes: LANES });
+  const hash = await hashOf(keys.passwords, password, salt, { cost, lanes: LANES });
   return ["scrypt", `${cost}p${LANES}`, keys.id, salt.toString("base64url"), hash.toString("base64url")].join("$");
 }
 
@@ -57,10 +57,11 @@ export async function checkPassword(
   cost: number,
 ): Promise<"right" | "wrong" | "other-key"> {
   const stored = parse(verifier);
-  const isOwn = stored?.keyId === keys.id;
-  if (isOwn && timingSafeEqual(await hashOf(keys, password, stored.salt, stored), stored.hash)) return "right";
+  const key = stored && (stored.keyId === keys.id ? keys.passwords : keys.otherPasswords.get(stored.keyId));
+  const isOwn = stored !== undefined && key !== undefined;
+  if (isOwn && timingSafeEqual(await hashOf(key, password, stored.salt, stored), stored.hash)) return "right";
   const lanes = isOwn ? lanesMissing(stored, cost) : LANES;
-  if (lanes > 0) await hashOf(keys, password, Buffer.alloc(SALT_BYTES), { cost, lanes });
+  if (lanes > 0) await hashOf(keys.passwords, password, Buffer.alloc(SALT_BYTES), { cost, lanes });
   return stored && !isOwn ? "other-key" : "wrong";
 }
 
@@ -68,7 +69,7 @@ export async function checkPassword(
 export const fingerprintOf = (keys: UserKeys, verifier: string): string =>
   parse(verifier)?.fingerprint ?? keyedDigest(keys.fingerprints, verifier).toString("base64url", 0, 12);
 
-/** A replacement for a verifier that is weaker than a new one. It keeps the fingerprint, so that tokens stay valid. */
+/** A replacement for a verifier that is weaker than a new one, or has an earlier key. It keeps the fingerprint, so that tokens stay valid. */
 export async function strongerVerifier(
   keys: UserKeys,
   password: string,
@@ -76,6 +77,6 @@ export async function strongerVerifier(
   cost: number,
 ): Promise<string | undefined> {
   const stored = parse(verifier);
-  if (!stored || lanesMissing(stored, cost) <= 0) return undefined;
+  if (!stored || (lanesMissing(stored, cost) <= 0 && stored.keyId === keys.id)) return undefined;
   return [await makeVerifier(keys, password, randomBytes(SALT_BYTES), cost), fingerprintOf(keys, verifier)].join("$");
 }

@@ -49,7 +49,10 @@ const sha256 = (text: string): string => createHash("sha256").update(text).diges
 export class Tokens {
   readonly #parts: TokenParts;
   readonly #issuers = new Map<string, { readonly keys: IssuerKeys; readonly audiences: string[] }>();
-  readonly #verified = new Map<string, { readonly identity: Identity; readonly until: number }>();
+  readonly #verified = new Map<
+    string,
+    { readonly identity: Identity; readonly until: number; readonly keyId: string | undefined }
+  >();
 
   constructor(parts: TokenParts) {
     this.#parts = parts;
@@ -78,25 +81,28 @@ export class Tokens {
     const name = sha256(token);
     const now = this.#parts.now();
     const known = this.#verified.get(name);
-    if (known && now < known.until) return known.identity;
+    const isCurrent = known?.keyId === undefined || known.keyId === this.#parts.keys().id;
+    if (known && now < known.until && isCurrent) return known.identity;
     this.#verified.delete(name);
-    const identity = await this.#verifyUncached(token).catch((error: unknown) => {
+    const { keyId, ...identity } = await this.#verifyUncached(token).catch((error: unknown) => {
       throw error instanceof Rejection ? error : invalidToken(reasonOf(error));
     });
-    this.#verified.set(name, { identity, until: Math.min(identity.expiresAt, now + CACHED_MS) });
+    this.#verified.set(name, { identity, keyId, until: Math.min(identity.expiresAt, now + CACHED_MS) });
     trimOldest(this.#verified, CACHED_MAX);
     return identity;
   }
 
-  async #verifyUncached(token: string): Promise<Identity> {
+  /** `keyId` is that of the user key, for one of the cluster's own tokens. */
+  async #verifyUncached(token: string): Promise<Identity & { readonly keyId?: string }> {
     const { iss: issuer = "" } = decodeJwt(token);
     const common = { issuer, currentDate: new Date(this.#parts.now()), requiredClaims: ["sub", "exp"] };
     if (issuer === OWN_ISSUER) {
-      const { payload } = await jwtVerify(token, this.#parts.keys().tokens, { ...common, algorithms: ["HS256"] });
+      const { id: keyId, tokens } = this.#parts.keys();
+      const { payload } = await jwtVerify(token, tokens, { ...common, algorithms: ["HS256"] });
       if (!isUserId(payload.sub) || typeof payload.cred !== "string") throw invalidToken(NOT_VALID);
       // Tokens of earlier releases have no id.
       const tokenId = payload.jti ?? String(payload.iat);
-      return { user: payload.sub, fingerprint: payload.cred, tokenId, expiresAt: Number(payload.exp) * 1000 };
+      return { user: payload.sub, fingerprint: payload.cred, tokenId, keyId, expiresAt: Number(payload.exp) * 1000 };
     }
     const trusted = this.#issuers.get(issuer);
     if (!trusted) throw invalidToken("The token's issuer is not one that this service accepts.");
