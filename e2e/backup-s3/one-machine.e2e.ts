@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { assertAnswered, deposited, Load, sumOfBalances } from "../cluster/bank.mjs";
-import { processesOf, recordedProcesses, start, stop } from "../cluster/cluster.mjs";
+import { isAlive, processesOf, recordedProcesses, start, stop } from "../cluster/cluster.mjs";
 import { after, check, step, usePlace } from "../cluster/harness.mjs";
 import { type Caller, callUntilAnswered } from "../cluster/http.mjs";
 import { until } from "../cluster/place.mjs";
@@ -169,8 +169,13 @@ const lastBackup = step([after([interrupted, scheduled])], async () => {
 
 async function destroyFirstMachine(): Promise<void> {
   const place = at("first");
+  // The console's server overwrites its command line and environment, so only its parent identifies it.
+  const children = processesOf(place).flatMap((pid) =>
+    (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number),
+  );
   await until("no process left", LIMIT_MS, async () => {
-    const pids = new Set([...recordedProcesses(place).map(({ pid }) => pid), ...processesOf(place)]);
+    const recorded = recordedProcesses(place).map(({ pid }) => pid);
+    const pids = new Set([...recorded, ...processesOf(place), ...children].filter(isAlive));
     for (const pid of pids) process.kill(pid, "SIGKILL");
     return pids.size === 0 || undefined;
   });

@@ -136,12 +136,10 @@ describe("a new installation", () => {
   );
 
   check("a pod with half a CPU has one worker", [installed], async () => {
-    const { processes }: { processes: { name: string }[] } = await release.redoubt("status");
-    const workers = processes.map(({ name }) => name).filter((name) => name.includes("/worker-"));
-    assert.deepEqual(
-      workers.sort(),
-      [1, 2, 3].map((number) => `execution-server-${number}/worker-1`),
-    );
+    // The brackets keep grep from finding itself.
+    const script = "grep -las 'execution-worke[r].mjs' /proc/[0-9]*/cmdline; true";
+    const found = await release.exec("redoubt-execution-1", "sh", "-c", script);
+    assert.equal(found.trim().split("\n").length, 2, "one worker and the spare");
   });
 
   const claimsHave = (field: string, size: string): Promise<boolean> => {

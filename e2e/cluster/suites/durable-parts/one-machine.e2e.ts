@@ -55,11 +55,14 @@ function databaseOf(name: string): string {
 async function whileStopped(server: string, work: () => void): Promise<void> {
   await succeed(place, "server", "stop", server, "--force");
   const processes = [server, server.replace("state-", "postgres-")];
+  // A master's PostgreSQL outlives it.
+  for (const { name, pid } of recordedProcesses(place))
+    if (name !== server && processes.includes(name)) process.kill(pid, "SIGINT");
   await until(`the exit of ${server}`, LIMIT_MS, async () =>
     recordedProcesses(place).some(({ name }) => processes.includes(name)) ? undefined : true,
   );
   work();
-  await administer(place, "servers.start", { server }, "POST");
+  await administer(place, "servers.start", { server, reason: "the next damage" }, "POST");
 }
 
 async function refused(title: RegExp): Promise<void> {
