@@ -28,7 +28,18 @@ export function checkStatus(place, profile, transferred) {
       const seen = await status(place);
       return shortOf(seen).length === 0 ? seen : undefined;
     });
-    assertKeys(state, ["cluster", "nodes", "degrees", "logs", "processes", "health", "postgres", "domains"]);
+    assertKeys(state, [
+      "cluster",
+      "nodes",
+      "degrees",
+      "logs",
+      "processes",
+      "health",
+      "postgres",
+      "domains",
+      "version",
+      "dataFormat",
+    ]);
     assertKeys(state.cluster, ["name", "profile", "startedAt"]);
     assert.equal(state.cluster.profile, profile);
     for (const node of state.nodes) assertKeys(node, ["name", "address", "pid", "state", "slots", "servers"]);
