@@ -30,7 +30,7 @@ beforeEach(() => {
     server: { log: { info: ignore }, send: (_node: string, order: unknown) => orders.push(order) },
     membership: { nodeOf: () => "node-1", publishDirectory: ignore, bringUpToDate: ignore },
     regulator: { serverGone: ignore, configureSoon: ignore },
-    nodes: { isHere: () => false, isLocal: () => true },
+    nodes: { isLockedOut: () => false, isHere: () => false, isLocal: () => true },
     history: { takeReport: ignore },
     detectors: { take: ignore },
   };
