@@ -129,7 +129,7 @@ const refused = check("old certificates, tokens, sessions and node keys are refu
 });
 
 const returned = check(
-  "a host that was down is locked out, and returns as it is told",
+  "a host that was down is locked out, and rejoins by the printed steps",
   [rotated, after([refused])],
   async () => {
     const [first, , third] = (await started()).hosts;
