@@ -74,6 +74,8 @@ const runSchema = z.object({
   user: z.string(),
   startedAt: z.iso.datetime(),
   keyFile: z.string().optional(),
+  /** What the audit log says, if the run restored less than the whole cluster. */
+  summary: z.string().optional(),
   /** The administrator who asked the manager for it. */
   requestedBy: z.object({ name: z.string(), via: z.enum(["console", "local", "token"]) }).optional(),
 });

@@ -174,10 +174,14 @@ export async function restore(request: BackupRequest, print: Print, interrupted:
   const record = newRecord("backup.restore", { ...request, file });
   const { only } = request;
   if (only !== undefined)
-    return changeParts(request, record, print, (data, cluster) =>
-      withProgress(print, (progress) =>
-        restoreParts({ file, data, cluster }, only, { source, key, progress, interrupted }),
-      ),
+    return changeParts(
+      request,
+      { ...record, summary: `Restore only ${only.join(", ")} from ${file}` },
+      print,
+      (data, cluster) =>
+        withProgress(print, (progress) =>
+          restoreParts({ file, data, cluster }, only, { source, key, progress, interrupted }),
+        ),
     );
   const place = {
     data: resolve(request.data),
@@ -192,7 +196,11 @@ export async function restore(request: BackupRequest, print: Print, interrupted:
 /** It is audited like a restore. */
 export function accept(request: BackupRequest, print: Print): Promise<Restored> {
   const name = request.only?.[0] === "auth" ? "auth" : "manager";
-  const record = { ...newRecord("backup.restore", request), file: `the database ${name}, accepted as it was` };
+  const record = {
+    ...newRecord("backup.restore", request),
+    file: `the database ${name}, accepted as it was`,
+    summary: `Accept the database ${name} as it is`,
+  };
   return changeParts(request, record, print, async (data, cluster) => ({
     moment: record.startedAt,
     warnings: await acceptDatabase({ data, cluster, name }),

@@ -375,6 +375,6 @@ function auditRecordOf(run: FinishedRun): AuditRecord {
     subject: file,
     reason: null,
     detail: JSON.stringify({ id, isEncrypted, moment, bytes }),
-    summary: `${verb} ${file} (${isEncrypted ? "encrypted" : "not encrypted"})`,
+    summary: run.summary ?? `${verb} ${file} (${isEncrypted ? "encrypted" : "not encrypted"})`,
   };
 }
