@@ -22,8 +22,8 @@ export const dataLayout = (data: string) => ({
   adminToken: join(data, "secrets", "admin-token"),
   /** Regulators derive from it the keys for end users' tokens, passwords and other secrets. */
   userKey: join(data, "secrets", "user-key"),
-  /** Which user key this host has last seen: configuration-manager/resources/keys.ts. Not in backups. */
-  userKeyRecord: join(data, "user-key.json"),
+  /** Which keys this host has used: configuration-manager/resources/key-records.ts. Not in backups. */
+  keyRecords: join(data, "key-records.json"),
   /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
   /** What this host last saw of the manager's or the login database: runtime/identity/database-record.ts. */
