@@ -2,7 +2,7 @@
 import { serverNumber } from "@redoubt/protocol";
 import { messageOf } from "../../archive/file-errors.ts";
 import { JOURNAL_REFUSAL } from "../../node-agent/journal-stamps.ts";
-import { databasesOf, databaseUrl } from "../../runtime/databases.ts";
+import { databasesOf, databaseUrl, externalDatabases } from "../../runtime/databases.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Detectors } from "../detectors/detectors.ts";
@@ -42,6 +42,8 @@ export class Resources {
   readonly certificates: Certificates;
   readonly databases: Databases;
   readonly #keys: Keys;
+  /** Names of the databases that this cluster does not start. */
+  readonly #external: readonly string[];
   readonly #parts: ResourceParts;
   readonly #running = new Set<ResourceCheck>();
   /** Of masters on other hosts, at the previous check. */
@@ -68,6 +70,7 @@ export class Resources {
       },
       consoleUrl: () => consoleAddress.url,
     });
+    this.#external = Object.keys(externalDatabases(server.environment.data));
     this.#keys = new Keys(server.environment.data, cluster);
     this.databases = new Databases(() => this.#watchedDatabases());
   }
@@ -112,7 +115,8 @@ export class Resources {
       const url = (): string | undefined => databaseUrl(data, each);
       if (each.schema !== "master") {
         const writeProblem = name === "manager" ? database.persistentFailure : undefined;
-        return [{ name, url, mayBeStarting: isStarting, writeProblem, refusal: guards[each.schema].refusal }];
+        const mayBeStarting = isStarting && !this.#external.includes(name);
+        return [{ name, url, mayBeStarting, writeProblem, refusal: guards[each.schema].refusal }];
       }
       const master = registry.server(`state-${name}`);
       if (master?.state !== "up" && master?.state !== "suspect") return [];
