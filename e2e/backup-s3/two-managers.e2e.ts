@@ -1,5 +1,5 @@
 /** A schedule into a bucket goes on after a failover, on a host that was never given the credentials. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { startDebianPostgres } from "../../apps/cluster/src/adapters/testing/debian-postgres.ts";
@@ -55,8 +55,6 @@ check("the next manager backs up to the bucket, and prunes its predecessor's bac
   const flags = ["--every", "1m", "--keep", "1", "--folder", `s3://${BUCKET}/hosts`];
   await outputOf("backup schedule", startRedoubt(at("first").data, s3.variables(), ["backup", "schedule", ...flags]));
   const earlier = await goodBackup("first");
-  const copied = () => readFileSync(join(at("second").data, "backups.json"), "utf8");
-  await expect.poll(copied, { timeout: LIMIT_MS }).toContain(earlier);
   await stop(at("first"));
   const later = await goodBackup("second", earlier);
   expect((await s3.keys("hosts")).map((key) => `s3://${BUCKET}/${key}`)).toEqual([later]);

@@ -1,5 +1,5 @@
 /** Removes, empties, duplicates and rolls back each durable part of a default cluster in turn (docs/operate/lost-data.md). */
-import { randomBytes } from "node:crypto";
+import { generateKeyPairSync, randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
@@ -62,7 +62,11 @@ async function whileStopped(server: string, work: () => void): Promise<void> {
     recordedProcesses(place).some(({ name }) => processes.includes(name)) ? undefined : true,
   );
   work();
-  await administer(place, "servers.start", { server, reason: "the next damage" }, "POST");
+  // Copying blocks this process, which then misses that the manager has closed an idle connection.
+  await until(`the order to start ${server}`, LIMIT_MS, async () => {
+    await administer(place, "servers.start", { server, reason: "the next damage" }, "POST");
+    return true;
+  });
 }
 
 async function refused(title: RegExp): Promise<void> {
@@ -148,21 +152,35 @@ for (const { name, server, path, other, repaired } of SERVER_PARTS)
 
 const FILES: Readonly<Record<string, (other: string) => unknown>> = {
   "secrets/user-key": (other) => writeFileSync(other, randomBytes(32).toString("base64url")),
+  "secrets/auth-secret": (other) => writeFileSync(other, randomBytes(32).toString("base64url")),
+  "ca/membership-key.pem": (other) =>
+    writeFileSync(other, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })),
   "ca/certificate.pem": async (other) => writeFileSync(other, (await selfSigned("other")).certificate),
   "cluster.json": (other) =>
     writeFileSync(other, readFileSync(inData("cluster.json"), "utf8").replace(/redoubt-\w+/, "redoubt-other")),
 };
-const FILE_ROWS = Object.keys(FILES).flatMap((file) => DAMAGES.slice(0, 3).map((kind) => ({ file, kind })));
+/** An older `cluster.json` cannot be told from an edited one. */
+const FILE_ROWS = Object.keys(FILES)
+  .flatMap((file) => DAMAGES.map((kind) => ({ file, kind })))
+  .filter(({ file, kind }) => file !== "cluster.json" || kind !== "rolled back");
+
+/** Leaves copies of the keys from before the rotation. */
+const rotated = step([started], async () => {
+  for (const folder of ["ca", "secrets"]) replace(copy(folder), inData(folder));
+  await succeed(place, "rotate", "all");
+  await healthy(place);
+  await account.deposit();
+});
 
 async function whileDamaged({ file, kind }: (typeof FILE_ROWS)[number], work: () => Promise<void>): Promise<void> {
   await FILES[file]?.(copy("other"));
   replace(copy("right"), inData(file));
-  damage(inData(file), kind, { other: copy("other"), older: "" });
+  damage(inData(file), kind, { other: copy("other"), older: copy(file) });
   await work().finally(() => replace(inData(file), copy("right")));
 }
 
 for (const row of FILE_ROWS)
-  check(`${row.file}, ${row.kind} while the cluster runs: reported`, [started], async () => {
+  check(`${row.file}, ${row.kind} while the cluster runs: reported`, [rotated], async () => {
     const title = new RegExp(`${row.file} (is|belongs)`);
     subscriber.forget();
     await whileDamaged(row, () => refused(title));
@@ -170,7 +188,7 @@ for (const row of FILE_ROWS)
   });
 
 /** What the backup and the older copies lack: a client, a revocation and a write. */
-const changed = step([started], async () => {
+const changed = step([rotated], async () => {
   const revoked = await addClient(place, "revoked");
   await stop(place);
   for (const name of ["manager", "auth"]) replace(copy(name), databaseOf(name));
@@ -185,7 +203,7 @@ const changed = step([started], async () => {
 
 for (const row of FILE_ROWS)
   check(`${row.file}, ${row.kind} before a start: refused`, [changed], () =>
-    whileDamaged(row, () => fail(place, /user-key is|certificate|cluster\.json|belongs to/, "up", "--detach")),
+    whileDamaged(row, () => fail(place, new RegExp(`${row.file}|belongs to`), "up", "--detach")),
   );
 
 const BUNDLED: Readonly<Record<Damage, RegExp>> = {
@@ -221,6 +239,9 @@ check("without both databases and the user key: a degraded backup, and a restore
   expect([await statusWith(keys.added), await statusWith(keys.revoked)]).toEqual([200, 401]);
   expect(await succeed(place, "people", "list")).toContain("admin@redoubt.local");
   await succeed(place, "audit", "verify");
+  await until("the restore's audit entry", LIMIT_MS, async () =>
+    (await succeed(place, "audit", "list")).includes("Restore only manager, auth, keys from") ? true : undefined,
+  );
   await stop(place);
 
   place.data = copy("restored");

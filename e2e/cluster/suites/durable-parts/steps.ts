@@ -11,7 +11,7 @@ import { type Caller, callUntilAnswered } from "../../http.mjs";
 import { type Place, projectRoot, until } from "../../place.mjs";
 import { addSubscription, administer, incidents, verifySubscription } from "../../scenes.mjs";
 
-export const LIMIT_MS = 240_000;
+export const LIMIT_MS = 120_000;
 export const POLL_MS = 500;
 const CUSTOMER = 7;
 
@@ -93,11 +93,13 @@ export class Subscriber {
     this.#read = this.receiver.received.length;
   }
 
-  alerted(about: RegExp): Promise<unknown> {
+  alerted(about: RegExp, severity: "warning" | "critical" = "critical"): Promise<unknown> {
     return until(`an alert about ${about}`, LIMIT_MS, async () =>
       this.receiver.received
         .slice(this.#read)
-        .find(({ subject, text, isSigned }) => isSigned && /^\[critical/.test(subject) && about.test(subject + text)),
+        .find(
+          ({ subject, text, isSigned }) => isSigned && subject.startsWith(`[${severity}`) && about.test(subject + text),
+        ),
     );
   }
 }

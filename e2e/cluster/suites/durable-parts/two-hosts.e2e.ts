@@ -3,7 +3,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { startDebianPostgres } from "../../../../apps/cluster/src/adapters/testing/debian-postgres.ts";
-import { stop } from "../../cluster.mjs";
+import { recordedProcesses, stop } from "../../cluster.mjs";
 import { check, step, usePlace } from "../../harness.mjs";
 import { callUntilAnswered } from "../../http.mjs";
 import { redoubtJson, until } from "../../place.mjs";
@@ -86,12 +86,17 @@ const started = step(async () => {
   for (const name of ["manager", "auth"]) await copyDatabase(name, `older_${name}`);
   await healthy(at("first"));
   const { key } = await until("a new client", LIMIT_MS, () => addClient(at("first"), "added"), POLL_MS);
-  for (const name of ["manager", "auth"]) {
-    const [older] = await sql('SELECT revision FROM "ClusterStamp"', `older_${name}`);
-    // Managers on one machine share its lock, so the second is no candidate for the lease and keeps no record.
-    await until(`the record of ${name}`, LIMIT_MS, async () =>
-      revisionOn("first", name) > Number(older?.revision) ? true : undefined,
-    );
+  // Managers on one machine share its lock, and only its holder keeps records. So each holds it once.
+  for (const host of ["first", "second"]) {
+    for (const name of ["manager", "auth"]) {
+      const [older] = await sql('SELECT revision FROM "ClusterStamp"', `older_${name}`);
+      await until(`the record of ${name} on ${host}`, LIMIT_MS, async () =>
+        revisionOn(host, name) > Number(older?.revision) ? true : undefined,
+      );
+    }
+    for (const { name, pid } of recordedProcesses(at(host)))
+      if (name.startsWith("configuration-manager")) process.kill(pid, "SIGKILL");
+    await healthy(at("first"));
   }
   return { url: client.url as string, key };
 });
@@ -127,7 +132,8 @@ for (const [name, title] of Object.entries({ auth: "login database", manager: "m
       subscriber.forget();
       await damageDatabase(name, kind);
       try {
-        await subscriber.alerted(new RegExp(reason.source.replace(": ", "[^]*"), "i"));
+        const severity = name === "auth" && kind === "removed" ? "warning" : "critical";
+        await subscriber.alerted(new RegExp(reason.source.replace(": ", "[^]*"), "i"), severity);
         await fail(
           at("first"),
           name === "manager" && kind === "removed" ? /not responding/ : reason,
