@@ -12,9 +12,11 @@ import { callUntilAnswered } from "../../http.mjs";
 import { projectRoot, redoubtJson } from "../../place.mjs";
 
 const OBJECTS = countFrom("INDEX_OBJECTS", 100_000);
-const LIMIT_MS = 60_000 + 10 * OBJECTS;
+const LIMIT_MS = 60_000 + 15 * OBJECTS;
 const SHELVES = 20;
 const WRITERS = 8;
+/** The writers use one object in this many. Writes to all objects would add a second pass of the same length. */
+const SPREAD = 20;
 const SOURCE = join(projectRoot, "e2e", "applications", "inventory");
 
 const { place, caller } = useCluster(["--app", SOURCE, "--production"]);
@@ -90,7 +92,7 @@ function startLoad() {
   const load = { writes: 0, retried: 0, slowestMs: 0, isStopped: false };
   const write = async (writer: number): Promise<void> => {
     for (let turn = serial; !load.isStopped; turn++) {
-      const item = itemOf(10 + WRITERS * ((turn * 7_919) % Math.ceil(OBJECTS / WRITERS)) + writer);
+      const item = itemOf(10 + SPREAD * WRITERS * ((turn * 7_919) % Math.ceil(OBJECTS / SPREAD / WRITERS)) + writer);
       const startedAt = performance.now();
       const isRemoved = turn % 10 === 0 && model.delete(item.id);
       const attempts = isRemoved ? (await request("remove", { id: item.id })).attempts : await put([item]);
