@@ -189,7 +189,7 @@ export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
   { name: "check", limitMs: 3 * minuteMs, run: () => runSteps(undefined) },
   { name: "unit", limitMs: 15 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
-  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(100, 1) },
+  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
   { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
