@@ -12,7 +12,14 @@ const WARM_UP_TURN_SECONDS = 5;
 const ONE_CALLER_SHARE = 1 / 3;
 
 /** By label: how often each kind of request is sent. */
-export const CONDUIT_LOADS = { favorite: { favorite: 1 } };
+export const CONDUIT_LOADS = {
+  "article list": { list: 1 },
+  "one article": { article: 1 },
+  comment: { comment: 1 },
+  favorite: { favorite: 1 },
+  publish: { publish: 1 },
+  "mix, 80 % reads": { list: 10, article: 10, comment: 2, favorite: 2, publish: 1 },
+};
 export const EVERY_KIND = { list: 1, article: 1, comment: 1, favorite: 1, publish: 1 };
 
 /** @param {string} url @param {number} number @returns {Promise<string>} the new author's token */
@@ -79,7 +86,7 @@ export async function measureConduit(
 
   const most = Math.max(...callers);
   session.print("conduit: warming up");
-  const turn = loadOf({favorite:1}, most, Math.min(WARM_UP_TURN_SECONDS, clusterWarmUpSeconds));
+  const turn = loadOf(EVERY_KIND, most, Math.min(WARM_UP_TURN_SECONDS, clusterWarmUpSeconds));
   for (let done = 0; done < clusterWarmUpSeconds; done += WARM_UP_TURN_SECONDS)
     for (const name of session.names) if (name !== "express" || done === 0) await session.load(name, turn(name));
 

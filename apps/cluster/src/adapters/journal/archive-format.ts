@@ -22,7 +22,7 @@ const TABLE_ROW_BYTES = 20;
  * Compression costs CPU for every request. Quality 4 shrinks a journal of transfers to 40 % instead of 41 %, and takes
  * twice as long.
  */
-const BROTLI_QUALITY = 1;
+const BROTLI_QUALITY = 2;
 const compress = promisify(brotliCompress);
 
 export function archiveFileName(segmentNumber: number): string {
