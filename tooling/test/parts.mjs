@@ -191,15 +191,15 @@ export const usualParts = [
   { name: "unit", limitMs: 15 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
-  { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
   hostPart("hosts-short", "short", 5),
-  { name: "upgrade-short", limitMs: 8 * minuteMs, run: runShortUpgrade },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
+  { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
+  { name: "upgrade-short", limitMs: 8 * minuteMs, run: runShortUpgrade },
   { name: "health", limitMs: 11 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
   { name: "failures", limitMs: 6 * minuteMs, run: clusterTests("e2e/conduit/failures.e2e.ts", "failures") },
   { name: "reads", limitMs: 8 * minuteMs, run: clusterTests("e2e/conduit/reads.e2e.ts", "reads") },

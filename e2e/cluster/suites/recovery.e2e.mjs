@@ -1,5 +1,5 @@
 /**
- * A short failover and a short backup and restore on one cluster, for `npm test`. takeovers.e2e.mjs, manager-takeovers.e2e.mjs and
+ * A short failover and a short backup and restore on one cluster. takeovers.e2e.mjs, manager-takeovers.e2e.mjs and
  * backup.e2e.mjs test the same at length.
  */
 import { strict as assert } from "node:assert";
