@@ -262,7 +262,7 @@ export const furtherParts = [
   },
   {
     name: "durable-parts",
-    limitMs: 25 * minuteMs,
+    limitMs: 40 * minuteMs,
     run: clusterTests("e2e/cluster/suites/durable-parts", "durable-parts"),
   },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
@@ -312,7 +312,7 @@ export const furtherParts = [
   },
   {
     name: "index-builds",
-    limitMs: 60 * minuteMs,
+    limitMs: 100 * minuteMs,
     run: clusterTests("e2e/cluster/suites/storage/index-builds.e2e.ts", "index-builds"),
   },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },

@@ -135,7 +135,8 @@ const cleaned = (): Promise<Build> => buildWhen("unused indexes are deleted", ({
 const command = (...words: string[]) => redoubtJson(place, ["app", ...words], { limitMs: LIMIT_MS });
 
 /** Compares every page, count, sum and unique value with the model. */
-async function expectIndexed(): Promise<void> {
+async function expectIndexed(): Promise<string> {
+  const startedAt = performance.now();
   const all = [...model.values()].sort((left, right) => left.price - right.price || (left.id < right.id ? -1 : 1));
   for (const shelf of ["front", ...Array.from({ length: SHELVES }, (_, number) => `shelf-${number}`)]) {
     const expected = all.filter((item) => item.shelf === shelf);
@@ -149,6 +150,7 @@ async function expectIndexed(): Promise<void> {
     }
     expect(found).toEqual(expected);
   }
+  return `${all.length} objects read through the index in ${Math.round((performance.now() - startedAt) / 1_000)} s`;
 }
 
 const second = folders.make(2, INDEXED);
@@ -189,9 +191,9 @@ check("a build continues after kill -9 of every process", [seeded], async () => 
   await start(place);
   expect((await ended()).state).toBe("done");
   await stop();
-  await expectIndexed();
+  const scanned = await expectIndexed();
   await cleaned();
-  return `${pids.length} processes killed after ${done} objects`;
+  return `${pids.length} processes killed after ${done} objects; ${scanned}`;
 });
 
 function kill(pid: number): void {
@@ -222,8 +224,8 @@ const measured = check("no request fails during a build, and writes keep half th
   const during = await rateDuring(async () => expect((await ended()).state).toBe("done"));
   const seconds = Math.round((performance.now() - startedAt) / 1_000);
   await stop();
-  await expectIndexed();
-  const figures = `${before} writes/s before, ${during} during ${seconds} s of build; slowest ${Math.round(load.slowestMs)} ms`;
+  const scanned = await expectIndexed();
+  const figures = `${before} writes/s before, ${during} during ${seconds} s of build; slowest ${Math.round(load.slowestMs)} ms; ${scanned}`;
   expect(load.retried, figures).toBe(0);
   expect(during, figures).toBeGreaterThanOrEqual(before / 2);
   return figures;

@@ -12,8 +12,8 @@ import type {
   ToStateReplica,
 } from "@redoubt/shared";
 import type {
-  AcceptanceTestedInput,
   AcceptanceTestEffect,
+  AcceptanceTestedInput,
   ApplicationLoadedInput,
   ApplicationPort,
   DerivedInput,
@@ -70,6 +70,8 @@ export interface StateReplicaConfiguration {
 export interface ReplicaMemory {
   /** Newest verified versions of hot objects. */
   readonly headBytesMax: number;
+  /** Newest verified versions of other objects, in a compact form. None by default. */
+  readonly packedBytesMax?: number;
   /** Recently used verified changes. */
   readonly recordBytesMax: number;
 }

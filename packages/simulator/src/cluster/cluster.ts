@@ -31,12 +31,12 @@ import {
 } from "@redoubt/shared";
 import { ACCOUNTS, accountName, bankPort, isHeld, ordinaryPayments, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
-import type { HostCore, HostPlan } from "../runtime/host.ts";
 import { boardOf } from "../board/versions.ts";
-import { type DeploymentPlan, deployedVersions } from "./deployment.ts";
-import type { ManagerPlan } from "./manager.ts";
 import type { StoredChange } from "../observation/observation.ts";
 import type { SeededRandom } from "../random.ts";
+import type { HostCore, HostPlan } from "../runtime/host.ts";
+import { type DeploymentPlan, deployedVersions } from "./deployment.ts";
+import type { ManagerPlan } from "./manager.ts";
 
 /** Worlds are small, so a few concurrent requests count as overload, and leases move in many worlds. */
 const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
@@ -123,9 +123,9 @@ const MASTER_WINDOW = { keptSlotsMax: 48, truncateSlots: 16, markRecords: 16, st
 /** Every second process of a member gets tiny caches, so that it has to read from disk. */
 function drawMemory(random: SeededRandom): ReplicaMemory {
   const draw = (): number => (random.chance(0.5) ? 1 : 16_384 + random.below(262_144));
-  return random.chance(0.5)
-    ? { headBytesMax: draw(), recordBytesMax: draw() }
-    : { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
+  if (!random.chance(0.5)) return { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
+  const [headBytesMax, recordBytesMax] = [draw(), draw()];
+  return { headBytesMax, recordBytesMax, packedBytesMax: recordBytesMax };
 }
 
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */

@@ -22,8 +22,8 @@ const deposit = (to: number, value: number, options = {}): ToyEntry => [
 ];
 
 /** Account 1 has the values 100 to 105, written in three batches among writes to account 2. All are on disk only. */
-function coldMember() {
-  const member = readyMember(MEMBERS[0], true, { memory: { headBytesMax: 1, recordBytesMax: 1 } });
+function coldMember(packedBytesMax = 0) {
+  const member = readyMember(MEMBERS[0], true, { memory: { headBytesMax: 1, recordBytesMax: 1, packedBytesMax } });
   const holder = new ToyHolder();
   const batches = [
     holder.batch([[genesisOrder(["account/2", "account/1"]), { "account/2": 200, "account/1": 100 }]]),
@@ -52,6 +52,27 @@ describe("from batches on disk, a member", () => {
     const served = member.sent("execution-server", "fetched").map(({ objects }) => objects[0]?.version?.bytes);
     expect(served).toEqual(["105", "100", "101", "102", "103", "104", "105"]);
     expect(member.reads()).not.toEqual([]);
+  });
+
+  it("reads a batch once for all the newest versions in it, and serves a later version instead", () => {
+    const { member, holder } = coldMember(65_536);
+    const fetch = (account: number) =>
+      member.receive(EXECUTION_SERVER, {
+        kind: "fetch",
+        fetch: "f",
+        ...deposit(account, 0)[0],
+        objects: [`account/${account}`],
+        at: [],
+      });
+    for (const account of [1, 2, 1]) fetch(account);
+    expect(member.reads()).toHaveLength(1);
+    holder.newEpoch();
+    const later = holder.batch([deposit(2, 204)]);
+    member.change(later);
+    member.decide(slot(5, verified(later)));
+    fetch(2);
+    const served = member.sent("execution-server", "fetched").map(({ objects }) => objects[0]?.version?.bytes);
+    expect(served).toEqual(["105", "203", "105", "204"]);
   });
 
   it("lists an object's history with every version's C1 and request", () => {

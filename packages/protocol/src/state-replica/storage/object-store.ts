@@ -1,22 +1,26 @@
 /**
  * Stores object versions. The metadata of each object's newest verified version is in a table (`object-table.ts`), so a
- * change is judged without a disk read. Pending versions lie on top of it in memory. Hot values are cached, and cold
- * ones are read by record number. A version is never overwritten: an aborted change only removes its versions from the
+ * change is judged without a disk read. Pending versions lie on top of it in memory. Values are in one of two
+ * caches, or are read by record number. A version is never overwritten: an aborted change only removes its versions from the
  * top (I1, I5), and `aborted-changes.ts` still lists them. This file knows nothing about epoch rules.
  */
 import {
   assert,
+  type Batch,
   type Digest,
   RecentlyUsed,
   type RequestId,
   type ServerName,
   type StoredVersion,
   type VersionReference,
+  type VersionWrite,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { absent, computeC1, digestText, extendC2 } from "../../digests.ts";
+import type { ReplicaMemory } from "../types.ts";
 import { ObjectTable, type Row } from "./object-table.ts";
+import { PackedVersions } from "./packed-versions.ts";
 import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, requestIdOf, type StoredBatch, versionAt, versionOf } from "./stored-batch.ts";
 
@@ -56,7 +60,7 @@ export interface VersionSource {
   readonly inSnapshot: (object: string, needs: Needs) => { readonly version: SnapshotVersion | undefined } | undefined;
 }
 
-export function storedFrom(hasher: Hasher, version: SnapshotVersion): StoredVersion {
+export function storedFrom(hasher: Hasher, version: Omit<StoredVersion, "c1">): StoredVersion {
   const { object, number, epoch, parent, bytes, requestId } = version;
   return { object, number, epoch, parent, bytes, requestId, c1: computeC1(hasher, version, requestId) };
 }
@@ -79,13 +83,16 @@ export class ObjectStore {
   #table = new ObjectTable();
   /** Newest verified versions of hot objects. */
   readonly #heads: RecentlyUsed<string, Head>;
+  /** Newest verified versions that have left {@link #heads}, or were in a record that was read for another object. */
+  readonly #packed: PackedVersions;
   /** Versions of undecided changes, oldest first. */
   readonly #pending = new Map<string, PendingVersion[]>();
 
-  constructor(hasher: Hasher, headBytesMax: number, source: VersionSource) {
+  constructor(hasher: Hasher, memory: ReplicaMemory, source: VersionSource) {
     this.#hasher = hasher;
     this.#source = source;
-    this.#heads = new RecentlyUsed(headBytesMax);
+    this.#packed = new PackedVersions(memory.packedBytesMax ?? 0);
+    this.#heads = new RecentlyUsed(memory.headBytesMax, ({ row, stored }) => this.#pack(row, stored));
   }
 
   get table(): ObjectTable {
@@ -95,6 +102,7 @@ export class ObjectStore {
   /** Only while no version is pending. */
   restore(table: ObjectTable): void {
     this.#heads.trim(0);
+    this.#packed.clear();
     this.#table = table;
   }
 
@@ -114,13 +122,37 @@ export class ObjectStore {
     const row = this.#table.find(this.idOf(object));
     if (row === undefined) return { version: undefined };
     const record = this.#table.recordOf(row);
-    const found = this.#source.isDropped(record) ? this.atHorizon(object, needs) : this.#inJournal(object, row, needs);
+    const found =
+      this.#unpack(object, row) ??
+      (this.#source.isDropped(record) ? this.atHorizon(object, needs) : this.#inJournal(object, row, needs));
     if (!found) return undefined;
     const stored = found.version;
     const isNewest = stored?.number === this.#table.versionOf(row) && stored.c1 === this.#table.c1Of(row);
     assert(isNewest, `record ${record} is not the newest version of ${object}`);
     this.#heads.set(object, { stored, row, c2: this.#table.c2Of(row) }, weightOf(stored));
     return { version: stored };
+  }
+
+  #pack(row: Row, version: VersionWrite): void {
+    if (this.#table.versionOf(row) === version.number) this.#packed.set(row, version);
+  }
+
+  #unpack(object: string, row: Row): Newest {
+    const table = this.#table;
+    const packed = this.#packed.get(row, table.versionOf(row));
+    if (!packed) return undefined;
+    const version = { ...packed, object, epoch: table.epochOf(row), requestId: table.writerOf(row) };
+    return { version: storedFrom(this.#hasher, version) };
+  }
+
+  /** Caches the newest versions in a record that was read from disk, so that it is not read again for each of them. */
+  keepNewestOf(record: RecordNumber, batch: Batch): void {
+    for (const { writes } of batch) {
+      for (const write of writes) {
+        const row = this.#table.find(this.idOf(write.object));
+        if (row !== undefined && this.#table.recordOf(row) === record) this.#pack(row, write);
+      }
+    }
   }
 
   #inJournal(object: string, row: Row, needs: Needs): Newest {

@@ -41,6 +41,7 @@ const FENCES_MAX = 16_384;
 
 export const DEFAULT_MEMORY: ReplicaMemory = {
   headBytesMax: 48 * 1024 * 1024,
+  packedBytesMax: 64 * 1024 * 1024,
   recordBytesMax: 2 * 1024 * 1024,
 };
 
@@ -95,7 +96,7 @@ export class ReplicaStore {
     this.#hasher = hasher;
     this.#application = application;
     this.clusters = clusters;
-    this.objects = new ObjectStore(hasher, memory.headBytesMax, {
+    this.objects = new ObjectStore(hasher, memory, {
       batchAt: (number) => {
         const record = this.known(number);
         return isStoredBatch(record) ? record : undefined;
@@ -165,6 +166,7 @@ export class ReplicaStore {
     });
     batch.status = "verified";
     this.#keep(number, batch);
+    this.objects.keepNewestOf(number, durable.batch);
     return batch;
   }
 
