@@ -113,6 +113,7 @@ export class Release {
     await addVolumes();
     await this.#prepare();
     await this.helm("install", ["--wait", ...flags], root);
+    await this.kubectl("wait pod -l app.kubernetes.io/instance=redoubt --for=condition=Ready --timeout=10m");
     return true;
   }
 
