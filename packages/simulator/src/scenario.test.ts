@@ -29,6 +29,7 @@ test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
 test.each([
   [530, "a backup regulator reuses the number of an attempt that failed on another server"],
   [572, "the second server for a diagnosis is being replaced, and the first frames a client"],
+  [636, "a retry is admitted after its change has survived, and the regulator restarts"],
   [683, "acceptance test servers fail a bystander before the members have said what it follows"],
   [859, "a bystander's shadow runs begin while an attack's batch is a survivor"],
   [1008, "a regulator behind the horizon runs a genesis request again, without effect"],

@@ -310,6 +310,8 @@ export type RegulatorRecord =
       readonly through: Slot;
       readonly domains: readonly DomainRecord[];
       readonly heads: readonly (readonly [ObjectClusterNumber, Digest])[];
+      /** Requests with an undecided change from an earlier epoch, if there are any. */
+      readonly survivors?: readonly RequestId[];
     };
 
 export interface TrafficRegulatorDependencies {

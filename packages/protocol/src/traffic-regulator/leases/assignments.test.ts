@@ -3,9 +3,10 @@ import type { Checkpoint } from "../../core.ts";
 import { type Dispatched, fails, MEMBERS, PASS, Stage } from "../stage.test-support.ts";
 
 /** The regulator dies before it has judged, and finds a settlement that kept the change. */
-function restartWithSurvivor(stage: Stage, request: Dispatched, checkpoint?: Checkpoint): void {
+function restartWithSurvivor(stage: Stage, request: Dispatched, checkpoint?: Checkpoint, missed?: () => void): void {
   stage.mastersAnswer = false;
   stage.restart(checkpoint);
+  missed?.();
   const claim = stage.sentOf("claimPrimary").at(-1)?.message;
   const nonce = claim?.kind === "claimPrimary" ? claim.nonce : "";
   const component = "traffic-regulator" as const;
@@ -49,5 +50,26 @@ describe("a wrong change that outlived the regulator's process", () => {
     judge(stage, request);
     expect(stage.factsOf("discardServer")).toEqual([]);
     expect(stage.transcript).toContain("state-master-1: requestEpoch for execution-server-2 without r1");
+  });
+
+  test("discards nobody if the request was admitted again after its change had survived", () => {
+    const stage = new Stage();
+    const recordsBefore = stage.journal.length;
+    const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
+    stage.journal.length = recordsBefore;
+    stage.restart();
+    stage.settle("execution-server-2", undefined, [request]);
+    stage.admit("alice", { object: "a" }, { key: "k" });
+    restartWithSurvivor(stage, request);
+    judge(stage, request);
+    expect(stage.factsOf("discardServer")).toEqual([]);
+  });
+
+  test("discards nobody if the change was made in an epoch that the journal lacks", () => {
+    const stage = new Stage();
+    const request = stage.dispatch("alice", { object: "a" });
+    restartWithSurvivor(stage, request, undefined, () => stage.settle("execution-server-2"));
+    judge(stage, request);
+    expect(stage.factsOf("discardServer")).toEqual([]);
   });
 });

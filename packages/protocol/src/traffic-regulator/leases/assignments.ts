@@ -4,7 +4,8 @@
  * to the holder of its home domain.
  *
  * Only certain assignments are kept. A first attempt has no record of its own, so if the domain changed hands after
- * admission, no server is named and none is discarded.
+ * admission, no server is named and none is discarded. The same holds for a request that a client retried after a
+ * failover, if its change had already survived an earlier epoch.
  */
 import type { RequestId } from "@redoubt/shared";
 import type { Assignment, PendingRequest } from "../logs/index.ts";
@@ -12,12 +13,13 @@ import type { LeasesContext } from "./state.ts";
 
 /** Records the server of an attempt as its journal record is replayed. */
 export function assign(
-  { leases: { placement, servers } }: LeasesContext,
+  { leases: { placement, savedPlacement, servers } }: LeasesContext,
   request: PendingRequest,
   attempt: number,
 ): void {
   const { holder, epoch, settled } = placement.domainOf(request.home);
-  const process = settled ? servers.get(holder) : undefined;
+  const hasSurvived = savedPlacement?.survivors?.includes(request.requestId);
+  const process = settled && !hasSurvived ? servers.get(holder) : undefined;
   request.assigned = process && { ...namesOf(process), attempt, epoch };
 }
 

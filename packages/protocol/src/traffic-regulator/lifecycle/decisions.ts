@@ -90,11 +90,13 @@ function savePlacement(regulator: LifecycleContext): void {
   const through = regulator.leases.link.through;
   regulator.leases.placementSavedThrough = through;
   const domains = regulator.leases.placement.export();
+  const survivors = regulator.lifecycle.survivors.requestIds();
   regulator.leases.savedPlacement = {
     kind: "placement",
     through,
     domains,
     heads: regulator.lifecycle.ancestors.export(),
+    ...(survivors.length > 0 ? { survivors } : {}),
   };
   append(regulator, regulator.leases.savedPlacement);
 }
@@ -217,6 +219,8 @@ function settleRequest(
     if (!advance(regulator, request, "survived")) regulator.lifecycle.toJudge.add(request);
     return;
   }
+  // The assigned server left no change, so one that survives a later epoch is another server's.
+  if (request.assigned && request.assigned.epoch < epoch) request.assigned = undefined;
   const isOver =
     (request.state === "running" && (request.current?.epoch ?? epoch) < epoch) ||
     (request.state === "doomed" && request.abortedAfter < epoch) ||

@@ -41,6 +41,10 @@ export class Survivors {
     for (const survivor of this.byDigest.values()) if (survivor.epoch === epoch) return true;
     return false;
   }
+
+  requestIds(): RequestId[] {
+    return [...this.byDigest.values()].flatMap(({ names }) => names.map(({ requestId }) => requestId));
+  }
 }
 
 /** What this file needs of the regulator. */
