@@ -77,7 +77,11 @@ mkdirSync(outdir, { recursive: true });
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
 await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "scrub", "scrub-thread.js")] });
 await bundle("snapshot-thread.cjs", { entryPoints: [join(dist, "state-replica", "horizon", "snapshot-thread.js")] });
-await bundle("kubernetes-client.cjs", { entryPoints: [join(dist, "adapters", "kubernetes", "client.js")] });
+await bundle("kubernetes-client.cjs", {
+  entryPoints: [join(dist, "adapters", "kubernetes", "client.js")],
+  // Half of this library is comments.
+  minifyWhitespace: true,
+});
 await bundle("otlp-export.cjs", { entryPoints: [join(dist, "adapters", "tracing", "otlp-export.js")] });
 await bundle("s3-client.cjs", {
   entryPoints: [join(dist, "adapters", "s3", "client.js")],
