@@ -36,6 +36,7 @@ test.each([
   [1012, "the third tester's verdict arrives after each of many shadow runs"],
   [1373, "a bystander's shadow runs read an attack's writes before those have failed their test"],
   [1644, "verdicts on the former primary's shadow run arrive before the claim is granted"],
+  [4704, "a backup regulator's journal lacks the end of a request that the horizon has passed"],
 ])("all invariants hold in seed %i, where %s", (seed) => {
   expect(runSeed(seed, nodeHasher).violations).toEqual([]);
 });

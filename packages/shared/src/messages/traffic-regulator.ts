@@ -8,6 +8,7 @@ import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { ReadAnswerMessage } from "./reads.ts";
+import type { Horizon } from "./retention.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { ActiveRule } from "./rules.ts";
 import type { StreamMessage } from "./state-replica.ts";
@@ -135,6 +136,8 @@ export type OutcomesMessage = {
     readonly requestId: RequestId;
     readonly outcome: RequestOutcome;
   }[];
+  /** Outcomes up to this retention horizon are forgotten, so "unknown" says nothing about a request from before it. */
+  readonly horizon?: Horizon;
 };
 
 /** Master → regulator: the lease holder. Answers `askPrimary`, and a claim that tries to replace an outdated lease. */

@@ -243,7 +243,8 @@ export class Primary {
       requestId,
       outcome: this.#context.state.outcomes.get(requestId) ?? ({ kind: "unknown" } as const),
     }));
-    this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes });
+    const horizon = this.#context.state.retention?.horizon;
+    this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes, ...(horizon && { horizon }) });
   }
 
   #claimPrimary(from: Sender, { component, nonce, replaces }: ClaimPrimaryMessage): void {

@@ -77,6 +77,22 @@ describe("a key within the window gets its reply again, one that is older 410", 
     expect(stage.status(stage.admit("alice", { object: "a" }, { key: "k" }))).toBe(410);
   });
 
+  test.each([
+    { age: "before", laterMs: 0, dispatches: 1 },
+    { age: "after", laterMs: -1, dispatches: 2 },
+  ])("recovered and unknown to the masters: from $age the horizon, it runs $dispatches times", (row) => {
+    const stage = new Stage({}, { windowMs });
+    const { requestId, ticket } = stage.dispatch("alice", { object: "a" }, { key: "k" });
+    stage.restart();
+    expect(stage.core.describe(requestId)).toEqual({ log: "L3", state: "checking" });
+    const at = ticket.body.now + row.laterMs;
+    const horizon = { slot: 1, digest: ticket.body.inputDigest, bytes: 1, manifestBytes: 1, at, admittedThrough: at };
+    const outcomes = [{ requestId, outcome: { kind: "unknown" as const } }];
+    stage.message("state-master-1", { kind: "outcomes", outcomes, horizon });
+    expect(stage.dispatches).toHaveLength(row.dispatches);
+    expect(stage.core.logs.L3).toBe(row.dispatches - 1);
+  });
+
   test("unknown to the masters: it has no outcome and is dispatched", () => {
     const stage = new Stage({}, { windowMs });
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });

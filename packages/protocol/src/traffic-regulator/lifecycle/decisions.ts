@@ -25,7 +25,7 @@ import { dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
 import { readmit } from "./intake.ts";
 import { askOutcome } from "./master-queries.ts";
-import { closedByMasters, expire, resolveAborted } from "./outcomes.ts";
+import { closedByMasters, expire, isBeforeHorizon, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
 import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -63,17 +63,13 @@ function erase(regulator: LifecycleContext, { at }: Horizon): void {
   eraseBefore(regulator, before);
 }
 
-/** These requests may have had an outcome that nobody remembers any more, so they must not run again. */
 function expireBefore(
   regulator: LifecycleContext,
-  { at, admittedThrough }: Horizon,
+  horizon: Horizon,
   isAffected: (request: PendingRequest) => boolean,
 ): void {
-  for (const request of [...regulator.logs.allPending()]) {
-    const admittedAt = request.firstAdmittedAt ?? request.record.admittedAt;
-    if (!request.internal && admittedAt <= Math.max(at, admittedThrough) && isAffected(request))
-      expire(regulator, request);
-  }
+  for (const request of [...regulator.logs.allPending()])
+    if (isBeforeHorizon(request, horizon) && isAffected(request)) expire(regulator, request);
 }
 
 /** Sent to all masters, because the next primary must know its followers. */

@@ -2,7 +2,7 @@
  * Applies the final outcome of a request or an attempt: verified, closed, expired, unknown to the masters, or aborted
  * by a settlement (docs/internals/protocol.md §4, §5, §7).
  */
-import type { OutcomesMessage, RequestId, RequestOutcome } from "@redoubt/shared";
+import type { Horizon, OutcomesMessage, RequestId, RequestOutcome } from "@redoubt/shared";
 import { clearSuspicion } from "../attribution/index.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import { advance } from "./advance.ts";
@@ -21,13 +21,14 @@ export function applyOutcome(
   applyVerified(regulator, request, outcome);
 }
 
-export function onOutcomes(regulator: LifecycleContext, { outcomes }: OutcomesMessage): void {
+export function onOutcomes(regulator: LifecycleContext, { outcomes, horizon }: OutcomesMessage): void {
   for (const { requestId, outcome } of outcomes) {
     const request = pendingAfter(regulator, requestId, outcome.kind);
     if (!request) continue;
     if (isExpired(regulator, request, outcome)) expire(regulator, request);
     else if (outcome.kind === "verified") applyOutcome(regulator, request, outcome);
     else if (outcome.kind === "closed") closedByMasters(regulator, requestId);
+    else if (request.state === "checking" && horizon && isBeforeHorizon(request, horizon)) expire(regulator, request);
     else advance(regulator, request, "unknown");
   }
 }
@@ -55,6 +56,10 @@ const isExpired = (
   outcome.kind === "verified" &&
   outcome.admittedAt !== undefined &&
   isPastWindow(regulator, outcome.admittedAt);
+
+/** Such a request may have had an outcome that nobody remembers any more, so it must not run again. */
+export const isBeforeHorizon = (request: PendingRequest, { at, admittedThrough }: Horizon): boolean =>
+  !request.internal && (request.firstAdmittedAt ?? request.record.admittedAt) <= Math.max(at, admittedThrough);
 
 export function expire(regulator: LifecycleContext, request: PendingRequest): void {
   request.ending = { kind: "expired" };
