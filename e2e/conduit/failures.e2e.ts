@@ -90,7 +90,7 @@ check("stored data that makes a handler throw is named too", async () => {
   expect(incident.timeline[0]?.text).toContain(`article/${slug.slice(-12)}`);
 });
 
-check("eight fresh accounts that fail at once cost one server, and a bystander is served", async () => {
+check("eight fresh accounts that fail at once cost at most one server, and a bystander is served", async () => {
   const { readers } = await scene();
   const [before, fresh] = [await discards(), await registerVisitors(caller.url, "fresh", 8, 31)];
   let isOver = false;
@@ -101,7 +101,8 @@ check("eight fresh accounts that fail at once cost one server, and a bystander i
   while (!isOver) expect((await readers[1].send("GET", "/api/articles")).status).toBe(200);
   expect((await failing).filter(({ status }) => status < 400)).toEqual([]);
   await until("an empty pending log", LIMIT_MS, async () => (await json("status")).logs.L3 === 0 || undefined);
-  expect((await discards()) - before).toBe(1);
+  // None is lost if the failures above have made the regulator sample this operation.
+  expect((await discards()) - before).toBeLessThanOrEqual(1);
 });
 
 const paused = check("a user's own failing inputs slow and then pause that one operation", [poisoned], async () => {
