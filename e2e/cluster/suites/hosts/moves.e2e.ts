@@ -35,7 +35,10 @@ async function nodesOf(kind: string): Promise<string[]> {
   return servers.flatMap(({ component, node }) => (component === kind ? [node] : [])).sort();
 }
 
-const jobThat = (what: string, isIt: (job: { kind: string; state: string; moves: { state: string }[] }) => boolean) =>
+type Job = { id: string; kind: string; state: string; moves: { state: string }[] };
+const isRecovered = ({ kind, state }: Job): boolean => kind === "recover" && state !== "running";
+
+const jobThat = (what: string, isIt: (job: Job) => boolean) =>
   until(
     what,
     LIMIT_MS,
@@ -71,13 +74,13 @@ const replaced = check(
     await node("revoke", "third", "--force");
     const { revoked } = await ask(place, "nodes.list");
     expect(revoked).toMatchObject([{ name: "third" }]);
+    // The backup regulator finds a place at once.
+    const { id: first } = await jobThat("the first recovery", isRecovered);
     await expect(order(place, "nodes.remove", { name: "second" })).rejects.toThrow(/would lose the quorum of 2/);
     await joinHost("spare");
-    expect(await jobThat("the recovery", ({ kind, state }) => kind === "recover" && state !== "running")).toMatchObject(
-      {
-        state: "done",
-      },
-    );
+    expect(await jobThat("the recovery", (job) => job.id !== first && isRecovered(job))).toMatchObject({
+      state: "done",
+    });
     for (const kind of ["state-master", "state-replica"])
       expect(await nodesOf(kind)).toEqual(["node-1", "second", "spare"]);
   },

@@ -24,6 +24,8 @@ const MOVE_STALL_MS = 180_000;
 const MOVE_COPY_MS = 60 * 60_000;
 /** A stopped server is started again if its group cannot spare it for this long. A handover takes less. */
 const UNSAFE_MS = 5_000;
+/** For this long, a moved server that does not respond yet counts as starting. */
+const START_MS = 15_000;
 
 export interface MoveRunParts {
   readonly registry: Pick<Registry, "server" | "node">;
@@ -128,7 +130,9 @@ export class MoveRun {
       .flatMap((move) => this.#obstacleTo(move, seen) ?? this.#relocate(move, seen) ?? []);
     const stopping = this.#open.find((move) => move.state === "stopping" && !isStranded(move));
     if (stopping) waits.push(...[this.#stop(stopping, seen) ?? []].flat());
-    waits.push(...this.#open.filter(({ state }) => state === "starting").map((move) => this.#describeStart(move)));
+    waits.push(
+      ...this.#open.filter(({ state }) => state === "starting").map((move) => this.#describeStart(move, seen)),
+    );
     const [next] = this.#open;
     return waits.length > 0 || !next ? waits.join(" ") : this.#begin(next, seen);
   }
@@ -220,7 +224,7 @@ export class MoveRun {
     return state === "starting" && keepsState(component) && isRunning;
   }
 
-  #describeStart(move: StoredMove): string {
+  #describeStart(move: StoredMove, { nowMs }: Observed): string {
     const { registry } = this.#parts;
     const { server, component, to } = move;
     if ((registry.node(to)?.state ?? "down") === "down")
@@ -228,7 +232,8 @@ export class MoveRun {
     const report = registry.server(server)?.report;
     if (report?.state === "exited")
       return this.#block(server, `${server} exited on ${to}: ${report.lastExit?.cause}. See its log.`);
-    const blocked = blockedBy(this.#parts, [server]);
+    const isLate = nowMs - (this.#progressAtMs ?? nowMs) > START_MS;
+    const blocked = isLate ? blockedBy(this.#parts, [server]) : undefined;
     if (blocked) return this.#block(server, `The move is ${blocked.detail}.`);
     if (keepsState(component) && report?.state === "running" && report.rebuilt !== this.job.id)
       return this.#block(to, `The old journal of ${server} on ${to} could not be emptied. See the log of ${to}.`);

@@ -188,6 +188,20 @@ describe("removing a running node", () => {
     expect(world.moves.job?.state).toBe("done");
   });
 
+  it("reports a moved server as silent only after it has had time to start", async () => {
+    const world = new World("b", "c");
+    const replica = replicaOn(world, "c");
+    await world.moves.start({ name: "c" }, ada);
+    await world.stepUntil(replica, "starting");
+    world.unready.add(replica);
+    await world.steps(2);
+    expect(world.moves.actions).toMatchObject([{ wait: { state: "working" } }]);
+    await world.steps(1, 15_000);
+    expect(world.moves.actions).toMatchObject([
+      { wait: { state: "blocked", detail: `The move is waiting for ${replica}, which does not respond.` } },
+    ]);
+  });
+
   it("starts a stopped replica again if another one fails, and reports the failure in the end", async () => {
     const world = new World("b", "c");
     const [moving, other] = [replicaOn(world, "c"), replicaOn(world, "b")];
