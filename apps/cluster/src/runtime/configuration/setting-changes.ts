@@ -72,4 +72,4 @@ export const readFlagsFile = (data: string): FlagsFile | undefined =>
   tryOr(() => flagsFileSchema.parse(JSON.parse(readFileSync(dataLayout(data).startFlags, "utf8"))), undefined);
 
 export const writeFlagsFile = (data: string, flags: FlagsFile): void =>
-  replaceFile(dataLayout(data).startFlags, JSON.stringify(flags));
+  replaceFile(dataLayout(data).startFlags, JSON.stringify(flags), { mode: 0o600 });
