@@ -9,8 +9,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import {
   freeze,
+  freezeFamily,
   isAlive,
   kill,
+  killFamily,
   type ProcessRecord,
   readProcessRecord,
   signalProcess,
@@ -98,7 +100,9 @@ export class HostActions {
     else if (!existsSync(copy)) throw new Error(`there is no copy of ${database.name}`);
     this.freeze(master);
     try {
-      kill(before);
+      // PostgreSQL's backends leave its process group, and would change files during the copy.
+      freezeFamily(before);
+      killFamily(before);
       await until(EXIT_LIMIT_MS, () => (isAlive(before) ? undefined : true));
       if (step === "restore") await rm(folder, { recursive: true });
       await (step === "copy" ? run("cp", ["-a", folder, copy]) : run("mv", [copy, folder]));
