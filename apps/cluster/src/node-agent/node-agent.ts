@@ -260,7 +260,10 @@ class NodeAgent {
 
   async #remove(runner: ServerRunner): Promise<void> {
     await runner.follow({ ...runner.order, desired: "stopped" });
-    if (!this.#runners.has(runner.order.server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
+    const { server } = runner.order;
+    if (!this.#runners.has(server)) await this.#starts.release(server);
+    // It may have been added again meanwhile.
+    if (!this.#runners.has(server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
   }
 
   /** Stops the servers of a node that the manager has removed. A joined host's agent then exits for good. */

@@ -75,6 +75,12 @@ export class ServerStarts {
     });
   }
 
+  /** Resolves once nothing would restart the database of this removed server. */
+  async release(server: string): Promise<void> {
+    this.#endProvisions(server);
+    await this.#closing.get(server);
+  }
+
   #provide(order: ServerOrder): Provisions {
     const provisions = new Provisions({ ...this.#agent, log: this.#log }, order, this.#closing.get(order.server));
     this.#provisions.set(order.server, provisions);

@@ -14,6 +14,7 @@ const KEPT = [
   "nodes/node-1/configuration-manager-1/memory.json",
   "postgres/master-1/cluster/PG_VERSION",
   "postgres/manager/cluster/PG_VERSION",
+  "nodes/node-1/state-replica-1.stamp",
 ];
 const SPARE = [
   "nodes/node-1/state-replica-4/journal/1.segment",
@@ -21,6 +22,7 @@ const SPARE = [
   "nodes/node-1/state-master-4/journal/1.segment",
   "nodes/node-1/traffic-regulator-2/journal/1.segment",
   "postgres/master-4/cluster/PG_VERSION",
+  "nodes/node-1/state-replica-4.stamp",
 ];
 
 const scratch = useScratch();

@@ -91,8 +91,9 @@ export class SpareData {
     const isUnused = (): boolean =>
       isRemoved() && entriesOf(journal).length > 0 && lockHolder(lock) === undefined && !isRunning();
     if (!(await this.#mayRemove(component, isUnused))) return;
-    for (const folder of [layout.tls(node, server), dirname(layout.directory(node, server))])
-      rmSync(folder, { recursive: true, force: true });
+    const [tls, stamp] = [layout.tls(node, server), layout.journalStamp(node, server)];
+    for (const path of [tls, stamp, dirname(layout.directory(node, server))])
+      rmSync(path, { recursive: true, force: true });
     for (const trash of moveToTrash(journal)) await rm(trash, { recursive: true, force: true });
     if (isRemoved()) for (const folder of [journal, dirname(journal)]) removeIfEmpty(folder);
     log.info({ server, node }, "deleted the journal of a removed server");
