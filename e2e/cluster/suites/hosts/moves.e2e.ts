@@ -50,7 +50,8 @@ const jobThat = (what: string, isIt: (job: Job) => boolean) =>
   );
 
 const spread = check("a rebalancing spreads every group, although the manager is killed meanwhile", async () => {
-  await Promise.all([joinHost("second"), joinHost("third")]);
+  // The host that joins first gets the backup regulator.
+  for (const name of ["third", "second"] as const) await joinHost(name);
   const preview = await node("rebalance", "--dry-run");
   const { servers } = await poll(place);
   const active = servers.find(({ component, role }) => component === "configuration-manager" && role === "primary");
@@ -61,6 +62,7 @@ const spread = check("a rebalancing spreads every group, although the manager is
   expect(moves).toEqual(preview.moves.map((move: object) => ({ ...move, state: "done" })));
   for (const kind of ["state-master", "state-replica", "execution-server"])
     expect(await nodesOf(kind)).toEqual(["node-1", "second", "third"]);
+  expect(await nodesOf("traffic-regulator")).toEqual(["node-1", "third"]);
   expect((await ask(place, "nodes.plan", {})).moves).toEqual([]);
   return `${moves.length} moves in ${((Date.parse(endedAt) - Date.parse(startedAt)) / 1000).toFixed(0)} s`;
 });
