@@ -1,6 +1,7 @@
 /** The database of a separated server. Its node agent supervises the database, and names it in a file. */
 import { existsSync, readFileSync, unwatchFile, watchFile } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 const START_POLL_MS = 25;
@@ -20,7 +21,15 @@ export class GivenDatabase {
   async start(): Promise<void> {
     while (!existsSync(this.#file)) await pause(START_POLL_MS);
     unwatchFile(this.#file);
-    if (this.#onChange) watchFile(this.#file, { interval: CHANGE_POLL_MS, persistent: false }, this.#onChange);
+    if (!this.#onChange) return;
+    const read = (): string | undefined => tryOr(() => readFileSync(this.#file, "utf8"), undefined);
+    let known = read();
+    watchFile(this.#file, { interval: CHANGE_POLL_MS, persistent: false }, () => {
+      // A new agent writes the file again, although the database is the same.
+      const current = read();
+      if (current !== known) this.#onChange?.();
+      known = current;
+    });
   }
 
   url(): string {

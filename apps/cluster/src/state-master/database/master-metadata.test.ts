@@ -103,6 +103,18 @@ async function begin(peerRows: number) {
 const numbers = (to: number) => Array.from({ length: to }, (_, index) => index + 1);
 
 describe("a master's database", () => {
+  test("gets no gap if it is replaced by an empty one while a batch waits", async () => {
+    const { metadata, store, slots } = await begin(3);
+    for (const each of rows(1, 3)) metadata.apply(each);
+    await vi.waitFor(() => expect(metadata.backlog).toBe(0), 5_000);
+    metadata.apply(row(4));
+    await new Promise(setImmediate);
+    store.slots = [];
+    metadata.databaseChanged();
+    await vi.waitFor(() => expect(slots()).toContain(4), 5_000);
+    expect(slots()).toEqual(numbers(4));
+  });
+
   test("writes rows as they arrive and reports its applied slot", async () => {
     const { metadata, slots, told } = await begin(0);
     for (const each of rows(1, 40)) metadata.apply(each);

@@ -189,7 +189,7 @@ export class MasterMetadata {
       if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await this.#delay(BUSY_BATCH_DELAY_MS);
     }
     if (this.#hurry.signal.aborted) this.#hurry = new AbortController();
-    await this.#write(store, this.#nextBatch());
+    await this.#write(store, applied, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
     return this.#queue.length > 0;
   }
@@ -215,10 +215,11 @@ export class MasterMetadata {
     if (count > 0) this.#queue.splice(0, count);
   }
 
-  async #write(store: MasterStore, slots: readonly SlotRow[], base?: RetentionRow): Promise<void> {
+  /** @param after the slot that these follow. The database may have been replaced since it was read. */
+  async #write(store: MasterStore, after: number, slots: readonly SlotRow[], base?: RetentionRow): Promise<void> {
     const clusters = clustersAfter(slots, this.#clusters);
     const batch = batchOf(slots, clusters, this.#parts.clusterOf);
-    const afterSlot = BigInt(this.appliedSlot);
+    const afterSlot = BigInt(after);
     const applied = await store.applySlots({ ...batch, afterSlot, ...(base ? { base } : {}) });
     for (const row of clusters) this.#clusters.set(row.cluster, row);
     this.#notify(Number(applied));
@@ -235,6 +236,7 @@ export class MasterMetadata {
     }
     await this.#write(
       store,
+      after,
       message.rows.map(({ slot, at, payload }) => unpackSlot(slot, at, payload)),
       message.base && toRetentionRow(message.base),
     );
