@@ -27,7 +27,7 @@ const LATE_MS = 10_000;
 const CLOCKS_MS = 50;
 
 /** No other check on this cluster uses these counters. */
-const COUNTERS = { released: 381, confirmed: 382, failing: 383, expiring: 384 };
+const COUNTERS = { released: 381, confirmed: 382, failing: 383, expiring: 384, filled: 385 };
 const BYSTANDERS = [391, 392, 393];
 
 /**
@@ -44,6 +44,11 @@ export function checkHold(place, caller) {
     const owner = await newOwner(place, caller, "held-1", "127.9.0.21");
     const beside = await Promise.all(BYSTANDERS.map((counter) => newCaller(place, caller, `beside-held-${counter}`)));
     for (const [index, client] of beside.entries()) bystanders.start(client, BYSTANDERS[index] ?? 0);
+    // The sender of an operation that has never worked would be blocked.
+    const counter = COUNTERS.filled;
+    await ask(caller, "add", { counter, amount: 1 });
+    for (const operation of ["add-unless-empty", "add-unless-empty-soon"])
+      assert.equal((await ask(caller, operation, { counter })).status, 200);
     const startedAt = performance.now();
     first = await sendHeld(owner, "held-1", "add-unless-empty", COUNTERS.released, HOLD_MS);
     const heldAfter = performance.now() - startedAt;
@@ -98,7 +103,7 @@ export function checkHold(place, caller) {
   const failedAgain = check("hold: a released request that fails again is rejected as a new case", [released], () =>
     checkFailsAgain(place, caller, first),
   );
-  const confirmed = check("hold: a confirmed attack is rejected and its sender stays blocked", [restarted], () =>
+  const confirmed = check("hold: a confirmed attack is rejected and its sender is blocked", [restarted], () =>
     checkConfirmed(place, caller, second),
   );
   check("hold: other clients were served throughout", [firstHeld, after([failedAgain, confirmed])], () =>
@@ -152,7 +157,7 @@ async function checkPrivacy(place, caller, { owner, operation, counter, key, rep
   assert.deepEqual([stranger.status, stranger.json.type.split("/").at(-1)], [404, "unknown-request"]);
   const again = await ask(owner, operation, { counter }, key);
   assert.deepEqual([again.status, again.text], [202, reply.text]);
-  assert.equal((await ask(owner, "look", { counter })).status, 403, "its sender is blocked meanwhile");
+  assert.equal((await ask(owner, "look", { counter })).status, 200, "stored data is the cause, not the sender");
   const history = await until("the evidence", 10_000, async () => {
     const shown = await showRequest(place, requestId);
     return shown.attributions.length > 0 ? shown : undefined;
@@ -199,7 +204,7 @@ async function checkReleased(place, caller, held) {
   const again = await ask(owner, operation, { counter }, key);
   assert.deepEqual([again.status, again.json, again.headers["redoubt-request-id"]], [200, result, requestId]);
   const seenByOwner = await ask(owner, "look", { counter });
-  assert.deepEqual([seenByOwner.status, seenByOwner.json], [200, result], "its sender is no longer blocked");
+  assert.deepEqual([seenByOwner.status, seenByOwner.json], [200, result]);
   const { state, heldUntil } = await quarantined(place, requestId);
   assert.deepEqual([state, heldUntil], ["released", null]);
   await refusedDecision(place, requestId, "confirm");
@@ -225,9 +230,7 @@ async function checkFailsAgain(place, caller, { owner, client, operation }) {
   });
   assert.deepEqual([listed.heldUntil, listed.onQuarantine], [null, "reject"], "held once only");
   assert.equal((await showRequest(place, held.requestId)).log, "L1");
-  const { blocked, signatures } = await consequencesOf(place, held);
-  assert.ok(blocked > 0, "blocked again");
-  assert.equal(signatures, 1, "learned again");
+  assert.deepEqual(await consequencesOf(place, held), { blocked: 0, signatures: 0 });
   assert.equal(await countOf(caller, held.counter), 0);
 }
 
@@ -241,7 +244,7 @@ async function checkConfirmed(place, caller, held) {
   // The request would now succeed, so the counter would show if it ran.
   await ask(caller, "add", { counter, amount: 5 });
   assert.equal((await decide(place, requestId, "confirm")).code, 0);
-  await checkRejected(held);
+  await checkRejected(held, true);
   assert.equal((await quarantined(place, requestId)).state, "confirmed");
   await refusedDecision(place, requestId, "release");
   assert.ok((await consequencesOf(place, held)).blocked > 0);
@@ -250,13 +253,13 @@ async function checkConfirmed(place, caller, held) {
 }
 
 /**
- * Once the masters have closed the request, its owner's look-ups and retries get 403, as for any blocked client.
+ * Once the masters have closed the request, retries get 403. So do look-ups, if its owner is blocked.
  * @param {Held} held
  */
-async function checkRejected({ owner, operation, counter, key, requestId }) {
+async function checkRejected({ owner, operation, counter, key, requestId }, isBlocked = false) {
   await until("the definite rejection", LIMIT_MS, async () => {
     const reply = await lookUp(owner, requestId);
-    return reply.status === 403 ? true : undefined;
+    return (isBlocked ? reply.status === 403 : reply.json.state === "rejected") || undefined;
   });
   assert.equal((await ask(owner, operation, { counter }, key)).status, 403);
 }
