@@ -6,7 +6,8 @@ import { type FaultEvent, SAFETY_PHASE_MS } from "../../faults/faults.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 
-const LIAR = "state-replica-3";
+/** The peer that the others ask first. */
+const LIAR = "state-replica-1";
 const NETWORK = { loss: 0.005, duplication: 0.01, reordering: 0.02, delayMs: 0.5 };
 
 /** They keep the cluster's clock running, which advances only with verified requests. */
@@ -48,7 +49,7 @@ function calm(plan: WorldPlan, events: readonly FaultEvent[], liars: readonly Se
 }
 
 const randomOf = ({ seed }: WorldPlan): SeededRandom => seededRandom(seed).fork("horizons");
-const anyReplica = (random: SeededRandom, count = 3): ServerName => `state-replica-${1 + random.below(count)}`;
+const anyReplica = (random: SeededRandom): ServerName => `state-replica-${1 + random.below(3)}`;
 
 /** One replica loses its disk and another is down while the horizon passes it. A third lies to both and to the masters. */
 export function rebuiltFromSnapshots(plan: WorldPlan): WorldPlan {
@@ -56,13 +57,13 @@ export function rebuiltFromSnapshots(plan: WorldPlan): WorldPlan {
   const events: FaultEvent[] = [
     {
       kind: "crash",
-      servers: ["state-replica-1"],
+      servers: ["state-replica-2"],
       atMs: random.between(600, 900),
       lastsMs: random.between(900, 1_300),
     },
     {
       kind: "wipe",
-      server: anyReplica(random, 2),
+      server: random.pick(["state-replica-2", "state-replica-3"]),
       atMs: random.between(3_000, 3_500),
       lastsMs: random.between(5, 100),
     },
