@@ -67,7 +67,7 @@ describe("membership of state masters", () => {
     const masters = namesOf("state-master", 5);
     expect(known.sent).toEqual(masters.map((to) => [to, { kind: "changeMasters", masters }]));
     expect(await known.admission.waitsFor("state-master")).toBe(
-      "state-master-4, state-master-5 is copying the masters' state",
+      "state-master-4, state-master-5 are copying the masters' state",
     );
     known.voters = masters;
     expect(await known.admission.waitsFor("state-master")).toBe("the masters are changing their membership");
@@ -88,7 +88,7 @@ describe("membership of state masters", () => {
     Object.assign(known, { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
     known.admission.release(["state-master-4", "state-master-5"]);
     expect(known.sent[0]).toEqual(["state-master-1", { kind: "changeMasters", masters: namesOf("state-master", 3) }]);
-    expect(await known.admission.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still a voter");
+    expect(await known.admission.waitsFor("state-master")).toMatch("state-master-4, state-master-5 are still voting");
     Object.assign(known, { voters: namesOf("state-master", 3), seats: 3 });
     expect(await known.admission.waitsFor("state-master")).toBeUndefined();
   });
@@ -100,7 +100,7 @@ describe("membership of state replicas", () => {
     expect(await known.admission.waitsFor("state-replica")).toBeUndefined();
     known.placed = 5;
     expect(await known.admission.waitsFor("state-replica")).toBe(
-      "state-replica-4, state-replica-5 is copying data from the other replicas",
+      "state-replica-4, state-replica-5 are copying data from the other replicas",
     );
     known.groups = [
       { epoch: 9, settledEpoch: 8, members: namesOf("state-replica", 5) },
@@ -116,7 +116,7 @@ describe("membership of state replicas", () => {
     Object.assign(known, { placed: 5, groups: [{ epoch: 9, settledEpoch: 9, members: namesOf("state-replica", 5) }] });
     known.admission.release(["state-replica-4", "state-replica-5"]);
     expect([...known.drained]).toEqual(["state-replica-4", "state-replica-5"]);
-    expect(await known.admission.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 is still a member");
+    expect(await known.admission.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 are still in the group");
     known.admission.endRelease(["state-replica-4", "state-replica-5"]);
     expect(known.drained.size).toBe(0);
   });

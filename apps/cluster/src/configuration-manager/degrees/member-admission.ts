@@ -11,6 +11,8 @@ import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 
+const are = (servers: readonly ServerName[]): string => `${servers.join(", ")} ${servers.length === 1 ? "is" : "are"}`;
+
 export interface MemberAdmissionParts {
   readonly server: Pick<ServerProcess, "send">;
   readonly membership: Pick<Membership, "of" | "end">;
@@ -96,7 +98,7 @@ export class MemberAdmission {
     const copying = this.#staying("traffic-regulator").filter(
       (server) => server !== regulator.name && regulator.lagOf(server) === undefined,
     );
-    return copying.length === 0 ? undefined : `${copying.join(", ")} is copying the logs of ${regulator.name}`;
+    return copying.length === 0 ? undefined : `${are(copying)} copying the logs of ${regulator.name}`;
   }
 
   #staying(component: ServerComponent): ServerName[] {
@@ -109,9 +111,9 @@ export class MemberAdmission {
     const staying = new Set(this.#staying("state-master"));
     const votes = ({ state, health }: ServerView): boolean => state === "up" && health?.counters.votes === 1;
     const joining = masters.filter((view) => staying.has(view.server) && !votes(view)).map(({ server }) => server);
-    if (joining.length > 0) return `${joining.join(", ")} is copying the masters' state`;
+    if (joining.length > 0) return `${are(joining)} copying the masters' state`;
     const leaving = masters.filter((view) => !staying.has(view.server) && votes(view)).map(({ server }) => server);
-    if (leaving.length > 0) return `${leaving.join(", ")} is still a voter`;
+    if (leaving.length > 0) return `${are(leaving)} still voting`;
     const primary = masters.find(({ health }) => health?.role === "primary");
     if (!primary) return "the masters are electing a primary";
     return primary.health?.counters.seats === staying.size ? undefined : "the masters are changing their membership";
@@ -124,7 +126,7 @@ export class MemberAdmission {
       .of("state-master")
       .filter(({ server, health }) => staying.includes(server) && health?.counters.rebuilding === 1)
       .map(({ server }) => server);
-    return copying.length === 0 ? undefined : `${copying.join(", ")} is copying the masters' database rows`;
+    return copying.length === 0 ? undefined : `${are(copying)} copying the masters' database rows`;
   }
 
   async #replicasWaitFor(): Promise<string | undefined> {
@@ -133,9 +135,9 @@ export class MemberAdmission {
     const staying = this.#staying("state-replica");
     const opened = groups.filter(({ epoch }) => epoch > 0);
     const joining = staying.filter((server) => opened.some(({ members }) => !members.includes(server)));
-    if (joining.length > 0) return `${joining.join(", ")} is copying data from the other replicas`;
+    if (joining.length > 0) return `${are(joining)} copying data from the other replicas`;
     const leaving = new Set(opened.flatMap(({ members }) => members.filter((server) => !staying.includes(server))));
-    if (leaving.size > 0) return `${[...leaving].join(", ")} is still a member`;
+    if (leaving.size > 0) return `${are([...leaving])} still in the group`;
     return opened.every(({ epoch, settledEpoch }) => settledEpoch >= epoch)
       ? undefined
       : "the group is settling changes in flight";
