@@ -22,7 +22,7 @@ export const craftedBody = readFileSync(`${projectRoot}examples/bank/attacks/imp
 export const reworded = (text) => craftedBody.replace("Monthly savings plan", JSON.stringify(text).slice(1, -1));
 
 /**
- * Makes a client, waits until the regulator knows it, and sends its one request.
+ * Makes a client, waits until the regulator knows it, and sends its one request. It retries while the outcome is unknown.
  * @param {Place} place
  * @param {string} url of the client API
  * @param {Attack} attack
@@ -31,12 +31,13 @@ export const reworded = (text) => craftedBody.replace("Monthly savings plan", JS
 export async function attack(place, url, { client, address, body = craftedBody }) {
   const { value } = await redoubtJson(place, ["client", "add", client], { limitMs: ANSWER_LIMIT_MS });
   const caller = { url, key: value.key, localAddress: address };
+  const options = { body, headers: { "idempotency-key": "attack" }, limitMs: ANSWER_LIMIT_MS };
   return until(`an answer to ${client}`, ANSWER_LIMIT_MS, async () => {
-    const reply = await send(caller, "/v1/operations/import-statement", { body, limitMs: ANSWER_LIMIT_MS });
+    const reply = await send(caller, "/v1/operations/import-statement", options);
     const answeredAtMs = performance.now();
     // After an attack, a new client of that operation may find the suspect lane full.
     const isTooEarly = reply.status === 401 || (reply.status === 503 && reply.text.includes("/overloaded"));
-    return isTooEarly ? undefined : { status: reply.status, text: reply.text, answeredAtMs };
+    return isTooEarly || reply.status === 504 ? undefined : { status: reply.status, text: reply.text, answeredAtMs };
   });
 }
 
