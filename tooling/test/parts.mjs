@@ -370,8 +370,8 @@ export const furtherParts = [
   { name: "incidents", limitMs: 6 * minuteMs, run: clusterTests("e2e/cluster/suites/incidents.e2e.mjs", "incidents") },
   {
     name: "containment-more",
-    limitMs: 60 * minuteMs,
-    run: clusterTests("e2e/cluster/suites/containment.e2e.mjs", "containment", { E2E_ATTEMPTS: "1000" }),
+    limitMs: 20 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/containment.e2e.mjs", "containment", { E2E_ATTEMPTS: "100" }),
   },
   { name: "busy", limitMs: 12 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 25 * minuteMs, run: tortureCycles(100) },

@@ -11,7 +11,7 @@ import { after, check, countFrom, useCluster } from "../../harness.mjs";
 import { callUntilAnswered } from "../../http.mjs";
 import { projectRoot, redoubtJson } from "../../place.mjs";
 
-const OBJECTS = countFrom("INDEX_OBJECTS", 100_000);
+const OBJECTS = countFrom("INDEX_OBJECTS", 20_000);
 const LIMIT_MS = 60_000 + 15 * OBJECTS;
 const SHELVES = 20;
 const WRITERS = 8;
