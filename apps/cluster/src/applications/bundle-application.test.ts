@@ -275,12 +275,14 @@ describe("an application is refused", () => {
   });
 });
 
-test("an upgrade that changes one value of a unique field is refused", async () => {
+test("an upgrade that changes one value of a unique field has that field indexed again", async () => {
   const contract = CONTRACT.replace('key: "{name}",', 'key: "{name}", version: 2, unique: [["value"]],');
   const upgrades = `
 const LOST = 4711;
 export const upgrades = { counter: { 2: ({ value }) => ({ value: value === LOST ? 0 : value }) } };`;
-  expect(await problemsOf({ contract, execution: EXECUTION + upgrades, acceptance: ACCEPTANCE + upgrades })).toContain(
-    'object counter|upgrades|the upgrade to version 2 changes "value" (4711 becomes 0)',
-  );
+  const folder = application({ contract, execution: EXECUTION + upgrades, acceptance: ACCEPTANCE + upgrades });
+  const outcome = await bundleApplication(folder, out);
+  if (!outcome.ok) throw new Error(JSON.stringify(outcome.error));
+  const { objects } = JSON.parse(readFileSync(join(outcome.value.directory, "contract.json"), "utf8"));
+  expect(objects.counter.upgradedFields).toEqual({ 2: ["value"] });
 });
