@@ -107,8 +107,14 @@ export function bundle(folder, out) {
   return join(out, answer.hash);
 }
 
-/** A server that says where it listens in its first line and ends with its standard input. @param {string} name @param {string[]} args @returns {Promise<System>} */
-async function startPeer(name, args) {
+/**
+ * Starts a server that prints its address in its first line, and exits when its standard input closes.
+ * @param {string} name of a program in `src/peers`
+ * @param {string[]} args
+ * @param {string} [component] its name in the JSON results
+ * @returns {Promise<System>}
+ */
+async function startPeer(name, args, component = name) {
   const child = spawn(process.execPath, [join(PEERS, `${name}.js`), ...args], { stdio: ["pipe", "pipe", "inherit"] });
   const exited = once(child, "exit");
   const stop = async () => {
@@ -119,7 +125,7 @@ async function startPeer(name, args) {
     const { value, done } = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
     if (done) throw new Error(`${name} did not start`);
     const { url, pid, paths } = JSON.parse(value);
-    return { url, key: "none", paths, components: async () => new Map([[pid, name]]), stop };
+    return { url, key: "none", paths, components: async () => new Map([[pid, component]]), stop };
   } catch (error) {
     await stop();
     throw error;
@@ -136,10 +142,14 @@ export const startPlain = ({ folder, computes }, place) =>
 
 /** The unchecked baseline: a request passes through five processes that check nothing. @param {Application} application @param {Place} place */
 export const startBare = ({ folder, computes }, place) =>
-  startPeer("bare-way", [
-    ...[bundle(folder, join(place.folder, "bundles")), place.folder, String(computes ? availableParallelism() : 0)],
-    ...Array.from({ length: 6 }, (_, index) => String(place.peerPortBase + 30 + index)),
-  ]);
+  startPeer(
+    "unchecked-baseline",
+    [
+      ...[bundle(folder, join(place.folder, "bundles")), place.folder, String(computes ? availableParallelism() : 0)],
+      ...Array.from({ length: 6 }, (_, index) => String(place.peerPortBase + 30 + index)),
+    ],
+    "bare-way",
+  );
 
 /** Four replicas that execute every request, in one order. @param {Application} application @param {Place} place */
 export const startOrdered = ({ folder }, place) =>
