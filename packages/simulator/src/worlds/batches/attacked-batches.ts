@@ -7,15 +7,30 @@ import { seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 import { calm, crowd, scripted } from "./crowds.ts";
 
-/** An attacker is blocked after one request, so each attack has its own. */
-const attackers = (count: number, beatMs: number, apartMs: number): ClientPlan[] =>
-  Array.from({ length: count }, (_, index) => ({
-    name: `attacker-${index + 1}`,
-    operations: 1,
-    attacks: ["plunder"],
-    beatMs,
-    startMs: 600 + index * apartMs,
-  }));
+/**
+ * An attacker is blocked after one attack, so each attack has its own. After the first attack, unknown callers take the
+ * suspect lane and join no batch. So two attackers read first; a third in good standing would open the circuit breaker.
+ */
+const attackers = (
+  count: number,
+  beatMs: number,
+  apartMs: number,
+  accountOf: (client: number) => number,
+): ClientPlan[] =>
+  Array.from({ length: count }, (_, index) => {
+    const name = `attacker-${index + 1}`;
+    const [read, attack] = [`${name}-read`, `${name}-attack`];
+    const script = [
+      { operation: "read", input: { accounts: [0], stamp: read }, key: read },
+      {
+        operation: "plunder",
+        input: { account: accountOf(index), stamp: attack },
+        key: attack,
+        notBeforeMs: 600 + index * apartMs - 1,
+      },
+    ].slice(index < 2 ? 0 : 1);
+    return { name, operations: script.length, attacks: ["plunder"], beatMs, script };
+  });
 
 const ACCOMPLICE = "state-replica-1";
 
@@ -46,7 +61,7 @@ export function failingEntries(plan: WorldPlan): WorldPlan {
   const honest = scripted(crowd(10, 10, beatMs), (client, turn) =>
     (client + turn) % 5 === 0 ? ["read", { accounts: [0, 1] }] : ["deposit", { account: client % 2, amount: 1 }],
   );
-  const hostile = scripted(attackers(4, beatMs, 2 * beatMs), (client) => ["plunder", { account: client % 2 }]);
+  const hostile = attackers(4, beatMs, 2 * beatMs, (client) => client % 2);
   const faultyReplicas = new Set(plan.seed % 2 === 0 ? [ACCOMPLICE] : []);
   return {
     ...calm(plan, [...honest, ...hostile]),
@@ -55,10 +70,10 @@ export function failingEntries(plan: WorldPlan): WorldPlan {
   };
 }
 
-/** Steady ordinary traffic, with an attack in about every tenth batch. */
+/** Steady ordinary traffic, with an attack at about every tenth batch. */
 export function everyTenthBatch(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("every tenth batch");
   const beatMs = 100;
-  const hostile = scripted(attackers(10, beatMs, 3 * beatMs), () => ["plunder", { account: random.below(ACCOUNTS) }]);
+  const hostile = attackers(10, beatMs, 3 * beatMs, () => random.below(ACCOUNTS));
   return calm(plan, [...crowd(8, 32, beatMs), ...hostile]);
 }

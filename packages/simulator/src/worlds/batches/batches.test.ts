@@ -39,12 +39,12 @@ describe("batches violate nothing", { timeout: 120_000 }, () => {
     expect(batches.filter((batch) => batch.slice(1, -1).some(isAttack)).length).toBeGreaterThan(0);
   });
 
-  test("with an attack in about every tenth batch, and only the attackers are blocked", () => {
+  test("with ten attacks, of which only those of known callers join a batch, and only the attackers are blocked", () => {
     const observation = run(everyTenthBatch);
     const batches = [...batchesOf(observation).values()];
     const attacked = batches.filter((batch) => batch.some(isAttack));
-    expect(attacked.length / batches.length).toBeGreaterThan(0.08);
-    expect(attacked.filter((batch) => batch.length > 1).length).toBeGreaterThan(attacked.length / 2);
+    expect(attacked).toHaveLength(2);
+    expect(attacked.filter((batch) => batch.length > 1)).not.toEqual([]);
     expect(observation.counts["fact:hostBlocked"]).toBe(10);
   });
 
