@@ -25,9 +25,10 @@ export function checkAttack(place, caller) {
     attacker = { url: caller.url, key: value.key, localAddress: ATTACKER_ADDRESS };
     // Send the raw body: parsing it would drop the field that makes it an attack.
     const body = readFileSync(`${projectRoot}examples/bank/attacks/import-statement.json`, "utf8");
-    const reply = await until("an answer other than 401", REJECTION_LIMIT_MS, async () => {
-      const answer = await send(attacker, "/v1/operations/import-statement", { body, limitMs: REJECTION_LIMIT_MS });
-      return answer.status === 401 ? undefined : answer;
+    const options = { body, headers: { "idempotency-key": "attack" }, limitMs: REJECTION_LIMIT_MS };
+    const reply = await until("a definite answer", REJECTION_LIMIT_MS, async () => {
+      const answer = await send(attacker, "/v1/operations/import-statement", options);
+      return answer.status === 401 || answer.status === 504 ? undefined : answer;
     });
     assert.equal(reply.status, 403, reply.text);
   });
