@@ -43,7 +43,7 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   await expect(banner).toContainText(/open incident/);
   await expectAccessible(page, "the Overview with its banner");
   // Earlier tests may have left failed requests that are no attacks.
-  const review = /failed request/.test(await banner.innerText()) ? "Review requests" : "Review attacks";
+  const review = (await banner.textContent())?.includes("failed request") ? "Review requests" : "Review attacks";
   await expect(banner.getByRole("link", { name: review })).toHaveAttribute("href", "/quarantine");
   await banner.getByRole("link", { name: "View incidents" }).click();
   const state = page.getByRole("combobox", { name: "State" });

@@ -116,7 +116,9 @@ describe("membership of state replicas", () => {
     Object.assign(known, { placed: 5, groups: [{ epoch: 9, settledEpoch: 9, members: namesOf("state-replica", 5) }] });
     known.admission.release(["state-replica-4", "state-replica-5"]);
     expect([...known.drained]).toEqual(["state-replica-4", "state-replica-5"]);
-    expect(await known.admission.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 are still in the group");
+    expect(await known.admission.waitsFor("state-replica")).toBe(
+      "state-replica-4, state-replica-5 are still in the group",
+    );
     known.admission.endRelease(["state-replica-4", "state-replica-5"]);
     expect(known.drained.size).toBe(0);
   });
