@@ -2,7 +2,7 @@
  * The browser that tests and screenshots drive: Debian's Chromium, with everything switched off by which it would talk to
  * anybody but the console.
  */
-import { browserRemedy, findBrowser } from "../../tooling/setup/browser.mjs";
+import { requireBrowser } from "../../tooling/setup/browser.mjs";
 
 /** Root has no sandbox to offer; the others keep a browser from calling its maker or reaching for a graphics card. */
 const ARGUMENTS = [
@@ -15,9 +15,7 @@ const ARGUMENTS = [
   "--disable-sync",
 ];
 
-/** Options of Playwright's launch; throws the remedy when there is no browser. */
+/** Options of Playwright's launch. On a new machine it installs the browser, or throws an error that says how to. */
 export async function browserOptions() {
-  const executablePath = await findBrowser();
-  if (executablePath === undefined) throw new Error(browserRemedy);
-  return { executablePath, args: ARGUMENTS };
+  return { executablePath: await requireBrowser(), args: ARGUMENTS };
 }

@@ -13,7 +13,7 @@ const usualPlaces = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin
 const requireFromTests = createRequire(join(projectRoot, "e2e/package.json"));
 
 /** Advice for a user who has no browser and lacks permission to install one. */
-export const browserRemedy = "install a browser: sudo apt-get install chromium";
+const browserRemedy = "install a browser: sudo apt-get install chromium";
 
 /** @param {string} path */
 function isExecutable(path) {
@@ -39,7 +39,7 @@ function playwrightBrowser() {
  * @returns {Promise<string | undefined>} path of a browser's program
  * @throws {Error} when REDOUBT_CHROMIUM names something that cannot be run
  */
-export async function findBrowser() {
+async function findBrowser() {
   const chosen = process.env.REDOUBT_CHROMIUM;
   if (chosen !== undefined && chosen !== "") {
     if (isExecutable(chosen)) return chosen;
