@@ -31,7 +31,7 @@ test("a subscription is edited in place, and a new address has to be verified", 
     await expectAccessible(page, "a subscription being edited");
     await dialog.getByLabel("New address").fill(`${receiver.url}?new`);
     await dialog.getByRole("button", { name: "Save" }).click();
-    await expect(row).toContainText([/\?new.*unverified/]);
+    await expect(row, "the old address is gone").toHaveText([/\?new.*unverified/]);
     await row.getByRole("button", { name: "Remove" }).click();
     await expect(row).toHaveCount(0);
   } finally {
