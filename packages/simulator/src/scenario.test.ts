@@ -18,7 +18,7 @@ test("a seed gives the same run to the last event, another seed another one", {
   expect(once.events).toBeGreaterThan(1_000);
 });
 
-/** `npm test` runs 200 seeds and looks that every kind of fault happens in them. */
+/** `npm test` runs more seeds, and checks that every kind of fault happens in them. */
 const SEEDS = 5;
 
 test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
