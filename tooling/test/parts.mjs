@@ -104,7 +104,8 @@ function hostPart(name, file, minutes) {
 
 /** @param {number} limitMs @returns {Promise<Count>} */
 async function runMutants(limitMs) {
-  const { code, output, reason } = await runGroup(process.execPath, ["tooling/mutants/run.mjs"], { limitMs });
+  const args = ["tooling/mutants/run.mjs", "--seconds", "600"];
+  const { code, output, reason } = await runGroup(process.execPath, args, { limitMs });
   return countMutants(output, code, reason);
 }
 
@@ -189,7 +190,8 @@ export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
   { name: "check", limitMs: 3 * minuteMs, run: () => runSteps(undefined) },
   { name: "unit", limitMs: 15 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
-  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(80, 1) },
+  // Every kind of fault must happen in these seeds, and the first hundred lack B5.
+  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(100, 101) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
@@ -376,5 +378,5 @@ export const furtherParts = [
   { name: "busy", limitMs: 24 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 50 * minuteMs, run: tortureCycles(100) },
   { name: "mutants", limitMs: 60 * minuteMs, run: runMutants },
-  { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 81) },
+  { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 201) },
 ];
