@@ -58,14 +58,15 @@ export class Load {
 
   /**
    * @param {Caller} caller
-   * @param {{ first: number, last: number, ratePerSecond: number, depositsOnly?: boolean }} options
+   * @param {{ first: number, last: number, ratePerSecond: number, depositsOnly?: boolean, deadlineMs?: number }} options
+   *   `deadlineMs` is how long a request is retried
    */
   constructor(caller, options) {
     this.#running = this.#run(caller, options);
   }
 
   /** @param {Parameters<typeof callUntilAnswered>[0]} caller @param {any} options */
-  async #run(caller, { first, last, ratePerSecond, depositsOnly = false }) {
+  async #run(caller, { first, last, ratePerSecond, depositsOnly = false, deadlineMs }) {
     const underWay = new Set();
     const startedAt = performance.now();
     const count = last - first + 1;
@@ -86,6 +87,7 @@ export class Load {
       this.asked.push(asked);
       const call = callUntilAnswered(caller, asked.operation, asked.input, {
         idempotencyKey: asked.key,
+        deadlineMs,
         signal: this.#ending.signal,
       })
         .then(

@@ -126,7 +126,12 @@ function checkUpgrade(name, release, upgrade) {
     const started = await old("up", "--detach", "--port-base", String(place.portBase));
     const before = await sumOfBalances(started.client, CUSTOMERS.first, CUSTOMERS.last);
     const records = await makeRecords(old, started.client);
-    const load = new Load(started.client, { ...CUSTOMERS, ratePerSecond: RATE_PER_SECOND });
+    // A killed cluster answers nothing until `up` has started it, so requests are retried for as long as that may take.
+    const load = new Load(started.client, {
+      ...CUSTOMERS,
+      ratePerSecond: RATE_PER_SECOND,
+      deadlineMs: COMMAND_LIMIT_MS,
+    });
     await load.answers(CALM_ANSWERS);
     return { old, started, before, records, load };
   });
