@@ -2,7 +2,8 @@
 import { spawn } from "node:child_process";
 import { delimiter } from "node:path";
 
-const limitMs = 600_000;
+/** An installation from Git builds the whole product, which takes over ten minutes on a slow machine. */
+const limitMs = 20 * 60_000;
 
 // The settings of this repository's npm are in these.
 const environment = Object.fromEntries(

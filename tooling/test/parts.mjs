@@ -328,7 +328,7 @@ export const furtherParts = [
   },
   { name: "learning", limitMs: 30 * minuteMs, run: clusterProgram("bench/learning/run.mjs", "learning", ["--flood"]) },
   { name: "under-attack", limitMs: 40 * minuteMs, run: clusterProgram("bench/attack/run.mjs", "under-attack") },
-  { name: "package-git", limitMs: 24 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
+  { name: "package-git", limitMs: 30 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
   { name: "package-node-22", limitMs: 12 * minuteMs, run: packageOnce({ E2E_NODE: "22" }) },
   { name: "package-node-24", limitMs: 12 * minuteMs, run: packageOnce({ E2E_NODE: "24" }) },
   { name: "browser-more", limitMs: 60 * minuteMs, run: runLongBrowserTests },
