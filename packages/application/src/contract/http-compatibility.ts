@@ -65,7 +65,9 @@ export function compareHttp(
   // Taking access away from an origin may be the purpose of the version.
   const origins = after.cors?.origins ?? [];
   const lost = origins.includes("*") ? [] : (before.cors?.origins ?? []).filter((origin) => !origins.includes(origin));
-  if (lost.length > 0) note("contract", "cors", `${lost.join(", ")} is no longer allowed: such pages stop working`);
+  const verb = lost.length === 1 ? "is" : "are";
+  if (lost.length > 0)
+    note("contract", "cors", `${lost.join(", ")} ${verb} no longer allowed: such pages stop working`);
   if (before.cors?.credentials && !after.cors?.credentials)
     note("contract", "cors", "requests with credentials are no longer allowed");
   if (!jsonEqual(before.errors ?? {}, after.errors ?? {}))

@@ -23,6 +23,8 @@ const kindOf = ({ client, address }: SenderOptions): Kind | undefined =>
   client ? "client" : address ? "address" : undefined;
 
 const named = (sender: { readonly kind: Kind; readonly name: string }): string => `${sender.kind} ${sender.name}`;
+const are = (senders: readonly Parameters<typeof named>[0][]): string =>
+  `${senders.map(named).join(", ")} ${senders.length === 1 ? "is" : "are"}`;
 
 export function registerHosts(program: Command): void {
   const hosts = program.command("hosts").description("manage blocked clients and addresses, and the allow list");
@@ -112,7 +114,7 @@ function registerLifting(hosts: Command): void {
       reason: options.reason,
     });
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
-    print(`${lifted.map(named).join(", ")} is unblocked (confirmed by ${confirmedBy.join(", ")})`);
+    print(`${are(lifted)} unblocked (confirmed by ${confirmedBy.join(", ")})`);
     if (stays.length > 0) print(`still blocked: ${stays.map(named).join(", ")}`);
   });
   senderOptions(
@@ -125,7 +127,7 @@ function registerLifting(hosts: Command): void {
       reason: options.reason,
     });
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
-    print(`${lifted.map(named).join(", ")} is off the allow list`);
+    print(`${are(lifted)} off the allow list`);
     if (stays.length > 0) print(`blocked again: ${stays.map(named).join(", ")}`);
   });
 }
