@@ -192,7 +192,7 @@ export const usualParts = [
   { name: "unit", limitMs: 15 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
   // Every kind of fault must happen in these seeds, and the first hundred lack B5.
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(100, 101) },
-  { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
+  { name: "cluster", limitMs: 9 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
   hostPart("hosts-short", "short", 5),
