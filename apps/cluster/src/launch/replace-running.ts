@@ -1,7 +1,7 @@
 /**
  * Upgrades a running cluster to this build. Agents go first, because they start everything else, and the manager is next.
  * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
- * (configuration-manager/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies for seconds.
+ * (configuration-manager/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { rmSync } from "node:fs";
@@ -176,7 +176,7 @@ export async function replaceRunning(replacement: Replacement): Promise<void> {
   const running = new RunningCluster(data, cluster);
   const isRolling = speaksThisProtocol(data);
   print(
-    `this cluster runs another version of Redoubt: starting ${isRolling ? "a rolling upgrade" : "an upgrade that pauses replies for a few seconds"}`,
+    `this cluster runs another version of Redoubt: starting ${isRolling ? "a rolling upgrade" : "an upgrade that pauses replies while all servers restart"}`,
   );
   await replaceAgents(replacement);
   print(`replaced the agents of ${cluster.nodes.length} nodes`);
