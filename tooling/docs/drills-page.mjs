@@ -1,6 +1,6 @@
 /**
  * Generates docs/security/drills.md from the output of `redoubt drill all --json`; only the text around the table is
- * handwritten. The page has no date or host, so the same results give the same page.
+ * handwritten. The page has no date or host name, so the same results give the same page.
  */
 
 /**
@@ -87,15 +87,16 @@ const describeLeak = (report) =>
 /**
  * The page, as markdown.
  * @param {readonly DrillReport[]} reports
+ * @param {string} hardware
  */
-export function drillsPage(reports) {
+export function drillsPage(reports, hardware) {
   const sorted = [...reports].sort((left, right) => (orderOf(left) < orderOf(right) ? -1 : 1));
   const { detected, survived, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } = summarize(reports);
   const leaks = sorted.filter((report) => leakedBy(report) > 0);
   const leakedReplies = leaks.reduce((sum, report) => sum + leakedBy(report), 0);
   return `# Drills
 
-Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describes the method.
+Made by \`npm run drills -- --write\`, on a cluster of its own and ${hardware}. ADR 0018 describes the method.
 
 \`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 

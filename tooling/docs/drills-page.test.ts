@@ -3,6 +3,8 @@ import { drillsPage, summarize } from "./drills-page.mjs";
 
 type Report = Parameters<typeof drillsPage>[0][number];
 
+const pageOf = (reports: Report[]) => drillsPage(reports, "2 cores");
+
 const report = (drill: string, change: Partial<Report> = {}): Report => ({
   drill,
   title: `title of ${drill}`,
@@ -28,7 +30,7 @@ describe("the page of drills", () => {
   ];
 
   test("lists every drill once, in the order of the catalogue", () => {
-    const rows = drillsPage(reports)
+    const rows = pageOf(reports)
       .split("\n")
       .filter((line) => /^\| [A-Z]\d/.test(line));
     expect(rows.map((line) => line.split(" | ")[0])).toEqual(["| A2", "| A10", "| A33", "| B1", "| F1"]);
@@ -45,18 +47,19 @@ describe("the page of drills", () => {
       bystandersHarmed: 2,
       medianDetectionMs: 100,
     });
-    expect(drillsPage(reports)).toContain("2 detected, 1 survived, 1 failed.");
+    expect(pageOf(reports)).toContain("2 detected, 1 survived, 1 failed.");
+    expect(pageOf(reports)).toContain("on a cluster of its own and 2 cores.");
   });
 
   test("counts leaked secrets as wrong replies, in the headline and in the table", () => {
     const evidence = { kind: "server.discarded", cause: "confidentiality", leakedReplies: 128 };
-    const page = drillsPage([...reports, report("A13", { evidence })]);
+    const page = pageOf([...reports, report("A13", { evidence })]);
     expect(page).toContain("Wrong replies released: 128. **A13 leaked a secret in 128 replies**");
     expect(page).toMatch(/^\| A13 .* \| 128 \| 0 \| 50 \|$/m);
-    expect(drillsPage(reports)).toContain("Wrong replies released: 0.\n");
+    expect(pageOf(reports)).toContain("Wrong replies released: 0.\n");
   });
 
   test("is the same for the same results in any order", () => {
-    expect(drillsPage([...reports].reverse())).toBe(drillsPage(reports));
+    expect(pageOf([...reports].reverse())).toBe(pageOf(reports));
   });
 });

@@ -6,6 +6,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -114,7 +115,8 @@ async function main() {
   const problem = isValid ? runs.find(({ reason }) => reason)?.reason : "--requests: a whole number from 0 expected";
   for (const { drill, verdict, by, reason } of drills)
     process.stderr.write(`drill ${drill}: ${verdict} (${reason ?? by ?? "–"})\n`);
-  if (values.write && drills.length > 0) writeFileSync(page, drillsPage(drills));
+  const hardware = `${cpus().length} cores (${cpus()[0]?.model})`;
+  if (values.write && drills.length > 0) writeFileSync(page, drillsPage(drills, hardware));
   const { failed, ...counts } = summarize(drills);
   const passed = drills.length - failed;
   process.stdout.write(`${JSON.stringify({ passed, failed, ...counts, seconds, ...(problem ? { problem } : {}) })}\n`);
