@@ -378,5 +378,5 @@ export const furtherParts = [
   { name: "busy", limitMs: 24 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 50 * minuteMs, run: tortureCycles(100) },
   { name: "mutants", limitMs: 60 * minuteMs, run: runMutants },
-  { name: "simulate-more", limitMs: 80 * minuteMs, run: simulation(3000, 201) },
+  { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 201) },
 ];
