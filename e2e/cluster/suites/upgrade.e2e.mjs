@@ -16,6 +16,7 @@ import { check, step, usePlace } from "../harness.mjs";
 import { callUntilAnswered, send } from "../http.mjs";
 import { projectRoot, redoubtJson, until } from "../place.mjs";
 import { builtRelease } from "../release.mjs";
+import { incidents } from "../scenes.mjs";
 
 /** @typedef {import("../place.mjs").Place} Place */
 /** @typedef {import("../http.mjs").Caller} Caller */
@@ -32,6 +33,7 @@ const CALM_ANSWERS = 60;
 const EXECUTION_SERVERS = 4;
 const PAUSE_MAX_MS = 15_000;
 const COMMAND_LIMIT_MS = 300_000;
+const SERVER_DOWN = /^(state-master|state-replica|execution-server|traffic-regulator)-\d+ is down$/;
 
 const RELEASE = process.env.E2E_RELEASE ?? FIRST_RELEASE;
 const root = usePlace();
@@ -182,9 +184,13 @@ function signalIfAlive(pid, signal) {
 const upgrades = {
   async running(_old, place, load) {
     const pids = new Map(serversOf(await status(place)).map(({ name, pid }) => [name, pid]));
+    const since = Date.now();
     await start(place);
     for (const { name, pid } of serversOf(await status(place))) assert.notEqual(pid, pids.get(name), name);
     await load.answers(CALM_ANSWERS);
+    const opened = (await incidents(place)).filter(({ openedAt }) => Date.parse(openedAt) >= since);
+    const falseAlarms = opened.filter(({ title }) => SERVER_DOWN.test(title));
+    assert.deepEqual(falseAlarms, []);
   },
   async killed(old, place, load) {
     const before = await old("status");

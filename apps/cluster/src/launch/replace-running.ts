@@ -17,16 +17,22 @@ import {
 } from "../adapters/supervisor/index.ts";
 import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
 import { agentStart } from "../node-agent/agent-start.ts";
+import { announceRestart, DEFERRAL_MAX_MS, endRestart } from "../node-agent/planned-restart.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { portsOf } from "../runtime/ports.ts";
 import { recordBuild, speaksThisProtocol } from "./build.ts";
+import { probe } from "./readiness/probe.ts";
+import { spareServers } from "./readiness/spare-servers.ts";
 import { RunningCluster } from "./running-cluster.ts";
 import { agentStarts, printExitReason } from "./start.ts";
 import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
 const POLL_MS = 250;
 const GRACE_MS = 15_000;
+/** The time that a regulator gets, once it is ready, for the requests that have been waiting. */
+const BACKLOG_MS = 3_000;
 /** The timeout per server, excluding time in which the machine was overloaded. */
 const SERVER_LIMIT_MS = 180_000;
 /** Servers are upgraded before their callers, because only the new version understands new messages. */
@@ -144,19 +150,41 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
   }
 }
 
+/** Returns when a local port answers with 200. It also returns on timeout, because the upgrade only gets slower without it. */
+async function awaitAnswer({ interrupted }: Replacement, port: number, path: string): Promise<void> {
+  const deadline = performance.now() + DEFERRAL_MAX_MS;
+  while (performance.now() < deadline) {
+    await pause(POLL_MS);
+    interrupted.throwIfAborted();
+    if ((await probe(`http://127.0.0.1:${port}${path}`, interrupted, DEFERRAL_MAX_MS)) === 200) return;
+  }
+}
+
 /**
  * To the protocol this is a crash of every server, which loses no acknowledged request (I3). Killing them is faster than
- * stopping them, and leaves the masters' databases running.
+ * stopping them, and leaves the masters' databases running. The pause lasts as long as their starts keep the CPUs busy, so
+ * the console finishes its start before, and the spare servers begin theirs after.
  */
 async function restartTogether(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
-  const { run } = dataLayout(replacement.data);
+  const { data, cluster } = replacement;
+  const { run } = dataLayout(data);
+  const ports = portsOf(cluster.portBase);
+  await awaitAnswer(replacement, ports.console, "/login");
   const isHere = await serversHere(replacement, running);
   const servers = (await running.ages()).filter((age) => isOnRequestPath(age.component) && isHere(age));
   const old = servers
     .filter(({ startedAt }) => startedAt === null || Date.parse(startedAt) < since)
     .map(({ name }) => name);
   const records = listProcessRecords(run).filter(({ name }) => old.includes(name));
-  for (const record of records) kill(record);
+  // Servers on other hosts still run the previous version, so none of this host's can be spared.
+  announceRestart(data, records, cluster.host ? [] : spareServers(servers, (await running.status()).degrees));
+  try {
+    for (const record of records) kill(record);
+    await awaitAnswer(replacement, ports.clientApi, "/readyz");
+    await pause(BACKLOG_MS);
+  } finally {
+    endRestart(data);
+  }
   await until(replacement, async () => {
     const ages = await running.ages().catch(() => undefined);
     if (!ages) return "the configuration manager does not answer";

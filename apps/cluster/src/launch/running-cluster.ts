@@ -22,11 +22,11 @@ export class RunningCluster {
     return this.#ask("servers.ages");
   }
 
-  /** Restarts these servers one at a time, each when it can be spared, without starting surge replicas. */
   status(): Promise<ClusterStatus> {
     return this.#ask("cluster.status");
   }
 
+  /** Restarts these servers one at a time, each when it can be spared, without starting surge replicas. */
   async renew(servers: readonly string[], reason: string): Promise<void> {
     await this.#ask("servers.renew", { servers, standIns: false, reason });
   }

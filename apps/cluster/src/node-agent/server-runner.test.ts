@@ -46,8 +46,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function end(): void {
-  runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null });
+function end(isPlanned = false): void {
+  runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null }, isPlanned);
 }
 
 /** Milliseconds until the next process starts. */
@@ -98,6 +98,9 @@ describe("a server's next process", () => {
     await pauseMs();
     void runner.follow({ ...ORDER, incarnation: "2" });
     end();
+    expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
+    await pauseMs();
+    end(true);
     expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
     await pauseMs();
     end();

@@ -192,10 +192,14 @@ export class ServerRunner {
     await stop(record, { graceMs: 3_000 });
   }
 
-  /** Called when the supervisor sees this server's process exit. */
-  ended(record: ProcessRecord, end: ProcessEnd): void {
+  /**
+   * Called when the supervisor sees this server's process exit.
+   * @param isPlanned an upgrade killed it
+   */
+  ended(record: ProcessRecord, end: ProcessEnd, isPlanned = false): void {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
+    this.#isShutDown ||= isPlanned;
     const cause = end.adopted ? "cause unknown" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
     const isOrdered = this.#isShutDown || this.order.desired !== "running";
     const { incarnation } = this.#report;

@@ -44,6 +44,8 @@ export const dataLayout = (data: string) => ({
   lastGoodCertificate: join(data, "run", "client-certificate"),
   /** Exists during cluster shutdown, so that nothing is restarted. */
   ending: join(data, "run", "ending"),
+  /** Exists while an upgrade restarts all servers at once: node-agent/planned-restart.ts. */
+  plannedRestart: join(data, "run", "planned-restart"),
   /** A socket that closes when the node's agent exits; see node/life-line.ts. */
   lifeLine: (node: string) => join(data, "run", `${node}.alive`),
   /** Not in backups: it detects a truncated log, and a restored log may legitimately be shorter. */
