@@ -11,6 +11,7 @@ import {
   isAlive,
   kill,
   listProcessRecords,
+  type ProcessRecord,
   ProcessSupervisor,
   readProcessRecord,
   stop,
@@ -150,6 +151,9 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
   }
 }
 
+const serverRecords = (data: string): ProcessRecord[] =>
+  listProcessRecords(dataLayout(data).run).filter(({ name }) => isOnRequestPath(name.replace(/-\d+$/, "")));
+
 /** Returns when a local port answers with 200. It also returns on timeout, because the upgrade only gets slower without it. */
 async function awaitAnswer({ interrupted }: Replacement, port: number, path: string): Promise<void> {
   const deadline = performance.now() + DEFERRAL_MAX_MS;
@@ -167,7 +171,6 @@ async function awaitAnswer({ interrupted }: Replacement, port: number, path: str
  */
 async function restartTogether(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
   const { data, cluster } = replacement;
-  const { run } = dataLayout(data);
   const ports = portsOf(cluster.portBase);
   await awaitAnswer(replacement, ports.console, "/login");
   const isHere = await serversHere(replacement, running);
@@ -175,16 +178,13 @@ async function restartTogether(replacement: Replacement, running: RunningCluster
   const old = servers
     .filter(({ startedAt }) => startedAt === null || Date.parse(startedAt) < since)
     .map(({ name }) => name);
-  const records = listProcessRecords(run).filter(({ name }) => old.includes(name));
+  const records = serverRecords(data).filter(({ name }) => old.includes(name));
   // Servers on other hosts still run the previous version, so none of this host's can be spared.
   announceRestart(data, records, cluster.host ? [] : spareServers(servers, (await running.status()).degrees));
-  try {
-    for (const record of records) kill(record);
-    await awaitAnswer(replacement, ports.clientApi, "/readyz");
-    await pause(BACKLOG_MS);
-  } finally {
-    endRestart(data);
-  }
+  for (const record of records) kill(record);
+  await awaitAnswer(replacement, ports.clientApi, "/readyz");
+  await pause(BACKLOG_MS);
+  endRestart(data);
   await until(replacement, async () => {
     const ages = await running.ages().catch(() => undefined);
     if (!ages) return "the configuration manager does not answer";
@@ -208,9 +208,15 @@ export async function replaceRunning(replacement: Replacement): Promise<void> {
   );
   await replaceAgents(replacement);
   print(`replaced the agents of ${cluster.nodes.length} nodes`);
-  await replaceAdministration(replacement, running);
-  print("replaced the configuration manager and the console");
-  await (isRolling ? replaceServers : restartTogether)(replacement, running, since);
+  // The new manager may order other settings than the servers have.
+  if (!isRolling) announceRestart(data, serverRecords(data));
+  try {
+    await replaceAdministration(replacement, running);
+    print("replaced the configuration manager and the console");
+    await (isRolling ? replaceServers : restartTogether)(replacement, running, since);
+  } finally {
+    endRestart(data);
+  }
   recordBuild(data);
   print("all processes now run this version");
 }

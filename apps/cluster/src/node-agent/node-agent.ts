@@ -37,7 +37,7 @@ import { endServer } from "./isolate-server.ts";
 import { JOURNAL_STAMP_MS, JournalStamps } from "./journal-stamps.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
-import { awaitTurn, isPlannedExit } from "./planned-restart.ts";
+import { awaitTurn, isRestartPlanned } from "./planned-restart.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
 import { RotationFollower } from "./rotation-follower.ts";
 import { SavedReports } from "./saved-reports.ts";
@@ -97,7 +97,7 @@ class NodeAgent {
       logDirectory: server.layout.logs,
       onEnd: (record, end) => {
         server.log.warn({ process: record.name, pid: record.pid, ...end }, "process ended");
-        this.#runners.get(record.name)?.ended(record, end, isPlannedExit(server.environment.data, record));
+        this.#runners.get(record.name)?.ended(record, end);
       },
     });
   }
@@ -237,6 +237,7 @@ class NodeAgent {
             await awaitTurn(environment.data, of.server);
             await this.#supplies.prepare(of, () => this.#isWanted(of));
           },
+          isRestartPlanned: (record) => isRestartPlanned(environment.data, record),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
           admitJournal: (of) => this.#stamps.admit(of, this.#server.peers),
           environment: (of, incarnation) => this.#starts.environment(of, incarnation),

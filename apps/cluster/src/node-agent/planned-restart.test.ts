@@ -3,7 +3,14 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ProcessRecord } from "../adapters/supervisor/index.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { announceRestart, awaitTurn, DEFERRAL_MAX_MS, endRestart, isPlannedExit } from "./planned-restart.ts";
+import {
+  announceRestart,
+  awaitTurn,
+  DEFERRAL_MAX_MS,
+  endRestart,
+  isRestartPlanned,
+  PLAN_MAX_MS,
+} from "./planned-restart.ts";
 
 const KILLED = { name: "state-master-3", pid: 41 } as ProcessRecord;
 
@@ -23,10 +30,17 @@ afterEach(() => {
 
 describe("a planned restart", () => {
   it("covers the killed processes, and not a crash of their successors", () => {
-    expect(isPlannedExit(data.path, KILLED)).toBe(true);
-    expect(isPlannedExit(data.path, { ...KILLED, pid: 42 })).toBe(false);
+    expect(isRestartPlanned(data.path, KILLED)).toBe(true);
+    expect(isRestartPlanned(data.path, { ...KILLED, pid: 42 })).toBe(false);
     endRestart(data.path);
-    expect(isPlannedExit(data.path, KILLED)).toBe(false);
+    expect(isRestartPlanned(data.path, KILLED)).toBe(false);
+  });
+
+  it("outlasts the replacement of the manager, and then expires", () => {
+    vi.setSystemTime(Date.now() + PLAN_MAX_MS - 1);
+    expect(isRestartPlanned(data.path, KILLED)).toBe(true);
+    vi.setSystemTime(Date.now() + 1);
+    expect(isRestartPlanned(data.path, KILLED)).toBe(false);
   });
 
   it.each([

@@ -19,10 +19,12 @@ const FIRST_PID = 2 ** 30;
 
 let records: ProcessRecord[];
 let runner: ServerRunner;
+let isRestartPlanned: boolean;
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date"] });
   records = [];
+  isRestartPlanned = false;
   const start = ({ name, command }: { name: string; command: string }): Promise<ProcessRecord> => {
     const startedAt = new Date().toISOString();
     const record = { name, command, pid: FIRST_PID + records.length, startedAt } as unknown as ProcessRecord;
@@ -37,6 +39,7 @@ beforeEach(async () => {
     environment: () => ({}),
     command: () => ["server"],
     separate: () => Promise.resolve(undefined),
+    isRestartPlanned: () => isRestartPlanned,
     changed: () => undefined,
   });
   await runner.start();
@@ -46,8 +49,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function end(isPlanned = false): void {
-  runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null }, isPlanned);
+function end(): void {
+  runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null });
 }
 
 /** Milliseconds until the next process starts. */
@@ -100,9 +103,6 @@ describe("a server's next process", () => {
     end();
     expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
     await pauseMs();
-    end(true);
-    expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
-    await pauseMs();
     end();
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
   });
@@ -114,6 +114,23 @@ describe("a server's next process", () => {
     runner.shutDown(incarnation);
     end();
     expect(await pauseMs()).toBe(100);
+  });
+});
+
+describe("a process that an upgrade restarts", () => {
+  it("does not exit as a failure", async () => {
+    isRestartPlanned = true;
+    end();
+    expect(runner.report.lastExit).toMatchObject({ isOrdered: true });
+    expect(await pauseMs()).toBeLessThanOrEqual(10);
+  });
+
+  it.each([true, false])("is the only kind that changed settings do not stop (planned: %s)", (isPlanned) => {
+    isRestartPlanned = isPlanned;
+    void runner.follow({ ...ORDER, settings: { clientAddress: "127.0.0.1" } });
+    isRestartPlanned = false;
+    end();
+    expect(runner.report.lastExit?.isOrdered ?? false).toBe(!isPlanned);
   });
 });
 

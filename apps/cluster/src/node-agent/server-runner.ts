@@ -45,6 +45,8 @@ export interface RunnerDependencies {
   readonly command: (order: ServerOrder) => readonly string[];
   /** Fetches what the server needs from the manager. Rejects if the server should no longer run. */
   readonly prepare?: (order: ServerOrder) => Promise<void>;
+  /** True if an upgrade is about to kill this process, or has done so. */
+  readonly isRestartPlanned: (record: ProcessRecord) => boolean;
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
   /** Resolves with the reason if the server must not start from its journal. */
@@ -119,7 +121,8 @@ export class ServerRunner {
     if (this.#report.state === "isolated") return;
     if (order.desired === "stopped") await this.stop();
     else if (order.desired === "killed") this.#kill();
-    else if (this.#record && (replaced || settingsChanged)) await this.#replace(this.#record);
+    else if (this.#record && (replaced || (settingsChanged && !this.#dependencies.isRestartPlanned(this.#record))))
+      await this.#replace(this.#record);
     else await this.start();
   }
 
@@ -192,14 +195,11 @@ export class ServerRunner {
     await stop(record, { graceMs: 3_000 });
   }
 
-  /**
-   * Called when the supervisor sees this server's process exit.
-   * @param isPlanned an upgrade killed it
-   */
-  ended(record: ProcessRecord, end: ProcessEnd, isPlanned = false): void {
+  /** Called when the supervisor sees this server's process exit. */
+  ended(record: ProcessRecord, end: ProcessEnd): void {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
-    this.#isShutDown ||= isPlanned;
+    this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
     const cause = end.adopted ? "cause unknown" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
     const isOrdered = this.#isShutDown || this.order.desired !== "running";
     const { incarnation } = this.#report;
