@@ -1,6 +1,6 @@
 /**
  * An upgrade that kills all servers at once announces it to the agents in a file. They then restart none of these processes
- * for changed settings, because its successor could not talk to the others. They report the exits as ordered, which opens no
+ * for changed settings, because their successors could not talk to the others. They report the exits as ordered, which opens no
  * incidents, and start the deferred servers last, which leaves the CPUs to those that the first reply needs.
  */
 import { setTimeout as pause } from "node:timers/promises";
