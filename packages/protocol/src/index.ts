@@ -24,6 +24,8 @@ export * from "./latency-histogram.ts";
 export * from "./parsed-input.ts";
 export * from "./quorum.ts";
 export * from "./ranges.ts";
+export * from "./row-store.ts";
+export * from "./state-checksum.ts";
 export * from "./state-master/index.ts";
 export * from "./state-replica/index.ts";
 export * from "./traffic-regulator/index.ts";

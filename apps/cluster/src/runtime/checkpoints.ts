@@ -5,12 +5,18 @@
  * records or 256 MiB, and at a clean stop. One is written at a time, while the core keeps running. Both replay after a
  * crash and the cost of checkpoints thus stay a fraction of the total. A failed checkpoint is harmless: the next start
  * replays more.
+ *
+ * A core with a store keeps its checkpoint there, and also takes one whenever enough rows have changed.
  */
 import type { Checkpoint, CheckpointedCore } from "@redoubt/protocol";
 import type { Journal } from "../adapters/journal/index.ts";
+import type { DiskStore } from "../adapters/store/disk-store.ts";
+import { commitCheckpoint, committedCheckpoint } from "./stored-checkpoints.ts";
 
 export const CHECKPOINT_RECORDS = 100_000;
 const CHECKPOINT_BYTES = 256 * 1024 * 1024;
+/** With a store, a checkpoint writes only what has changed. */
+const STORED_CHECKPOINT_BYTES = 32 * 1024 * 1024;
 /** This many records replay in a fraction of a second, even in a cold process. */
 const CHECKPOINT_RECORDS_FIRST = 500;
 /** In a cold process, replaying a record costs ten times as much as writing its share of a checkpoint. */
@@ -19,6 +25,10 @@ const GROWTH_SHARE = 32;
 const AGAIN_RECORDS = 500;
 /** At a stop, fewer records than this are replayed faster than a checkpoint is written. */
 const STOP_RECORDS_MIN = 256;
+/** At this {@link DiskStore.load}, the links are paused until the running commit has ended. */
+const PRESSURE_LOAD = 2;
+/** At this load, rows are written even without a checkpoint. A crash before the next one then costs a rebuild. */
+const SPILL_LOAD = 4;
 
 /** State kept alongside a core and derived only from its records, such as an index. */
 export interface Companion {
@@ -48,8 +58,12 @@ export interface CheckpointOptions {
   /** After a large checkpoint, the interval is at least its size divided by this, up to `everyRecords`. */
   readonly bytesPerRecord?: number;
   readonly companion?: Companion;
+  /** Holds the rows of the core and its companion. */
+  readonly store?: DiskStore;
   /** When this count changes, the core has dropped data: the segment ends and a checkpoint is taken at once. */
   readonly erasures?: () => number;
+  /** Called once that checkpoint has been written. */
+  readonly onErased?: () => void;
   readonly onFailure?: (error: Error) => void;
   readonly onSaved?: (saved: { readonly through: number; readonly bytes: number; readonly ms: number }) => void;
 }
@@ -65,6 +79,8 @@ export class Checkpoints {
   #dueAt = Number.POSITIVE_INFINITY;
   #dueAtBytes = Number.POSITIVE_INFINITY;
   #saving: Promise<void> | undefined;
+  /** The store has rows but no checkpoint. */
+  #hasSpilled = false;
 
   constructor(core: Pick<CheckpointedCore<never, never>, "checkpoint">, journal: Journal, options: CheckpointOptions) {
     this.#core = core;
@@ -74,42 +90,74 @@ export class Checkpoints {
 
   /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
   async load(after = -1): Promise<Checkpoint | undefined> {
-    const { owner, formerOwner, companion } = this.#options;
-    let found = await this.#journal.loadCheckpoint(owner);
-    if (found === undefined && formerOwner !== undefined) found = await this.#journal.loadCheckpoint(formerOwner);
+    const { companion, store } = this.#options;
+    const found = await this.#find();
     const [head, ...parts] = found?.parts ?? [];
-    if (found === undefined || head === undefined || found.through <= after) return undefined;
+    if (found === undefined || head === undefined || found.through <= after) {
+      await store?.clear();
+      return undefined;
+    }
     const coreParts = Buffer.from(head).readUInt32LE(0);
     companion?.restore(parts.slice(coreParts));
     this.#last = found.through;
     return { through: found.through, parts: parts.slice(0, coreParts) };
   }
 
+  async #find(): Promise<Checkpoint | undefined> {
+    const { owner, formerOwner, store } = this.#options;
+    if (store) return committedCheckpoint(store, this.#journal, owner);
+    const found = await this.#journal.loadCheckpoint(owner);
+    return found ?? (formerOwner === undefined ? undefined : this.#journal.loadCheckpoint(formerOwner));
+  }
+
+  /** Call between the steps of a replay. If the core gives a checkpoint then, an interrupted rebuild resumes from it. */
+  async replayed(): Promise<void> {
+    const { store } = this.#options;
+    if (!store || store.load < 1) return;
+    const checkpoint = this.#core.checkpoint();
+    if (checkpoint) await this.#save(checkpoint);
+    else if (this.#hasSpilled || store.load >= SPILL_LOAD) await this.#spill(store);
+  }
+
+  #spill(store: DiskStore): Promise<void> {
+    this.#hasSpilled = true;
+    return store.commit().catch((error: Error) => this.#options.onFailure?.(error));
+  }
+
+  /** The running commit, if rows are changing faster than the store writes them. */
+  get backlog(): Promise<void> | undefined {
+    return (this.#options.store?.load ?? 0) >= PRESSURE_LOAD ? this.#saving : undefined;
+  }
+
   /** Call once the core has started. */
   begin(): void {
     this.#dueAt = this.#dueAfter(this.#last);
-    this.#dueAtBytes = CHECKPOINT_BYTES;
+    this.#dueAtBytes = this.#everyBytes;
     this.#options.companion?.started?.();
   }
 
   /** To be called between steps. */
   makeIfDue(): void {
+    const { store, onErased } = this.#options;
+    if (this.#saving !== undefined || this.#dueAt === Number.POSITIVE_INFINITY || store?.isWritable === false) return;
     const { records, appendedBytes } = this.#journal;
     const erasures = this.#options.erasures?.() ?? 0;
-    const hasErased = erasures !== this.#erasures && this.#dueAt !== Number.POSITIVE_INFINITY;
-    if ((!hasErased && records < this.#dueAt && appendedBytes < this.#dueAtBytes) || this.#saving !== undefined) return;
-    if (hasErased) this.#journal.endSegment();
-    this.#erasures = erasures;
-    this.#dueAtBytes = appendedBytes + CHECKPOINT_BYTES;
-    const saving = this.#make();
-    if (saving === undefined) {
-      this.#dueAt = records + AGAIN_RECORDS;
-      return;
-    }
-    this.#dueAt = this.#dueAfter(records);
-    this.#saving = saving.finally(() => {
+    const hasErased = erasures !== this.#erasures;
+    const isStoreDue = store !== undefined && (store.load >= 1 || this.#hasSpilled);
+    if (!hasErased && !isStoreDue && records < this.#dueAt && appendedBytes < this.#dueAtBytes) return;
+    if (hasErased && !store) this.#journal.endSegment();
+    this.#dueAtBytes = appendedBytes + this.#everyBytes;
+    const made = this.#make(hasErased ? onErased : undefined);
+    if (made || !store) this.#erasures = erasures;
+    this.#dueAt = made ? this.#dueAfter(records) : records + AGAIN_RECORDS;
+    const saving = made ?? (store && store.load >= SPILL_LOAD ? this.#spill(store) : undefined);
+    this.#saving = saving?.finally(() => {
       this.#saving = undefined;
     });
+  }
+
+  get #everyBytes(): number {
+    return this.#options.store ? STORED_CHECKPOINT_BYTES : CHECKPOINT_BYTES;
   }
 
   #dueAfter(records: number): number {
@@ -126,12 +174,15 @@ export class Checkpoints {
     await this.#make();
   }
 
-  #make(): Promise<void> | undefined {
-    const { owner, companion, onFailure, onSaved } = this.#options;
-    const startedAt = performance.now();
+  #make(onWritten?: () => void): Promise<void> | undefined {
     const checkpoint = this.#core.checkpoint();
     // The companion has seen every record, so it is consistent only with a checkpoint that covers them all.
-    if (checkpoint === undefined || checkpoint.through !== this.#journal.records) return undefined;
+    return checkpoint?.through === this.#journal.records ? this.#save(checkpoint, onWritten) : undefined;
+  }
+
+  #save(checkpoint: Checkpoint, onWritten?: () => void): Promise<void> {
+    const { owner, companion, store, onFailure, onSaved } = this.#options;
+    const startedAt = performance.now();
     const { through } = checkpoint;
     const source = partsOf(checkpoint, companion?.save() ?? []);
     let bytes = 0;
@@ -141,11 +192,16 @@ export class Checkpoints {
         yield part;
       }
     })();
-    return this.#journal.saveCheckpoint(owner, { through, parts }).then(
+    this.#hasSpilled = false;
+    const saving = store
+      ? commitCheckpoint(store, this.#journal, owner, { through, parts: [...parts] })
+      : this.#journal.saveCheckpoint(owner, { through, parts });
+    return saving.then(
       () => {
         this.#last = through;
         this.#lastBytes = bytes;
-        this.#dueAt = this.#dueAfter(through);
+        if (this.#dueAt !== Number.POSITIVE_INFINITY) this.#dueAt = this.#dueAfter(through);
+        onWritten?.();
         onSaved?.({ through, bytes, ms: performance.now() - startedAt });
       },
       (error: Error) => onFailure?.(error),

@@ -13,6 +13,7 @@ import {
   DAMAGED,
   type DamagedRecord,
   type SendEffect,
+  StoreDamagedError,
 } from "@redoubt/protocol";
 import type { Draft } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
@@ -48,6 +49,8 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly onPressure?: (isHigh: boolean) => void;
   /** Called after every input that the core has processed. */
   readonly onStepped?: () => void;
+  /** Called during the replay with the number of the next record. */
+  readonly onReplayed?: (next: number) => void;
   /** For a core that makes checkpoints. */
   readonly checkpoints?: CheckpointOptions;
   /** For a core whose journal continues from a snapshot. */
@@ -96,6 +99,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   readonly #later: Input[] = [];
   #stopped = false;
   #isPaused = false;
+  #isAwaitingStore = false;
   readonly #checkpoints: Checkpoints | undefined;
   steps = 0;
 
@@ -134,7 +138,10 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   async #replayInBatches() {
     const { base } = this.#parts;
     const checkpoint = await this.#checkpoints?.load(base?.through);
-    for await (const input of base?.inputs(checkpoint !== undefined) ?? []) this.#feed(input);
+    for await (const input of base?.inputs(checkpoint !== undefined) ?? []) {
+      this.#feed(input);
+      await this.#checkpoints?.replayed();
+    }
     if (checkpoint) this.#feed({ kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through });
     let [replayed, damaged] = [0, 0];
     await this.#parts.journal?.replay(checkpoint?.through ?? base?.from ?? 0, ({ first, payloads }) => {
@@ -145,6 +152,8 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       });
       replayed += records.length;
       this.#feed({ kind: "replay", first, records });
+      this.#parts.onReplayed?.(first + records.length);
+      return this.#checkpoints?.replayed();
     });
     return { durable: [], replayed, damaged };
   }
@@ -174,12 +183,27 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     try {
       this.#step(stamped as Input);
       for (let next = this.#later.shift(); next !== undefined; next = this.#later.shift()) this.#step(next);
+    } catch (error) {
+      if (error instanceof StoreDamagedError) this.#parts.checkpoints?.store?.damaged(error.message);
+      throw error;
     } finally {
       this.#stepping = false;
     }
     this.#checkpoints?.makeIfDue();
+    this.#awaitStore();
     this.#armTimer();
     this.#parts.onStepped?.();
+  }
+
+  #awaitStore(): void {
+    const backlog = this.#isAwaitingStore ? undefined : this.#checkpoints?.backlog;
+    if (!backlog) return;
+    this.#isAwaitingStore = true;
+    this.#parts.onPressure?.(true);
+    void backlog.then(() => {
+      this.#isAwaitingStore = false;
+      this.#parts.onPressure?.(this.#isPaused);
+    });
   }
 
   /** Stops accepting input, and takes a final checkpoint if the core supports them. */
@@ -246,7 +270,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   #drain(): void {
     if (this.#isPaused && (this.#parts.journal?.pendingBytes ?? 0) < PENDING_LOW_BYTES) {
       this.#isPaused = false;
-      this.#parts.onPressure?.(false);
+      this.#parts.onPressure?.(this.#isAwaitingStore);
     }
     const outbox = this.#outbox;
     while (this.#outboxHead < outbox.length) {

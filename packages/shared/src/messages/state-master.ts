@@ -67,7 +67,12 @@ export type ChecksumsMessage = {
   readonly since: Slot;
   readonly entries: readonly { readonly object: string; readonly number: number; readonly c2: Digest }[];
   /** Set in the last message of a pass: the number of objects covered, and the last slot applied by then. */
-  readonly end?: { readonly objects: number; readonly appliedThrough: Slot };
+  readonly end?: {
+    readonly objects: number;
+    readonly appliedThrough: Slot;
+    /** The XOR of every object's C2 as of `appliedThrough`. Release 0.2.0 and older send `entries` instead. */
+    readonly checksum?: Digest;
+  };
 };
 /** State replica → masters: disk corruption, for the administrator. Resent until acknowledged by `damageNoted`. */
 export type DamageMessage = {

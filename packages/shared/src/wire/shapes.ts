@@ -234,7 +234,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     pass: integer,
     since: integer,
     entries: listOf(object({ object: objectName, number: integer, c2: digest })),
-    end: optional(object({ objects: integer, appliedThrough: integer })),
+    end: optional(object({ objects: integer, appliedThrough: integer, checksum: optional(digest) })),
   }),
   damage: object({ events: listOf(damage) }),
   snapshotTaken: object({ identity: name, slot: integer, digest, bytes: integer, manifestBytes: integer }),

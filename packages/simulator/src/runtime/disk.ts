@@ -3,7 +3,7 @@
  * survives a power cut. A few checkpoints are stored too, if the core makes any, but only those covered by synced
  * records are kept.
  */
-import type { Checkpoint, JournalBase, RecordNumber } from "@redoubt/protocol";
+import type { Checkpoint, JournalBase, MemoryRows, RecordNumber } from "@redoubt/protocol";
 import { canonical } from "../bank.ts";
 import type { SeededRandom } from "../random.ts";
 import { SnapshotStore } from "./snapshot-store.ts";
@@ -12,6 +12,11 @@ import { SnapshotStore } from "./snapshot-store.ts";
 const WRITTEN_FOR_MS = 50;
 /** Real files keep two; one more makes restarts from old ones likelier. */
 const CHECKPOINTS_MAX = 3;
+
+/** A checkpoint with the rows of the core's store at that moment. */
+export interface SavedCheckpoint extends Checkpoint {
+  readonly rows?: MemoryRows;
+}
 
 export class Disk {
   /** Includes those that a replica has dropped, which only checkers may look at. */
@@ -25,8 +30,8 @@ export class Disk {
   /** The number of corrupt records that were restored. */
   repairs = 0;
   /** Oldest first. */
-  #checkpoints: Checkpoint[] = [];
-  #pending: Checkpoint | undefined;
+  #checkpoints: SavedCheckpoint[] = [];
+  #pending: SavedCheckpoint | undefined;
   #synced = 0;
   /** The core allows the records before this one to be truncated. */
   #mayCutBefore: RecordNumber = 0;
@@ -136,7 +141,7 @@ export class Disk {
   }
 
   /** Checkpoints with no corrupt record after them, oldest first. */
-  get readableCheckpoints(): readonly Checkpoint[] {
+  get readableCheckpoints(): readonly SavedCheckpoint[] {
     const last = Math.max(-1, ...this.#damaged);
     return this.#checkpoints.filter(({ through }) => through > last);
   }
@@ -159,7 +164,7 @@ export class Disk {
   }
 
   /** Kept once every record below its `through` is synced; until then a newer checkpoint replaces it. */
-  saveCheckpoint(checkpoint: Checkpoint): void {
+  saveCheckpoint(checkpoint: SavedCheckpoint): void {
     this.#pending = checkpoint;
     this.#keepPending();
   }
@@ -182,7 +187,7 @@ export class Disk {
   }
 
   /** Oldest first. */
-  get checkpoints(): readonly Checkpoint[] {
+  get checkpoints(): readonly SavedCheckpoint[] {
     return this.#checkpoints;
   }
 }

@@ -6,11 +6,11 @@
  * any of them or from none, and reads its records back.
  */
 import {
-  type Checkpoint,
   type CheckpointedCore,
   type CheckpointedEffect,
   type Core,
   type Hasher,
+  MemoryRows,
   type SendEffect,
   type SnapshotEffect,
   type StateReplicaDurable,
@@ -18,7 +18,7 @@ import {
   SweepHost,
 } from "@redoubt/protocol";
 import type { Component, ServerName } from "@redoubt/shared";
-import { Disk } from "./disk.ts";
+import { Disk, type SavedCheckpoint } from "./disk.ts";
 import type { SeededRandom } from "../random.ts";
 import { compareWithReplay, drawCheckpoint, startInputs } from "./starting.ts";
 
@@ -33,13 +33,13 @@ type RepairEffect = Extract<CheckpointedEffect<unknown>, { kind: "repairRecord" 
 export interface HostPlan {
   readonly server: ServerName;
   readonly component: Component;
-  readonly create: (life: number) => HostCore;
+  readonly create: (life: number, rows: MemoryRows) => HostCore;
   /** Hashes what a core has read back from its disk to scrub it. */
   readonly hasher?: Hasher;
   /**
    * Whether two checkpoints represent the same state. If absent, starts from checkpoints are not compared with replays.
    */
-  readonly isSameState?: (one: Checkpoint, other: Checkpoint) => boolean;
+  readonly isSameState?: (one: Required<SavedCheckpoint>, other: Required<SavedCheckpoint>) => boolean;
 }
 
 /** Effects of one kind, or whichever the function picks, or all. */
@@ -80,6 +80,8 @@ export class Host {
   running = false;
   core: HostCore;
   readonly disk = new Disk();
+  /** The running core's store. A crash loses what no checkpoint has saved. */
+  rows = new MemoryRows();
   #sweeps: SweepHost | undefined;
   readonly #plan: HostPlan;
   readonly #dependencies: HostDependencies;
@@ -110,14 +112,17 @@ export class Host {
     this.#random = random;
     this.#checkpointRandom = random.fork(`checkpoints of ${plan.server}`);
     this.#wallError = Math.round(random.between(-WALL_ERROR_MS, WALL_ERROR_MS));
-    this.core = plan.create(this.life);
+    this.core = plan.create(this.life, this.rows);
   }
 
   /** @param first what the core is told before it reads its journal */
   start(first: readonly { readonly kind: string }[] = []): void {
     this.life += 1;
     this.running = true;
-    this.core = this.#plan.create(this.life);
+    const random = this.#checkpointRandom;
+    const checkpoint = this.core.checkpoint && drawCheckpoint(this.disk, random);
+    this.rows = checkpoint?.rows?.copy() ?? new MemoryRows();
+    this.core = this.#plan.create(this.life, this.rows);
     const { hasher } = this.#plan;
     const read = (number: number) => this.disk.read(number) as StateReplicaDurable | undefined;
     this.#sweeps = hasher && new SweepHost(hasher, read, (slot, range) => this.disk.shelf.read(slot, range));
@@ -130,11 +135,9 @@ export class Host {
       return;
     }
     for (const input of first) this.deliver(input);
-    const random = this.#checkpointRandom;
-    const checkpoint = drawCheckpoint(this.disk, random);
     for (const input of hasher ? this.disk.shelf.startInputs(hasher, !checkpoint) : []) this.deliver(input);
     for (const input of startInputs(this.disk, checkpoint, random)) this.deliver(input);
-    if (checkpoint) compareWithReplay(this.core, this.#plan, this.disk, random, first);
+    if (checkpoint) compareWithReplay(this, this.#plan, this.disk, random, first);
   }
 
   #forget(): void {
@@ -206,7 +209,7 @@ export class Host {
     if (!this.core.checkpoint || ["based", "basePart", "restore", "replay"].includes(after)) return;
     if (!this.#checkpointRandom.chance(1 / CHECKPOINT_STEPS)) return;
     const checkpoint = this.core.checkpoint();
-    if (checkpoint) this.disk.saveCheckpoint(checkpoint);
+    if (checkpoint) this.disk.saveCheckpoint({ ...checkpoint, rows: this.rows.copy() });
   }
 
   #now(): number {

@@ -2,8 +2,8 @@
  * Starts a checkpointed core from its disk: from its snapshot if it has one, from any checkpoint or from none, followed by the later records. The
  * resulting state must be the same either way, and this is occasionally verified on the spot.
  */
-import { type Checkpoint, DAMAGED } from "@redoubt/protocol";
-import type { Disk } from "./disk.ts";
+import { type Checkpoint, DAMAGED, MemoryRows } from "@redoubt/protocol";
+import type { Disk, SavedCheckpoint } from "./disk.ts";
 import type { HostCore, HostPlan } from "./host.ts";
 import type { SeededRandom } from "../random.ts";
 
@@ -14,7 +14,7 @@ const COMPARED_STARTS = 0.3;
 /**
  * Picks the newest checkpoint, an older one or none. On a corrupt disk, usually the newest that avoids the corruption.
  */
-export function drawCheckpoint(disk: Disk, random: SeededRandom): Checkpoint | undefined {
+export function drawCheckpoint(disk: Disk, random: SeededRandom): SavedCheckpoint | undefined {
   const { checkpoints } = disk;
   if (disk.hasDamage && random.chance(0.7)) return disk.readableCheckpoints.at(-1);
   const drawn = random.chance(0.5) ? checkpoints.at(-1) : [undefined, ...checkpoints][random.below(4)];
@@ -50,16 +50,17 @@ export function* startInputs(
  * `first` inputs.
  */
 export function compareWithReplay(
-  core: HostCore,
+  { core, rows }: { readonly core: HostCore; readonly rows: MemoryRows },
   { create, isSameState }: HostPlan,
   disk: Disk,
   random: SeededRandom,
   first: readonly { readonly kind: string }[],
 ): void {
   if (!isSameState || disk.hasDamage || disk.shelf.base || !random.chance(COMPARED_STARTS)) return;
-  const other = create(0);
+  const replayed = new MemoryRows();
+  const other = create(0, replayed);
   for (const input of [...first, ...startInputs(disk, undefined, random)]) other.step({ ...input, now: 0, wall: 0 });
   const [one, two] = [core.checkpoint?.(), other.checkpoint?.()];
-  if (one && two && !isSameState(one, two))
+  if (one && two && !isSameState({ ...one, rows }, { ...two, rows: replayed }))
     throw new Error("restoring a checkpoint gave a different state from replaying the journal");
 }

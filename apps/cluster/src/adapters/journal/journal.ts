@@ -72,6 +72,7 @@ export interface ReplayedBatch {
 export interface Checkpoint extends CheckpointFile {}
 
 const REPLAY_BATCH_RECORDS = 1024;
+const REPLAY_BATCH_BYTES = 1024 * 1024;
 
 export class Journal {
   readonly #options: OpenOptions;
@@ -209,13 +210,16 @@ export class Journal {
     const { disk, directory } = this.#options;
     let payloads: (Uint8Array | undefined)[] = [];
     let first = 0;
+    let bytes = 0;
     for await (const { number, payload } of readRecordsFrom(disk, directory, this.#catalogue, from)) {
       if (number >= this.#recordsAtOpening) break;
       if (payloads.length === 0) first = number;
       payloads.push(payload);
-      if (payloads.length < REPLAY_BATCH_RECORDS) continue;
+      bytes += payload?.length ?? 0;
+      if (payloads.length < REPLAY_BATCH_RECORDS && bytes < REPLAY_BATCH_BYTES) continue;
       await handler({ first, payloads });
       payloads = [];
+      bytes = 0;
     }
     if (payloads.length > 0) await handler({ first, payloads });
   }
@@ -289,21 +293,26 @@ export class Journal {
    */
   async saveCheckpoint(owner: string, { through, parts }: CheckpointSource): Promise<void> {
     const { disk, directory } = this.#options;
+    await writeCheckpoint(disk, directory, owner, { through, parts, chain: await this.durableChainAt(through) });
+  }
+
+  /** The chain value that binds a checkpoint to the records below `through`. Resolves once those are durable. */
+  async durableChainAt(through: number): Promise<Buffer> {
     if (through > this.#writer.records) throw new RangeError(`a checkpoint through ${through} is beyond the journal`);
-    const chain = through === this.#writer.records ? this.#writer.appendedChain : await this.#chainAt(through);
+    const chain = through === this.#writer.records ? this.#writer.appendedChain : await this.chainAt(through);
     if (chain === undefined) throw new RangeError(`a checkpoint through ${through} has no place in the journal`);
     await this.#writer.whenSynced(through - 1);
-    await writeCheckpoint(disk, directory, owner, { through, parts, chain });
+    return chain;
   }
 
   /** The newest checkpoint of this owner whose bytes are intact and that belongs to this journal. */
   loadCheckpoint(owner: string): Promise<Checkpoint | undefined> {
     const { disk, directory } = this.#options;
-    return readCheckpoint(disk, directory, owner, (through) => this.#chainAt(through));
+    return readCheckpoint(disk, directory, owner, (through) => this.chainAt(through));
   }
 
   /** The chain value before a record; undefined if it cannot be determined. */
-  async #chainAt(number: number): Promise<Buffer | undefined> {
+  async chainAt(number: number): Promise<Buffer | undefined> {
     if (number > this.#writer.records) return undefined;
     const entry = this.#catalogue.find(number);
     if (entry !== undefined && entry.header.firstRecord === number) return Buffer.from(entry.header.startChain);

@@ -1,0 +1,138 @@
+/**
+ * LevelDB with corruption detection. Its binding does not verify block checksums, and a flipped bit in a key would
+ * silently hide a row or reveal an older one. Recovery also skips a corrupt stretch of its log. Hence three key ranges:
+ *
+ *   r<key>   the row
+ *   c<key>   the CRC-32 of key and row. It lies in another block, so the two do not vanish or go stale together.
+ *   !<n>     the number of the last write. Each write deletes the one before, so a skipped write leaves two.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { crc32 } from "node:zlib";
+import { bytesOfRow, type Row, StoreDamagedError } from "@redoubt/protocol";
+import { ClassicLevel } from "classic-level";
+
+const [ROW, CHECKSUM, WRITE] = ["r", "c", "!"];
+/** Only the first write has it. */
+const FORMAT = { key: "#", value: "redoubt store 1" };
+/** Sorts after any key with the same prefix that occurs in practice. */
+const AFTER = "\u{10ffff}";
+const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8" } as const;
+const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
+/** Characters of a key. Keys are object names or digests behind a short prefix. */
+const KEY_MAX = 4_096;
+/** Rows that are encoded, or read by a scan, in one turn of the event loop. */
+const ROWS_PER_TURN = 256;
+const PAGE_BYTES = 256 * 1024;
+
+export type Entry = readonly [key: string, row: Buffer];
+/** Null deletes the row. */
+export type Changes = ReadonlyMap<string, Row | null>;
+type Level = ClassicLevel<string, Uint8Array | string>;
+export type LevelSnapshot = ReturnType<Level["snapshot"]>;
+
+const checksumOf = (key: string, row: Uint8Array): string => (crc32(row, crc32(key)) | 0).toString(32);
+
+export function causeOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause === undefined ? error.message : causeOf(error.cause);
+}
+
+export class CheckedLevel {
+  readonly #level: Level;
+  #writes: number;
+
+  private constructor(level: Level, writes: number) {
+    this.#level = level;
+    this.#writes = writes;
+  }
+
+  /** @param memoryBytes for the block cache and the two write buffers */
+  static async open(directory: string, memoryBytes: number): Promise<CheckedLevel> {
+    const level: Level = new ClassicLevel(directory, {
+      cacheSize: Math.ceil(memoryBytes / 3),
+      writeBufferSize: Math.ceil(memoryBytes / 3),
+      maxFileSize: 8 * 1024 * 1024,
+      blockSize: 2_048,
+    });
+    await level.open();
+    try {
+      // The binding truncates a key whose last character straddles the end of its buffer, so make that large enough.
+      level.getSync(" ".repeat(3 * KEY_MAX), AS_TEXT);
+      const [first, second] = await level.keys({ limit: 2 }).all();
+      if (first === undefined) return new CheckedLevel(level, 0);
+      if (!/^!\d+$/.test(first) || second !== FORMAT.key || level.getSync(second, AS_TEXT) !== FORMAT.value)
+        throw new StoreDamagedError("a write is missing");
+      return new CheckedLevel(level, Number(first.slice(1)));
+    } catch (error) {
+      await level.close();
+      throw error;
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#writes === 0;
+  }
+
+  get(key: string): Buffer | undefined {
+    if (key.length > KEY_MAX) return undefined;
+    const row = this.#level.getSync<string, Buffer>(ROW + key, AS_BYTES);
+    if (this.#level.getSync(CHECKSUM + key, AS_TEXT) !== (row && checksumOf(key, row)))
+      throw new StoreDamagedError("a row does not match its checksum");
+    return row;
+  }
+
+  /** Atomic, and not synced. One call at a time. */
+  async write(changes: Changes): Promise<void> {
+    const batch = this.#level.batch();
+    let count = 0;
+    for (const [key, row] of changes) {
+      if (key.length > KEY_MAX) throw new RangeError(`a key has ${key.length} characters, more than ${KEY_MAX}`);
+      if (row === null) batch.del(ROW + key).del(CHECKSUM + key);
+      else {
+        const bytes = bytesOfRow(row);
+        batch.put(ROW + key, bytes, AS_BYTES).put(CHECKSUM + key, checksumOf(key, bytes));
+      }
+      if (++count % ROWS_PER_TURN === 0) await nextTurn();
+    }
+    if (this.#writes === 0) batch.put(FORMAT.key, FORMAT.value);
+    batch.del(WRITE + this.#writes).put(WRITE + ++this.#writes, "");
+    await batch.write();
+  }
+
+  snapshot(): LevelSnapshot {
+    return this.#level.snapshot();
+  }
+
+  /** The next rows with this prefix, in key order; none at the end. Without a snapshot, no write may be running. */
+  async page(prefix: string, after: string | undefined, snapshot?: LevelSnapshot): Promise<Entry[]> {
+    const read = async <Value>(range: string, limit: number, encoding: object): Promise<[string, Value][]> => {
+      const from = after === undefined ? { gte: range + prefix } : { gt: range + after };
+      const highWaterMarkBytes = range === ROW ? PAGE_BYTES : ROWS_PER_TURN * 4 * KEY_MAX;
+      const options = { ...encoding, ...from, lt: range + prefix + AFTER, highWaterMarkBytes, snapshot };
+      const iterator = this.#level.iterator<string, Value>(options);
+      return await iterator.nextv(limit).finally(() => iterator.close());
+    };
+    const rows = await read<Buffer>(ROW, ROWS_PER_TURN, AS_BYTES);
+    const checksums = await read<string>(CHECKSUM, Math.max(1, rows.length), AS_TEXT);
+    const entries = rows.map(([key, row]): Entry => [key.slice(1), row]);
+    const isIntact = entries.every(
+      ([key, row], index) => checksums[index]?.[0] === CHECKSUM + key && checksums[index][1] === checksumOf(key, row),
+    );
+    if (!isIntact || checksums.length !== rows.length) throw new StoreDamagedError("a row does not match its checksum");
+    return entries;
+  }
+
+  /** Moves the write buffer to a file, which still holds the rows that were overwritten within the buffer. */
+  flush(): Promise<void> {
+    return this.#level.compactRange(" ", " ");
+  }
+
+  /** Merges every file with the newer ones that overlap it, which drops overwritten and deleted rows. */
+  compact(): Promise<void> {
+    return this.#level.compactRange(" ", AFTER);
+  }
+
+  close(): Promise<void> {
+    return this.#level.close();
+  }
+}

@@ -1,0 +1,244 @@
+/**
+ * A core's rows on disk (ADR 0009). Changes collect in memory until they are committed, atomically and together with a
+ * *label* that says which state they belong to. Nothing is synced: after a power cut the store holds an earlier commit,
+ * or is found damaged and starts empty.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { bytesOfRow, type Row, type RowStore, StoreDamagedError } from "@redoubt/protocol";
+import { causeOf, type Changes, CheckedLevel, type Entry } from "./checked-level.ts";
+import { ENTRY_FILE, removeStore } from "./store-folder.ts";
+
+/** Sorts before the cores' keys, which begin with a letter or a digit. */
+const LABEL = " label";
+/** The memory of a changed row, besides its key and its bytes. */
+const CHANGE_BYTES = 160;
+/** A new key is looked up several times before it is written. */
+const ABSENT_MAX = 8_192;
+/** The files are intact, but the machine lacks something. */
+const SHORTAGE = /No space left|quota exceeded|File too large|Too many open files|Cannot allocate memory/i;
+
+export const isShortage = (error: unknown): boolean => SHORTAGE.test(causeOf(error));
+
+export interface StoreOptions {
+  readonly directory: string;
+  /** For uncommitted rows and the engine's buffers together. */
+  readonly memoryBytes: number;
+  /** The store could not be opened, and starts empty. */
+  readonly onDiscarded?: (reason: string) => void;
+  /** Called before the error is thrown. The files have been removed, and the owner must start again. */
+  readonly onDamaged?: (error: StoreDamagedError) => void;
+  /** The engine accepts no write after a failed one. Reads stay correct, and changes stay in memory. */
+  readonly onUnwritable?: (reason: string) => void;
+}
+
+export class DiskStore implements RowStore {
+  readonly #options: StoreOptions;
+  #level: CheckedLevel;
+  #changes = new Map<string, Row | null>();
+  #changedBytes = 0;
+  /** Commits that are not written yet, newest first. */
+  readonly #committing: Changes[] = [];
+  readonly #absent = new Set<string>();
+  /** Writes and page reads take turns. */
+  #last: Promise<unknown> = Promise.resolve();
+  #failure: Error | undefined;
+  #isClosed = false;
+
+  private constructor(options: StoreOptions, level: CheckedLevel) {
+    this.#options = options;
+    this.#level = level;
+  }
+
+  /** Rejects only if the machine is at fault, for example with a full disk. */
+  static async open(options: StoreOptions): Promise<DiskStore> {
+    if (!existsSync(join(options.directory, ENTRY_FILE))) removeStore(options.directory);
+    let level: CheckedLevel | undefined;
+    try {
+      level = await openLevel(options);
+      level.get(LABEL);
+    } catch (error) {
+      await level?.close();
+      if (isShortage(error)) throw error;
+      options.onDiscarded?.(causeOf(error));
+      removeStore(options.directory);
+      level = await openLevel(options);
+    }
+    return new DiskStore(options, level);
+  }
+
+  get directory(): string {
+    return this.#options.directory;
+  }
+
+  /** The label of the last commit. */
+  get label(): Uint8Array | undefined {
+    return this.get(LABEL);
+  }
+
+  /** The size of the uncommitted rows. At 1 they should be committed. */
+  get load(): number {
+    return this.#changedBytes / (this.#options.memoryBytes / 4);
+  }
+
+  get isWritable(): boolean {
+    return this.#failure === undefined;
+  }
+
+  get(key: string): Uint8Array | undefined {
+    const changed = this.#changed(key);
+    if (changed !== undefined) return changed === null ? undefined : bytesOfRow(changed);
+    if (this.#absent.has(key)) return undefined;
+    try {
+      const row = this.#level.get(key);
+      if (row !== undefined) return row;
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+    if (this.#absent.size >= ABSENT_MAX) this.#absent.clear();
+    this.#absent.add(key);
+    return undefined;
+  }
+
+  #changed(key: string): Row | null | undefined {
+    let row = this.#changes.get(key);
+    for (let index = 0; row === undefined && index < this.#committing.length; index++)
+      row = this.#committing[index]?.get(key);
+    return row;
+  }
+
+  set(key: string, row: Row | null): void {
+    const before = this.#changes.get(key);
+    if (before === undefined) this.#changedBytes += CHANGE_BYTES + key.length;
+    this.#changedBytes += (row?.length ?? 0) - (before?.length ?? 0);
+    this.#changes.set(key, row);
+    this.#absent.delete(key);
+  }
+
+  delete(key: string): void {
+    this.set(key, null);
+  }
+
+  /**
+   * Writes the rows as they are now, once `label` has resolved. Without a label, the store has none until the next commit.
+   */
+  commit(label?: Promise<Uint8Array>): Promise<void> {
+    label?.catch(() => undefined);
+    if (this.#failure) return Promise.reject(this.#failure);
+    const changes = this.#changes;
+    this.#changes = new Map();
+    this.#changedBytes = 0;
+    this.#committing.unshift(changes);
+    return this.#inTurn(async () => {
+      changes.set(LABEL, (await label?.catch(() => undefined)) ?? null);
+      this.#absent.delete(LABEL);
+      await this.#write(changes);
+      this.#committing.pop();
+    });
+  }
+
+  async #write(changes: Changes): Promise<void> {
+    if (this.#failure) throw this.#failure;
+    try {
+      await this.#level.write(changes);
+    } catch (error) {
+      this.#failure = new Error(causeOf(error));
+      if (!isShortage(error)) throw this.#unreadable(error);
+      this.#options.onUnwritable?.(this.#failure.message);
+      throw this.#failure;
+    }
+  }
+
+  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => undefined);
+    return result;
+  }
+
+  #unreadable(error: unknown): unknown {
+    return this.#isClosed || isShortage(error) ? error : this.damaged(causeOf(error));
+  }
+
+  /** Gives the store up. Its owner calls this too, if a row fails a check of its own. */
+  damaged(reason: string): StoreDamagedError {
+    const error = new StoreDamagedError(reason);
+    removeStore(this.#options.directory);
+    this.#options.onDamaged?.(error);
+    return error;
+  }
+
+  #page(...range: Parameters<CheckedLevel["page"]>): Promise<Entry[]> {
+    return this.#level.page(...range).catch((error) => Promise.reject(this.#unreadable(error)));
+  }
+
+  /**
+   * The rows with this prefix as of the last call of {@link commit}, in key order and checked. Iterate at least once, or
+   * the view stays open. Rows that are overwritten during a scan may outlast {@link erase}.
+   */
+  scan(prefix: string): AsyncIterable<readonly Entry[]> {
+    const taken = this.#inTurn(async () => this.#failure ?? this.#level.snapshot());
+    return this.#pagesOf(prefix, taken);
+  }
+
+  async *#pagesOf(prefix: string, taken: Promise<Error | ReturnType<CheckedLevel["snapshot"]>>) {
+    const snapshot = await taken;
+    if (snapshot instanceof Error) throw snapshot;
+    try {
+      let page = await this.#page(prefix, undefined, snapshot);
+      for (; page.length > 0; page = await this.#page(prefix, page.at(-1)?.[0], snapshot))
+        yield page.filter(([key]) => key !== LABEL);
+    } finally {
+      await snapshot.close();
+    }
+  }
+
+  /**
+   * Checks the committed rows with this prefix while commits go on, and deletes those that `isObsolete` names. They must
+   * be obsolete as of the last commit too. Yields the bytes of each page, so that the caller can set the pace.
+   */
+  async *sweep(prefix: string, isObsolete?: (key: string, row: Buffer) => boolean): AsyncGenerator<number, void> {
+    let after: string | undefined;
+    const next = async (): Promise<Entry[]> => {
+      const page = this.#isClosed ? [] : await this.#page(prefix, after);
+      const obsolete = page.filter(([key, row]) => key !== LABEL && isObsolete?.(key, row));
+      if (obsolete.length > 0) await this.#write(new Map(obsolete.map(([key]) => [key, null])));
+      after = page.at(-1)?.[0];
+      return page;
+    };
+    for (let page = await this.#inTurn(next); page.length > 0; page = await this.#inTurn(next))
+      yield page.reduce((sum, [key, row]) => sum + key.length + row.length, 0);
+  }
+
+  /** Removes from the files every row that a commit so far has overwritten or deleted. It rewrites most of the store. */
+  async erase(): Promise<void> {
+    const touch = () => this.#inTurn(() => this.#write(new Map()));
+    await this.#last;
+    await this.#level.flush();
+    // Every flushed file holds the number of a write, so the next write overlaps it.
+    await touch();
+    await this.#level.compact();
+    // A compaction reports no error, but the next write does.
+    await touch();
+  }
+
+  /** Removes every row. Nothing may use the store until this has resolved. */
+  async clear(): Promise<void> {
+    await this.#last;
+    this.#changes = new Map();
+    this.#changedBytes = 0;
+    if (this.#level.isEmpty) return;
+    await this.#level.close();
+    removeStore(this.#options.directory);
+    this.#level = await openLevel(this.#options);
+  }
+
+  /** Uncommitted rows are lost. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#last;
+    await this.#level.close();
+  }
+}
+
+const openLevel = ({ directory, memoryBytes }: StoreOptions): Promise<CheckedLevel> =>
+  CheckedLevel.open(directory, memoryBytes / 2);

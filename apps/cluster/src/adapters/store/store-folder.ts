@@ -1,0 +1,22 @@
+/** Where a store lies. Other processes use this file, so it does not load the engine. */
+import { readdirSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { tryOr } from "../try-or.ts";
+
+/** Inside a journal's folder, the only place where a separated server may write. */
+export const STORE_FOLDER = "store";
+
+/** LevelDB finds its files through `CURRENT`, and a folder without it is emptied before it is opened. */
+export const ENTRY_FILE = "CURRENT";
+
+/** Needs no free space. An interrupted removal is finished when the store is next opened. */
+export function removeStore(directory: string): void {
+  tryOr(() => rmSync(join(directory, ENTRY_FILE)), undefined);
+  // A background compaction may still be creating files.
+  rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+}
+
+export function storeBytes(directory: string): number {
+  const sizeOf = (name: string): number => statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
+  return tryOr(() => readdirSync(directory).reduce((sum, name) => sum + sizeOf(name), 0), 0);
+}

@@ -1,0 +1,65 @@
+/**
+ * The port through which a core keeps state that is too large for memory (ADR 0009). The rows are a function of the
+ * journal. The driver saves them atomically with each checkpoint, so a restored core finds exactly the rows that it had
+ * at that checkpoint, and a core that starts without one finds none.
+ *
+ * Reads are synchronous and see all earlier writes. Writes only reach memory.
+ */
+
+/** Produces a row's bytes when they are needed, so that a row that is soon overwritten is never encoded. */
+export interface LazyRow {
+  /** Roughly the memory that it holds. */
+  readonly length: number;
+  encode(): Uint8Array;
+}
+
+export type Row = Uint8Array | LazyRow;
+
+export const bytesOfRow = (row: Row): Uint8Array => ("encode" in row ? row.encode() : row);
+
+export interface RowStore {
+  /** @throws StoreDamagedError instead of returning a wrong row, or none where there should be one */
+  get(key: string): Uint8Array | undefined;
+  /** The row must not change afterwards. */
+  set(key: string, row: Row): void;
+  delete(key: string): void;
+}
+
+/** The driver must perform no effect of the step that threw this, and start the core again without the rows. */
+export class StoreDamagedError extends Error {
+  override readonly name = "StoreDamagedError";
+}
+
+/** For the simulator and for tests. */
+export class MemoryRows implements RowStore {
+  readonly rows: Map<string, Row>;
+
+  constructor(rows: Iterable<readonly [string, Row]> = []) {
+    this.rows = new Map(rows);
+  }
+
+  get(key: string): Uint8Array | undefined {
+    const row = this.rows.get(key);
+    return row && bytesOfRow(row);
+  }
+
+  set(key: string, row: Row): void {
+    this.rows.set(key, row);
+  }
+
+  delete(key: string): void {
+    this.rows.delete(key);
+  }
+
+  copy(): MemoryRows {
+    return new MemoryRows(this.rows);
+  }
+
+  equals(other: MemoryRows): boolean {
+    if (this.rows.size !== other.rows.size) return false;
+    return [...this.rows].every(([key, row]) => {
+      const [own, theirs] = [bytesOfRow(row), other.get(key)];
+      return own.length === theirs?.length && own.every((byte, index) => byte === theirs[index]);
+    });
+  }
+}
