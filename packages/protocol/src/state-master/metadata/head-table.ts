@@ -2,7 +2,8 @@
  * A packed table of every object's newest verified version: about 200 bytes per object instead of 700, with numbers
  * stored as exact doubles. It holds only what is needed to validate the next version; the rest is in Postgres.
  */
-import { DIGEST_BYTES, putDigest } from "@redoubt/shared";
+import { DIGEST_BYTES, type Digest, putDigest } from "@redoubt/shared";
+import { StateChecksum } from "../../state-checksum.ts";
 import { grown, readDigest } from "./packed-digests.ts";
 import type { ObjectHead } from "../types.ts";
 
@@ -20,6 +21,11 @@ export class HeadTable {
   readonly #rows = new Map<string, number>();
   #numbers = new Float64Array(NUMBERS * 64);
   #digests: Uint8Array = new Uint8Array(BYTES * 64);
+  #checksum = new StateChecksum();
+
+  get checksum(): Digest {
+    return this.#checksum.digest;
+  }
 
   get size(): number {
     return this.#rows.size;
@@ -53,6 +59,7 @@ export class HeadTable {
   }
 
   set(object: string, head: ObjectHead): void {
+    this.#checksum.replace(this.get(object)?.c2, head.c2);
     let row = this.#rows.get(object);
     if (row === undefined) {
       row = this.#rows.size;
@@ -101,5 +108,7 @@ export class HeadTable {
     while (this.#numbers.length < numbers.length || this.#digests.length < digests.length) this.#grow();
     this.#numbers.set(numbers);
     this.#digests.set(digests);
+    this.#checksum = new StateChecksum();
+    for (const [, { c2 }] of this) this.#checksum.replace(undefined, c2);
   }
 }

@@ -1,8 +1,9 @@
 import type { ChecksumsMessage } from "@redoubt/shared";
 import { beforeEach, describe, expect, test } from "vitest";
+import { StateChecksum } from "../../state-checksum.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { digestOf, HOLDER, MEMBERS, requestIdOf, versionOf, writeOf } from "../changes.test-support.ts";
-import { ChecksumAudit } from "./checksum-audit.ts";
+import { ChecksumAudit, SUMMARIES_MAX } from "./checksum-audit.ts";
 import { MasterContext } from "../context.ts";
 import { createMetadataState } from "../metadata/metadata-state.ts";
 import type { VersionRow } from "../types.ts";
@@ -56,6 +57,39 @@ const message = (spec: Partial<ChecksumsMessage>): ChecksumsMessage => ({
 const endOf = (objects: number) => ({ objects, appliedThrough: context.applied });
 const differing = () =>
   context.takeSends().flatMap(({ message: sent }) => (sent.kind === "checksumsDiffer" ? sent.entries : []));
+
+describe("a replica's state checksum", () => {
+  const take = (appliedThrough: number, objects: number, ...numbers: number[]) => {
+    const sum = new StateChecksum();
+    for (const [index, number] of numbers.entries()) sum.replace(undefined, c2Of(`account/${index}`, number));
+    const pass = audit.take(REPLICA, message({ end: { objects, appliedThrough, checksum: sum.digest } }));
+    return pass?.appliedThrough ?? context.takeSends().map((sent) => sent.message.kind);
+  };
+  beforeEach(() => {
+    context.state.leases.set("traffic-regulator", { server: "traffic-regulator-1", epoch: 1, nonce: "" });
+    verified("account/0", 1);
+    verified("account/1", 1);
+    context.applied += 1;
+    verified("account/0", 2);
+  });
+
+  test("counts if it equals the masters' at that slot", () => {
+    expect([take(0, 0), take(1, 1, 1), take(3, 2, 1, 1), take(4, 2, 2, 1)]).toEqual([0, 1, 3, 4]);
+  });
+
+  test("is reported for a stale version, a missing object or a wrong count", () => {
+    for (const sent of [take(4, 2, 1, 1), take(4, 1, 2), take(4, 3, 2, 1)])
+      expect(sent).toEqual(["checksumsDiffer", "memberMisbehaved"]);
+  });
+
+  test("is inconclusive at a slot that is in the future, before a restore, or forgotten", () => {
+    expect(take(5, 2, 2, 1)).toEqual([]);
+    audit.restored(4);
+    expect([take(3, 2, 1, 1), take(4, 2, 2, 1)]).toEqual([[], 4]);
+    for (let number = 0; number < SUMMARIES_MAX; number++) verified("account/0", 3);
+    expect(take(4, 2, 2, 1)).toEqual([]);
+  });
+});
 
 describe("a pass over a replica's checksums", () => {
   beforeEach(() => {

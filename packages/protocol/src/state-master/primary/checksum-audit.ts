@@ -7,16 +7,23 @@
  * kept besides the newest. Any other version is inconclusive, and the pass does not count. Memory is bounded to one
  * pass per sender and {@link RECENT_MAX} versions.
  */
-import type { ChecksumsMessage, Digest, ServerName, Slot } from "@redoubt/shared";
+import { type ChecksumsMessage, type Digest, type ServerName, type Slot, ZERO_DIGEST } from "@redoubt/shared";
 import type { MasterContext } from "../context.ts";
 import type { VersionRow } from "../types.ts";
 import { RecentChecksums } from "./recent-checksums.ts";
 
 /** Versions remembered after newer ones were verified. */
 const RECENT_MAX = 65_536;
-/** Slots whose number of objects is remembered. */
-const COUNTS_MAX = 65_536;
+/** Slots whose summary is remembered. A replica that is admitted lags by far fewer. */
+export const SUMMARIES_MAX = 16_384;
 export const CHECKSUM_ENTRIES_MAX = 512;
+
+/** The state after a slot. */
+interface Summary {
+  readonly slot: Slot;
+  readonly objects: number;
+  readonly checksum: Digest;
+}
 
 interface Pass {
   readonly identity: string;
@@ -37,10 +44,8 @@ export class ChecksumAudit {
   readonly #context: MasterContext;
   readonly #passes = new Map<ServerName, Pass>();
   #recent = new RecentChecksums(RECENT_MAX);
-  /** Number of objects after each slot that made new ones, ascending. */
-  #counts: { readonly slot: Slot; readonly objects: number }[] = [];
-  /** Object counts before this slot are unknown, because the state began with a checkpoint or snapshot. */
-  #knownFrom: Slot = 0;
+  /** One for each recent slot that verified a version, ascending. */
+  #summaries: Summary[] = [{ slot: 0, objects: 0, checksum: ZERO_DIGEST }];
 
   constructor(context: MasterContext) {
     this.#context = context;
@@ -52,17 +57,21 @@ export class ChecksumAudit {
       const row = this.#context.state.heads.rowOf(object);
       if (row !== undefined) this.#recent.add(row, number, c2);
     }
-    if (!versions.some(({ number }) => number === 1)) return;
-    this.#counts.push({ slot, objects: this.#context.state.heads.size });
-    if (this.#counts.length > COUNTS_MAX) this.#counts.shift();
+    if (versions.length > 0) this.#summarize(slot);
+  }
+
+  #summarize(slot: Slot): void {
+    const { size, checksum } = this.#context.state.heads;
+    this.#summaries.push({ slot, objects: size, checksum });
+    if (this.#summaries.length > SUMMARIES_MAX) this.#summaries.splice(0, SUMMARIES_MAX / 4);
   }
 
   /** Called when a checkpoint or snapshot has replaced the state with that after this slot. */
   restored(slot: Slot): void {
     this.#passes.clear();
     this.#recent = new RecentChecksums(RECENT_MAX);
-    this.#counts = [{ slot, objects: this.#context.state.heads.size }];
-    this.#knownFrom = slot;
+    this.#summaries = [];
+    this.#summarize(slot);
   }
 
   clear(): void {
@@ -71,6 +80,21 @@ export class ChecksumAudit {
 
   /** On the primary. Returns the pass when this message ends it and everything was equal. */
   take(from: ServerName, message: ChecksumsMessage): CompletedPass | undefined {
+    const { identity, pass, end } = message;
+    if (end?.checksum === undefined) return this.#takeEntries(from, message);
+    const { appliedThrough } = end;
+    const expected = this.#summaryAt(appliedThrough);
+    if (!expected) return undefined;
+    if (expected.checksum === end.checksum && expected.objects === end.objects) return { identity, appliedThrough };
+    this.#context.send("state-replica", from, { kind: "checksumsDiffer", pass, entries: [] });
+    this.#report(
+      from,
+      `its checksums differ at slot ${appliedThrough} (${end.objects} of ${expected.objects} objects)`,
+    );
+    return undefined;
+  }
+
+  #takeEntries(from: ServerName, message: ChecksumsMessage): CompletedPass | undefined {
     const entries = message.entries.slice(0, CHECKSUM_ENTRIES_MAX);
     const pass = this.#passOf(from, message);
     const differing: { object: string; number: number; c2: Digest }[] = [];
@@ -89,7 +113,7 @@ export class ChecksumAudit {
     const { end } = message;
     if (!end) return undefined;
     this.#passes.delete(from);
-    const objects = this.#objectsAt(pass.since);
+    const objects = this.#summaryAt(pass.since)?.objects;
     const isWhole = pass.unequal === 0 && pass.compared === end.objects && objects !== undefined;
     return isWhole && end.objects >= objects
       ? { identity: pass.identity, appliedThrough: end.appliedThrough }
@@ -120,11 +144,8 @@ export class ChecksumAudit {
     return row === undefined ? undefined : this.#recent.get(row, number);
   }
 
-  /** How many objects there were after this slot; undefined when that is forgotten. */
-  #objectsAt(slot: Slot): number | undefined {
-    if (slot > this.#context.applied || slot < this.#knownFrom) return undefined;
-    const isForgotten = this.#counts.length === COUNTS_MAX && slot < (this.#counts[0]?.slot ?? 0);
-    if (isForgotten) return undefined;
-    return this.#counts.findLast((count) => count.slot <= slot)?.objects ?? 0;
+  /** Undefined if the slot is forgotten or not applied yet. */
+  #summaryAt(slot: Slot): Summary | undefined {
+    return slot > this.#context.applied ? undefined : this.#summaries.findLast((summary) => summary.slot <= slot);
   }
 }
