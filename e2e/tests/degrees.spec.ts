@@ -27,6 +27,7 @@ test("execution servers go from 3 to 5 and back, after a preview and only on App
   await replicas.wanted.selectOption("7");
   await replicas.preview.click();
   await expect(replicas.plan).toContainText("3 → 5 → 7");
+  await expect(replicas.plan).toContainText(/Disk needed on node-.*B of .*B free/);
   await expect(replicas.apply).toBeEnabled();
   await expectAccessible(page, "a plan");
   await replicas.plan.getByRole("button", { name: "Discard" }).click();

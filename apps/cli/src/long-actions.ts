@@ -1,4 +1,5 @@
 /** Shows what the manager's long actions are waiting for. */
+import { ProgressWatch } from "@redoubt/shared";
 import type { Administration } from "./administration.ts";
 import { note } from "./output.ts";
 
@@ -8,6 +9,10 @@ const POLL_MS = 2_000;
 
 export const describeAction = ({ title, detail, isStuck }: LongAction): string =>
   `${title} is ${isStuck ? "stuck" : "in progress"}: ${detail}`;
+
+/** Writes the servers' progress to standard error. */
+export const watchProgress = ({ cluster }: Administration): ProgressWatch =>
+  new ProgressWatch(() => cluster.status.query(), note);
 
 /** Until the work is done, writes each new state of the actions of these kinds to standard error. */
 export async function whileFollowing<Value>(

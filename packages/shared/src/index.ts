@@ -62,6 +62,7 @@ export * from "./text/csv-cells.ts";
 export * from "./text/duration.ts";
 export * from "./text/inert.ts";
 export * from "./text/iso-time.ts";
+export * from "./text/progress.ts";
 export * from "./text/shell-word.ts";
 export * from "./text-file.ts";
 export * from "./trim-oldest.ts";

@@ -1,5 +1,6 @@
-/** Lists the manager's long actions. Retention, effects and drills have time limits and incidents of their own. */
+/** Lists the manager's long actions. Effects and drills have time limits and incidents of their own. */
 import { LongActions, type RunningAction } from "./long-actions/long-actions.ts";
+import { withTasks } from "./long-actions/task-actions.ts";
 import type { Manager } from "./manager.ts";
 import { working } from "./membership/waits.ts";
 
@@ -14,17 +15,19 @@ const BACKUP: RunningAction = {
 export function longActionsOf(manager: Manager): LongActions {
   const { registry } = manager;
   return new LongActions({
-    running: () => [
-      ...manager.degrees.actions,
-      ...manager.moves.actions,
-      ...manager.rejuvenation.actions,
-      ...manager.rotation.actions,
-      ...manager.convictions.actions,
-      ...manager.applications.actions,
-      ...(manager.storedData.backups.isRunning ? [BACKUP] : []),
-    ],
-    copiedBytes: () =>
-      registry.of("state-replica").reduce((sum, { health }) => sum + (health?.counters.transferBytes ?? 0), 0),
+    running: () =>
+      withTasks(
+        [
+          ...manager.degrees.actions,
+          ...manager.moves.actions,
+          ...manager.rejuvenation.actions,
+          ...manager.rotation.actions,
+          ...manager.convictions.actions,
+          ...manager.applications.actions,
+          ...(manager.storedData.backups.isRunning ? [BACKUP] : []),
+        ],
+        registry.servers,
+      ),
     nodeOf: (name) => registry.server(name)?.node ?? registry.node(name)?.name,
   });
 }

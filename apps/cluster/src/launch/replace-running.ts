@@ -34,14 +34,17 @@ const POLL_MS = 250;
 const GRACE_MS = 15_000;
 /** The time that a regulator gets, once it is ready, for the requests that have been waiting. */
 const BACKLOG_MS = 3_000;
-/** The timeout per server, excluding time in which the machine was overloaded. */
+/** How long a server may make no progress, excluding time in which the machine was overloaded. */
 const SERVER_LIMIT_MS = 180_000;
-/** Servers are upgraded before their callers, because only the new version understands new messages. */
+/**
+ * Servers are upgraded before their callers, because only the new version understands new messages. Masters of an earlier
+ * release cannot admit a replica of this one.
+ */
 const ORDER: readonly ServerComponent[] = [
+  "state-master",
   "state-replica",
   "acceptance-test-server",
   "execution-server",
-  "state-master",
   "traffic-regulator",
 ];
 
@@ -54,7 +57,9 @@ export interface Replacement {
 }
 
 /** Polls until nothing is missing. On timeout, rejects with what is still missing. */
-async function until({ print, interrupted }: Replacement, missing: () => Promise<string | undefined>): Promise<void> {
+async function until(replacement: Replacement, missing: () => Promise<string | undefined>): Promise<void> {
+  const { data, cluster, print, interrupted } = replacement;
+  const progress = new RunningCluster(data, cluster).watchProgress(print);
   const startedAt = performance.now();
   let reportedAt = startedAt;
   let polledAt = startedAt;
@@ -65,6 +70,7 @@ async function until({ print, interrupted }: Replacement, missing: () => Promise
     const now = performance.now();
     used += timeoutUsed(now - polledAt, processorPressure());
     polledAt = now;
+    if (await progress.poll(now)) [used, reportedAt] = [0, now];
     if (used > SERVER_LIMIT_MS)
       throw new RefusedError(
         `${lack} after ${Math.round((now - startedAt) / 1000)} s. The cluster is still running, partly on the previous version. Repeat the command when redoubt status shows every server up`,

@@ -1,5 +1,6 @@
 /** The launcher's calls to the configuration manager of a running cluster. */
 import { readFileSync } from "node:fs";
+import { ProgressWatch } from "@redoubt/shared";
 import type { ClusterStatus } from "../configuration-manager/overview/types.ts";
 import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -24,6 +25,10 @@ export class RunningCluster {
 
   status(): Promise<ClusterStatus> {
     return this.#ask("cluster.status");
+  }
+
+  watchProgress(print: (line: string) => void): ProgressWatch {
+    return new ProgressWatch(() => this.status(), print);
   }
 
   /** Restarts these servers one at a time, each when it can be spared, without starting surge replicas. */

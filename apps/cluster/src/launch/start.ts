@@ -27,6 +27,7 @@ import { portsOf } from "../runtime/ports.ts";
 import { buildFile, recordBuild } from "./build.ts";
 import { CrashLoopError, CrashWatch } from "./readiness/crash-watch.ts";
 import { probe } from "./readiness/probe.ts";
+import { RunningCluster } from "./running-cluster.ts";
 import { lastErrorOf } from "./start-failure.ts";
 import { timeoutUsed, processorPressure, stillAt, PROGRESS_PERIOD_MS } from "./timeouts.ts";
 
@@ -102,7 +103,7 @@ export interface Readiness {
   readonly url: string;
 }
 
-/** Time in which the machine was overloaded counts for less; see timeoutUsed. */
+/** It starts again whenever a server makes progress. Time in which the machine was overloaded counts for less; see timeoutUsed. */
 const READY_LIMIT_MS = 240_000;
 const POLL_MS = 150;
 const KILL_ROUNDS_MAX = 5;
@@ -135,6 +136,7 @@ export async function awaitReady(
     { what: "console", url: `http://127.0.0.1:${ports.console}/login` },
   ];
   let used = 0;
+  const progress = new RunningCluster(data, cluster).watchProgress(print);
   const crashes = new CrashWatch(cluster.startedAt);
   for (const { what, url } of waiting.filter((each) => only?.includes(each.what) ?? true)) {
     // A monotonic clock, because the wall clock may be changed during the wait.
@@ -151,6 +153,7 @@ export async function awaitReady(
       // A process that answers with an internal error is not merely slow.
       used += timeoutUsed(now - polledAt, answer === 500 ? 0 : pressure);
       polledAt = now;
+      if (await progress.poll(now)) [used, reportedAt] = [0, now];
       const last = `${url} gave ${typeof answer === "number" ? `status ${answer}` : answer}`;
       if (used > READY_LIMIT_MS)
         throw new RefusedError(`the ${what} was not ready within ${Math.round((now - startedAt) / 1000)} s (${last})`);

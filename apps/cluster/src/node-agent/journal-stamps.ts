@@ -3,38 +3,26 @@
  * it. A journal with another stamp or an older one is refused: others rely on what the server has acknowledged since. A journal
  * without a stamp is new, restored or of an earlier version.
  */
-import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { open, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { ServerOrder } from "@redoubt/shared";
 import { z } from "zod";
 import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { readNote } from "./journal-notes.ts";
 
 /** A copy of a running server's journal that is newer than this may pass for the journal itself. */
 export const JOURNAL_STAMP_MS = 10_000;
 /** Begins the cause that the agent reports instead of starting the server. */
 export const JOURNAL_REFUSAL = "its journal ";
 const STAMP_FILE = "stamp.json";
-const STAMP_BYTES_MAX = 1_024;
 
 const name = z.string().regex(/^[\w.-]{1,40}$/);
 const stampSchema = z.object({ cluster: name, server: name, revision: z.int() });
 type Stamp = z.infer<typeof stampSchema>;
 
-/** The server can put anything into its journal's folder, such as a link or a pipe. */
-function readStamp(file: string): Stamp | undefined {
-  return tryOr(() => {
-    const descriptor = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    try {
-      const stat = fstatSync(descriptor);
-      if (!stat.isFile() || stat.size > STAMP_BYTES_MAX) return undefined;
-      return stampSchema.parse(JSON.parse(readFileSync(descriptor, "utf8")));
-    } finally {
-      closeSync(descriptor);
-    }
-  }, undefined);
-}
+const readStamp = (file: string): Stamp | undefined => readNote(file, stampSchema);
 
 async function writeStamp(file: string, stamp: Stamp): Promise<void> {
   const draft = `${file}.new`;

@@ -34,6 +34,7 @@ import { AgentsKeeper } from "./agents-keeper.ts";
 import { emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
 import { endServer } from "./isolate-server.ts";
+import { withReplay } from "./journal-notes.ts";
 import { JOURNAL_STAMP_MS, JournalStamps } from "./journal-stamps.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
@@ -337,6 +338,9 @@ class NodeAgent {
     this.#saved.save(servers);
     const processes = [...this.#companionProcesses(), ...this.#starts.tend([...this.#runners.values()])];
     const figures = this.#figures.readIfDue(performance.now(), servers);
+    const reported = servers
+      .filter((report) => report.server !== "console")
+      .map((report) => withReplay(report, this.#server.layout.replayProgress(node, report.server)));
     const sequence = ++this.#reports;
     for (const peer of this.#server.peers) {
       if (peer.component !== "configuration-manager") continue;
@@ -349,7 +353,7 @@ class NodeAgent {
         version: this.#version,
         at: Date.now(),
         membershipVersion: this.#appliedVersion,
-        servers: servers.filter((report) => report.server !== "console"),
+        servers: reported,
         processes,
         host: { load: loadavg()[0] ?? 0, memoryFreeBytes: freemem(), memoryTotalBytes: totalmem() },
         figures,

@@ -81,6 +81,8 @@ export const dataLayout = (data: string) => ({
   /** The newest stamp that the agent has put into the server's journal: node-agent/journal-stamps.ts. */
   journalStamp: (node: string, server: string) => join(data, "nodes", node, `${server}.stamp`),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
+  /** Exists while the server replays its journal: server-base/replay-progress.ts. */
+  replayProgress: (node: string, server: string) => join(data, "nodes", node, server, "journal", "replay.json"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),
   /** The agent's copy of the directory, for a server that cannot read the node's membership. */
   directory: (node: string, server: string) => join(data, "nodes", node, server, "configuration", "directory.json"),

@@ -32,8 +32,10 @@ export interface ReplayBase {
   readonly from: number;
   /** Checkpoints up to this record are ignored. */
   readonly through: number;
+  /** The size of the snapshot, which the inputs carry if there is no checkpoint. */
+  readonly bytes: number;
   /** The inputs that precede the checkpoint or the replay. */
-  inputs(hasCheckpoint: boolean): AsyncIterable<{ readonly kind: string }>;
+  inputs(hasCheckpoint: boolean): AsyncIterable<{ readonly kind: string; readonly bytes?: Uint8Array | undefined }>;
 }
 
 export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
@@ -49,8 +51,8 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly onPressure?: (isHigh: boolean) => void;
   /** Called after every input that the core has processed. */
   readonly onStepped?: () => void;
-  /** Called during the replay with the number of the next record. */
-  readonly onReplayed?: (next: number) => void;
+  /** Called before and during the replay with the bytes that are left, and with 0 at its end. */
+  readonly onReplayed?: (leftBytes: number) => void;
   /** For a core that makes checkpoints. */
   readonly checkpoints?: CheckpointOptions;
   /** For a core whose journal continues from a snapshot. */
@@ -136,15 +138,20 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   }
 
   async #replayInBatches() {
-    const { base } = this.#parts;
+    const { base, journal, onReplayed } = this.#parts;
     const checkpoint = await this.#checkpoints?.load(base?.through);
+    const from = checkpoint?.through ?? base?.from ?? 0;
+    let leftBytes = (journal?.bytesFrom(from) ?? 0) + (checkpoint ? 0 : (base?.bytes ?? 0));
+    onReplayed?.(leftBytes);
     for await (const input of base?.inputs(checkpoint !== undefined) ?? []) {
+      leftBytes -= input.bytes?.length ?? 0;
       this.#feed(input);
+      onReplayed?.(leftBytes);
       await this.#checkpoints?.replayed();
     }
     if (checkpoint) this.#feed({ kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through });
     let [replayed, damaged] = [0, 0];
-    await this.#parts.journal?.replay(checkpoint?.through ?? base?.from ?? 0, ({ first, payloads }) => {
+    await journal?.replay(from, ({ first, payloads }) => {
       const records = payloads.map((payload): unknown | DamagedRecord => {
         if (payload !== undefined) return this.#recorded(this.#parts.codec.decode(payload));
         damaged += 1;
@@ -152,9 +159,10 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       });
       replayed += records.length;
       this.#feed({ kind: "replay", first, records });
-      this.#parts.onReplayed?.(first + records.length);
+      onReplayed?.(journal.bytesFrom(first + records.length));
       return this.#checkpoints?.replayed();
     });
+    onReplayed?.(0);
     return { durable: [], replayed, damaged };
   }
 

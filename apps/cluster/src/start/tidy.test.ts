@@ -17,7 +17,7 @@ test("memory is freed soon after startup, and later only after growth and 30 idl
   const collect = vi.fn(async () => {
     now.bytes = 50e6;
   });
-  const end = collectWhenIdle({ busyShare: () => now.share, residentBytes: () => now.bytes, collect });
+  const end = collectWhenIdle({ busyShare: () => now.share, allocatedBytes: () => now.bytes, collect });
   const after = async (ms: number, change = {}) => {
     Object.assign(now, change);
     await vi.advanceTimersByTimeAsync(ms);

@@ -15,18 +15,22 @@ const GROWN_BYTES = 4 * 1024 * 1024;
 export interface TidyParts {
   /** The busy fraction since the last call. */
   readonly busyShare: () => number;
-  readonly residentBytes: () => number;
+  /** The memory that a collection can reduce. The resident size would include a store's mapped files. */
+  readonly allocatedBytes: () => number;
   readonly collect: () => Promise<void>;
 }
 
 const ofThisProcess = (): TidyParts => ({
   busyShare: busyShareSinceLast(),
-  residentBytes: process.memoryUsage.rss,
+  allocatedBytes: () => {
+    const { heapTotal, external } = process.memoryUsage();
+    return heapTotal + external;
+  },
   collect: collectGarbage,
 });
 
 /** Runs until the returned function is called. */
-export function collectWhenIdle({ busyShare, residentBytes, collect }: TidyParts = ofThisProcess()): () => void {
+export function collectWhenIdle({ busyShare, allocatedBytes, collect }: TidyParts = ofThisProcess()): () => void {
   let tidyBytes = 0;
   let idlePolls = 0;
   let polls = 0;
@@ -35,9 +39,9 @@ export function collectWhenIdle({ busyShare, residentBytes, collect }: TidyParts
     const isStarting = ++polls <= IDLE_POLLS;
     if (idlePolls < (isStarting ? 1 : IDLE_POLLS)) return;
     idlePolls = 0;
-    if (residentBytes() < tidyBytes + GROWN_BYTES) return;
+    if (allocatedBytes() < tidyBytes + GROWN_BYTES) return;
     void collect().then(() => {
-      tidyBytes = residentBytes();
+      tidyBytes = allocatedBytes();
     });
   }, POLL_MS);
 }

@@ -34,6 +34,7 @@ import {
   openServerJournal,
   secureRandom,
 } from "../server-base/component.ts";
+import { reportReplay } from "../server-base/replay-progress.ts";
 import { keepMasterDatabase } from "./database/master-database.ts";
 import { MasterMetadata } from "./database/master-metadata.ts";
 import { answerMasterQuery } from "./database/master-queries.ts";
@@ -114,6 +115,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     codec: recordCodec,
     send: (effect) => server.deliver(effect),
     onPressure: (isHigh) => server.holdBack(isHigh),
+    onReplayed: reportReplay(server),
     onStepped: roleReporter(core, basis),
     perform: (effect) => {
       if (effect.kind === "apply") metadata.apply(effect);

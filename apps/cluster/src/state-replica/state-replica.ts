@@ -35,6 +35,7 @@ import {
   openComponent,
   openServerJournal,
 } from "../server-base/component.ts";
+import { reportReplay } from "../server-base/replay-progress.ts";
 import { LimitWarnings } from "../server-base/limit-warnings.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
@@ -190,6 +191,7 @@ export async function runStateReplica(
       for (const message of seams.sent(effect)) server.send(effect.to, message);
     },
     onPressure: (isHigh) => server.holdBack(isHigh),
+    onReplayed: reportReplay(server),
     perform: (effect) => {
       if (effect.kind === "test") testing.test(effect);
       else if (effect.kind === "derive") derive(effect);

@@ -8,14 +8,14 @@ import { livenessAfter } from "./failure-detector.ts";
 
 export interface ServerEvidence {
   /** The node agent's newest report; undefined before the first. */
-  readonly report: Pick<ServerReport, "state" | "lastExit"> | undefined;
+  readonly report: Pick<ServerReport, "state" | "lastExit" | "replay"> | undefined;
   /** The user or the action that had it stopped, if that is known. */
   readonly stoppedBy?: string | undefined;
   /** True if this process was ordered to be discarded. */
   readonly discarded: boolean;
   /** The process's own newest report; undefined before its first. */
   readonly health: { readonly ready: boolean; readonly silentMs: number; readonly periodMs: number } | undefined;
-  /** Since the process was started, as far as the observer has watched. */
+  /** Since the process was started or its replay last advanced, as far as the observer has watched. */
   readonly runningMs: number;
 }
 
@@ -40,6 +40,11 @@ export function judgeServer({ report, stoppedBy, discarded, health, runningMs }:
     };
   if (discarded) return { state: "discarded", cause: "discarded: it gets no more work and its certificate is revoked" };
   if (report.state === "starting") return { state: "starting", cause: "its process is being started" };
+  if (health === undefined && report.replay) {
+    return runningMs < START_LIMIT_MS
+      ? { state: "starting", cause: "it is replaying its journal" }
+      : { state: "down", cause: `the replay of its journal has made no progress for ${START_LIMIT_MS / 1000} s` };
+  }
   if (health === undefined) {
     return runningMs < START_LIMIT_MS
       ? { state: "starting", cause: "its process runs and has not reported yet" }

@@ -124,6 +124,8 @@ export interface ServerReport {
   readonly since: number;
   /** The last rebuild for which the journal was emptied before a process started. */
   readonly rebuilt?: string;
+  /** While the process replays its journal, before it can report by itself. */
+  readonly replay?: { readonly doneBytes: number; readonly totalBytes: number };
   /** Present for the components that run application code. */
   readonly separation?: Separation | undefined;
   /** How the previous process exited, if there was one. */

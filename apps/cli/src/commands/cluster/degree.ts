@@ -1,10 +1,11 @@
 /** `redoubt degree`: shows and changes replication degrees. Every change is planned before it is applied. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { ServerComponent } from "@redoubt/shared";
+import { formatBytes, formatDuration, type ServerComponent } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { applyPlan } from "../../apply-plan.ts";
 import { CommandFailure } from "../../failure.ts";
+import { watchProgress } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { componentArgument } from "./component-argument.ts";
 import { registerFailures } from "./degree-failures.ts";
@@ -129,6 +130,13 @@ function printPlan(plan: Plan): void {
   for (const warning of plan.warnings) note(`warning: ${warning}`);
   print(`availability: ${plan.availability.sentence}\ndurability: ${plan.durability.sentence}`);
   if (plan.domains) print(`failure domains: ${plan.domains.sentence}`);
+  const copy = plan.bytesToCopy > 0 ? `, to copy ${formatBytes(plan.bytesToCopy)}` : "";
+  if (plan.steps.length > 0) print(`time: about ${formatDuration(plan.estimatedMs)}${copy}`);
+  // A manager of an earlier release reports no disks.
+  for (const { nodes, neededBytes, freeBytes } of plan.disks ?? []) {
+    const free = freeBytes === null ? "free space unknown" : `${formatBytes(freeBytes)} free`;
+    print(`disk of ${nodes.join(", ")}: about ${formatBytes(neededBytes)} needed, ${free}`);
+  }
 }
 
 /** Returns when the desired number of servers are live and counted. Waits through a manager failover. */
@@ -136,6 +144,7 @@ async function awaitChange(
   administration: Administration,
   { changeId, component, wanted }: { readonly changeId: string; readonly component: string; readonly wanted: number },
 ): Promise<{ component: string; wanted: number; live: number }> {
+  const progress = watchProgress(administration);
   let printed = "";
   let heardAt = Date.now();
   for (;;) {
@@ -152,6 +161,7 @@ async function awaitChange(
       if (state !== "running") throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);
       if (detail !== printed) note(`${component}: ${detail}`);
       printed = detail;
+      await progress.poll(performance.now());
     }
     await pause(POLL_MS);
   }

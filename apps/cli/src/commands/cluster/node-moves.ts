@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { watchProgress } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
@@ -31,7 +32,9 @@ function printPreview({ moves, warnings }: Preview): void {
 }
 
 /** Waits through a manager failover. */
-async function awaitJob({ nodes }: Administration, { id }: Job): Promise<Job> {
+async function awaitJob(administration: Administration, { id }: Job): Promise<Job> {
+  const { nodes } = administration;
+  const progress = watchProgress(administration);
   let shown = "";
   for (let heardAtMs = performance.now(); ; await pause(POLL_MS)) {
     const job = await nodes.moves.query().catch(() => undefined);
@@ -48,6 +51,7 @@ async function awaitJob({ nodes }: Administration, { id }: Job): Promise<Job> {
     if (job.state !== "running") throw new CommandFailure(`${job.state} with ${done}: ${job.detail}`);
     if (job.detail !== shown) note(`${done}: ${job.detail}`);
     shown = job.detail;
+    await progress.poll(heardAtMs);
   }
 }
 

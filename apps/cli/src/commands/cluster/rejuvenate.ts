@@ -3,11 +3,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { whileFollowing } from "../../long-actions.ts";
+import { watchProgress, whileFollowing } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
-/** If no server finishes and no surge replica is copying for this long, something is blocking the next restart. */
+/** If no server finishes or makes progress for this long, something is blocking the next restart. */
 const SILENCE_LIMIT_MS = 5 * 60_000;
 const POLL_MS = 500;
 const ROUND_LIMIT_MS = 60_000;
@@ -75,6 +75,7 @@ async function startTimes(administration: Administration): Promise<Times> {
 /** The manager is restarted too, so it is unreachable for a while. */
 async function awaitAll(administration: Administration, asked: readonly string[], before: Times): Promise<void> {
   const waiting = new Set(asked);
+  const progress = watchProgress(administration);
   let heardAt = performance.now();
   while (waiting.size > 0) {
     const now = await startTimes(administration).catch(() => undefined);
@@ -85,6 +86,7 @@ async function awaitAll(administration: Administration, asked: readonly string[]
       heardAt = performance.now();
       note(`${server} restarted; ${waiting.size} remaining`);
     }
+    if (await progress.poll(performance.now())) heardAt = performance.now();
     if (performance.now() - heardAt > SILENCE_LIMIT_MS && (await isChanging(administration)))
       heardAt = performance.now();
     if (performance.now() - heardAt > SILENCE_LIMIT_MS)

@@ -1,5 +1,5 @@
 /** `redoubt retention`: limits on the history that a cluster keeps, and the growth of its disks. */
-import { formatBytes, formatDuration } from "@redoubt/shared";
+import { describeTask, formatBytes, formatDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { localPath } from "../../arguments/paths.ts";
@@ -114,6 +114,7 @@ function show(overview: Overview, { json }: CommonOptions): void {
       ? "not known yet"
       : "none; nothing was dropped";
   print(`horizon:   ${place}${movingTo === null ? "" : `; moving to slot ${movingTo}`}`);
+  for (const { progress } of replicas) if (progress) print(describeTask(progress));
   if (hold !== null) print(`History is kept beyond its limit. ${hold.text}`);
   if (problem !== null) print(`problem: ${problem}`);
   for (const each of replicas) if (each.problem !== null) print(`problem: ${each.server}: ${each.problem}`);

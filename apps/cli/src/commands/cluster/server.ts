@@ -3,6 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { watchProgress } from "../../long-actions.ts";
 import { print, printJson, printResult } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
@@ -90,11 +91,13 @@ async function waitFor(
   problem: string,
   isDone: (server: ServerStatus) => boolean,
 ): Promise<void> {
-  const limit = performance.now() + DONE_LIMIT_MS;
-  for (;;) {
+  const progress = watchProgress(administration);
+  for (let limit = performance.now() + DONE_LIMIT_MS; ; ) {
     const { nodes } = await administration.cluster.status.query();
     const server = nodes.flatMap(({ servers }) => servers).find((each) => each.name === name);
     if (server && isDone(server)) return;
+    if (server?.state === "starting" && (await progress.poll(performance.now())))
+      limit = performance.now() + DONE_LIMIT_MS;
     if (performance.now() > limit) throw new CommandFailure(`${problem} after ${DONE_LIMIT_MS / 1000} s`);
     await pause(POLL_MS);
   }

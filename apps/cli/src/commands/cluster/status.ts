@@ -1,5 +1,12 @@
 /** `redoubt status`, `nodes`: what runs where, and what it tolerates. */
-import { describeSeparation, NOT_SEPARATED, type Separation, separationWarning } from "@redoubt/shared";
+import {
+  describeSeparation,
+  describeTask,
+  NOT_SEPARATED,
+  type Separation,
+  separationWarning,
+  tasksOf,
+} from "@redoubt/shared";
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { isPlainJoinedHost } from "../../data-folder.ts";
@@ -127,6 +134,7 @@ export function registerStatus(program: Command): void {
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
     print(describeBackups(status.backup));
     for (const action of status.actions ?? []) print(describeAction(action));
+    for (const task of tasksOf(status.actions)) print(describeTask(task));
     for (const pause of status.paused ?? []) print(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);

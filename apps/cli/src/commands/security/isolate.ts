@@ -8,6 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { type Command, Option } from "commander";
 import { type Access, administer, type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
+import { watchProgress } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand } from "../shared-options.ts";
 
@@ -62,7 +63,8 @@ async function isolate(
 
 /** Waits until the archive exists and the server is up again. */
 async function awaitArchive(administration: Administration, server: string, archiveId: string): Promise<Archive> {
-  for (const limit = performance.now() + BACK_LIMIT_MS; performance.now() < limit; ) {
+  const progress = watchProgress(administration);
+  for (let limit = performance.now() + BACK_LIMIT_MS; performance.now() < limit; ) {
     const [{ archives, underWay }, { nodes }] = await Promise.all([
       administration.isolation.show.query(),
       administration.cluster.status.query(),
@@ -70,6 +72,7 @@ async function awaitArchive(administration: Administration, server: string, arch
     const archive = archives.find((each) => each.archiveId === archiveId);
     const isUp = nodes.some(({ servers }) => servers.some(({ name, state }) => name === server && state === "up"));
     if (archive && isUp && !underWay.includes(server)) return archive;
+    if (await progress.poll(performance.now())) limit = performance.now() + BACK_LIMIT_MS;
     await pause(POLL_MS);
   }
   throw new CommandFailure(`${server} is still down after ${BACK_LIMIT_MS / 1000} s; see redoubt status`);

@@ -66,8 +66,8 @@ export class ProcessorReader {
   }
 
   /**
-   * The resource usage of a server and its descendants, except Postgres, which outlives it. Shared memory is counted
-   * once. Undefined if the process has exited or the system does not report usage.
+   * The resource usage of a server and its descendants, except Postgres, which outlives it. Only anonymous memory
+   * counts, because a store maps its files. Undefined if the process has exited or the system does not report usage.
    */
   useOf(pid: number): { readonly atMs: number; readonly usedMs: number; readonly memoryBytes: number } | undefined {
     const atMs = performance.now();
@@ -78,7 +78,7 @@ export class ProcessorReader {
       if (!stat || stat.name === "postgres") continue;
       const [, resident = 0, shared = 0] = (this.#text(`${each}/statm`) ?? "").split(" ").map(Number);
       usedMs += stat.usedMs;
-      memoryBytes += (each === pid ? resident : resident - shared) * PAGE_BYTES;
+      memoryBytes += (resident - shared) * PAGE_BYTES;
     }
     return { atMs, usedMs, memoryBytes };
   }

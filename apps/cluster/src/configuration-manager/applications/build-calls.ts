@@ -12,7 +12,7 @@ import {
 } from "@redoubt/shared";
 import { z } from "zod";
 import type { RegulatorLink } from "../links/regulator-link.ts";
-import type { StateLink } from "../links/state-link.ts";
+import { METADATA_TIMEOUT_MS, type StateLink } from "../links/state-link.ts";
 
 type SystemRequest = Omit<SystemRequestMessage, "kind" | "query" | "inputText"> & { readonly input: unknown };
 type SystemReply = Pick<SystemReplyMessage, "status" | "bodyText" | "outcome">;
@@ -32,19 +32,28 @@ const pageSchema = z.object({
 });
 const countSchema = z.object({ count: z.int() });
 const DETAIL_MAX = 500;
+const COUNT_TIMEOUT_MS = 20_000;
+const LIST_TIMEOUT_MAX_MS = 128_000;
 
-export async function listChanged(
-  { state }: BuildLinks,
-  { query }: Extract<IndexBuildStep, { kind: "list" }>,
-): Promise<ChangedObjects | undefined> {
-  return pageSchema.safeParse(await state.askAny({ ...query, marker: BATCH_OBJECT })).data;
+/**
+ * To find the few objects that changed during a long pass, a master reads all of their type. That can outlast any fixed
+ * timeout, so the timeout grows until an answer comes, and stays for the rest of the pass.
+ */
+export function changeLister({ state }: Pick<BuildLinks, "state">) {
+  let [since, timeoutMs] = [0, METADATA_TIMEOUT_MS];
+  return async ({ query }: Extract<IndexBuildStep, { kind: "list" }>): Promise<ChangedObjects | undefined> => {
+    if (query.since !== since) [since, timeoutMs] = [query.since, METADATA_TIMEOUT_MS];
+    const answer = await state.askAny({ ...query, marker: BATCH_OBJECT }, timeoutMs);
+    if (answer === undefined) timeoutMs = Math.min(LIST_TIMEOUT_MAX_MS, 4 * timeoutMs);
+    return pageSchema.safeParse(answer).data;
+  };
 }
 
 /** Undefined if a master does not answer in time. */
 export async function countObjects({ state }: BuildLinks, prefixes: readonly string[]): Promise<number | undefined> {
   let total = 0;
   for (const prefix of prefixes) {
-    const { data } = countSchema.safeParse(await state.askAny({ kind: "count", prefix }));
+    const { data } = countSchema.safeParse(await state.askAny({ kind: "count", prefix }, COUNT_TIMEOUT_MS));
     if (!data) return undefined;
     total += data.count;
   }

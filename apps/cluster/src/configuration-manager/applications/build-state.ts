@@ -1,5 +1,6 @@
 /** What the manager stores about changes of indexes, and how it shows them. */
 import { DUPLICATES_LISTED_MAX } from "@redoubt/protocol";
+import { timeLeftClause } from "@redoubt/shared";
 import { z } from "zod";
 import type { IndexBuild } from "./types.ts";
 
@@ -67,10 +68,12 @@ export function describeBuild(build: Build, step: string, isCleaning: boolean): 
   };
 }
 
-export function stepOf({ progress: { since, done }, total, scope }: Build): string {
+export function stepOf({ progress: { since, done }, total, scope }: Build, leftMs: number | null): string {
   if (scope.scanned.length === 0) return "waiting for running requests to finish";
-  if (since > 0) return `indexing the objects that changed meanwhile (up to slot ${since} so far)`;
-  return total === undefined ? `${done} objects indexed` : `${Math.min(done, total)} of ${total} objects indexed`;
+  if (since > 0) return `indexing the objects that changed meanwhile (${done} since slot ${since})`;
+  return total === undefined
+    ? `${done} objects indexed`
+    : `${Math.min(done, total)} of ${total} objects indexed${timeLeftClause(leftMs)}`;
 }
 
 export function duplicatesSentence(count: number): string {

@@ -13,11 +13,11 @@ import {
   buildIndexes,
   dropIndexes,
 } from "@redoubt/protocol";
-import { INDEX_BUILD_OPERATION, INDEX_DROP_OPERATION } from "@redoubt/shared";
+import { Countdown, INDEX_BUILD_OPERATION, INDEX_DROP_OPERATION } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { AdministrationError } from "../api/actor.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
-import { type BuildLinks, type Caller, callBuilder, countObjects, listChanged } from "./build-calls.ts";
+import { type BuildLinks, type Caller, callBuilder, changeLister, countObjects } from "./build-calls.ts";
 import {
   type Build,
   type BuildEnd,
@@ -57,6 +57,7 @@ export interface BuildHost {
 
 interface Job {
   readonly steps: BuildSteps;
+  readonly list: ReturnType<typeof changeLister>;
   readonly caller: Omit<Caller, "order">;
   readonly isInterrupted: () => boolean;
   readonly withProgress: (progress: BuildProgress) => BuildState;
@@ -73,6 +74,8 @@ export class IndexBuilds {
   #isRunning = false;
   #cancelledBy: string | undefined;
   #waitsFor: string | undefined;
+  /** Of the first pass. */
+  #leftMs: number | null = null;
 
   constructor(parts: IndexBuildParts, host: BuildHost) {
     this.#parts = parts;
@@ -116,12 +119,13 @@ export class IndexBuilds {
 
   describe(): IndexBuild | undefined {
     const { build, cleanups } = this.#state;
-    return build && describeBuild(build, this.#waitsFor ?? stepOf(build), cleanups.length > 0);
+    return build && describeBuild(build, this.#waitsFor ?? stepOf(build, this.#leftMs), cleanups.length > 0);
   }
 
   /** Resolves once the build is recorded. */
   async start(build: Omit<Build, "progress">): Promise<void> {
     this.#cancelledBy = undefined;
+    this.#leftMs = null;
     await this.#save(({ last, bundles, cleanups }) => ({
       last: last + 1,
       bundles: [...new Set([...bundles, build.source, build.builder, build.choice.current])],
@@ -171,11 +175,16 @@ export class IndexBuilds {
     this.#waitsFor = undefined;
     const counted = total ?? (await countObjects(this.#parts, scope.scanned));
     if (counted !== undefined) this.#state = withBuild(this.#state, { total: counted });
+    const countdown = new Countdown();
     const outcome = await this.#carryOut({
       steps: buildIndexes({ prefixes: scope.scanned, progress, now: () => performance.now() }),
+      list: changeLister(this.#parts),
       caller: { operation: INDEX_BUILD_OPERATION, applicationVersion: builder },
       isInterrupted,
-      withProgress: (next) => withBuild(this.#state, { progress: next }),
+      withProgress: (next) => {
+        this.#leftMs = countdown.note((counted ?? 0) - next.done, performance.now()).leftMs;
+        return withBuild(this.#state, { progress: next });
+      },
     });
     if (!outcome) return this.#end({ state: "cancelled", detail: `cancelled by ${this.#cancelledBy}`, duplicates: [] });
     return this.#end(outcome.kind === "done" ? done : failureOf(outcome));
@@ -196,6 +205,7 @@ export class IndexBuilds {
     const { builder, prefixes, progress } = this.#state.cleanups[0] as BuildState["cleanups"][number];
     const outcome = await this.#carryOut({
       steps: dropIndexes({ prefixes, progress, now: () => performance.now() }),
+      list: changeLister(this.#parts),
       caller: { operation: INDEX_DROP_OPERATION, applicationVersion: builder },
       isInterrupted: () => this.running !== undefined,
       withProgress: (next) => ({
@@ -219,10 +229,10 @@ export class IndexBuilds {
     return undefined;
   }
 
-  async #perform({ caller, withProgress }: Job, step: IndexBuildStep): Promise<unknown> {
+  async #perform({ list, caller, withProgress }: Job, step: IndexBuildStep): Promise<unknown> {
     switch (step.kind) {
       case "list":
-        return listChanged(this.#parts, step);
+        return list(step);
       case "call":
         return callBuilder(this.#parts, { ...caller, order: this.#host.order() }, step);
       case "wait":

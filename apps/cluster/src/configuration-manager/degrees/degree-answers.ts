@@ -5,6 +5,7 @@ import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { serversMax } from "../../runtime/ports.ts";
 import { AdministrationError } from "../api/actor.ts";
+import type { CopyEstimate } from "./copy-estimate.ts";
 import type { DegreePlan } from "./types.ts";
 
 const COUNT_MAX = 16;
@@ -25,11 +26,12 @@ export const planSummary = (component: FeedComponent, from: number, to: number):
 export const deciderOf = (row: Degree | undefined): "person" | "policy" | "file" =>
   row?.deciderKind === "person" || row?.deciderKind === "policy" ? row.deciderKind : "file";
 
-export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: number): DegreePlan {
+export function toPlan(row: PlanRow, planning: DegreePlanning & CopyEstimate): DegreePlan {
+  const { bytesToCopy, copyMs, disks } = planning;
   const { from, to, steps, availability, durability, domains, warnings, blockers } = planningSchema.parse(planning);
   const estimatedMs = steps.reduce(
     (sum, { action }) => sum + (action === "start" ? START_ESTIMATE_MS : STOP_ESTIMATE_MS),
-    0,
+    copyMs,
   );
   return {
     planId: row.id,
@@ -40,6 +42,7 @@ export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: numb
     steps: [...steps],
     bytesToCopy,
     estimatedMs,
+    disks,
     availability,
     durability,
     ...(domains && { domains }),

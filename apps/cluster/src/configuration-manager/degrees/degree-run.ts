@@ -9,6 +9,7 @@ import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { RunningAction } from "../long-actions/long-actions.ts";
+import { isAnyAdvancing, recoveriesOf } from "../membership/server-tasks.ts";
 import { type GroupWaitParts, groupWait, type Wait, working } from "../membership/waits.ts";
 import type { MemberAdmission } from "./member-admission.ts";
 import type { DegreeChange } from "./types.ts";
@@ -18,7 +19,7 @@ const WATCH_FAILED_MS = 2_000;
 /** In-flight requests get this long to finish; the rest are rerun elsewhere. */
 const DRAIN_MS = 300;
 const LIMIT_MS = 170_000;
-/** The timeout for stateful servers, which must copy their data. */
+/** How long stateful servers may make no progress with copying their data. */
 const STATE_LIMIT_MS = 60 * 60_000;
 
 export interface DegreeRunParts extends BaseParts<"database" | "feed">, GroupWaitParts {
@@ -174,14 +175,16 @@ export class DegreeRun {
     }
   }
 
-  /** Resolves when nothing is left to wait for, or this change is closed. Rejects after a timeout. */
+  /** Resolves when nothing is left to wait for, or this change is closed. Rejects after a time without progress. */
   async #until(waitsFor: () => Promise<Wait | undefined>): Promise<void> {
     const limitMs = keepsState(this.#change.component as ServerComponent) ? STATE_LIMIT_MS : LIMIT_MS;
-    const startedAt = performance.now();
+    let advancedAt = performance.now();
     while (!this.#isClosed) {
       const waited = await waitsFor();
       if (waited === undefined) return;
-      if (performance.now() - startedAt > limitMs) throw new Error(`after ${limitMs / 1000} s: ${waited.detail}`);
+      const servers = this.#parts?.registry.of(this.#change.component) ?? [];
+      if (isAnyAdvancing(recoveriesOf(servers))) advancedAt = performance.now();
+      if (performance.now() - advancedAt > limitMs) throw new Error(`after ${limitMs / 1000} s: ${waited.detail}`);
       if (waited.detail !== this.#change.detail) this.#progress(waited);
       await pause(WATCH_MS);
     }

@@ -26,6 +26,7 @@ import type { Pods } from "../kubernetes/pods.ts";
 import type { BaseParts } from "../links/base-parts.ts";
 import type { RunningAction } from "../long-actions/long-actions.ts";
 import type { ServerView } from "../membership/registry.ts";
+import { type CopyEstimate, withCopyEstimate } from "./copy-estimate.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
@@ -201,7 +202,7 @@ export class Degrees {
     const target =
       request.unit === "count" ? request.target : countForFaults(component, request.target, this.#isCollocated);
     checkTarget(component, target);
-    const planning = this.planningFor(component, target);
+    const planning = this.#estimated(component, target);
     const row = await this.#parts.database.answering(async (store) => {
       const degree = await store.degrees.get(component);
       return store.degrees.addPlan({
@@ -218,7 +219,7 @@ export class Degrees {
         expiresAt: new Date(Date.now() + PLAN_LIFETIME_MS),
       });
     });
-    return toPlan(row, planning, this.#bytesToCopy(component, planning));
+    return toPlan(row, planning);
   }
 
   /** Refuses a plan that is expired or was made on another version. Resolves once the change is recorded. */
@@ -321,15 +322,12 @@ export class Degrees {
     return this.plan({ component: row.component as FeedComponent, unit: "count", target: row.fromCount }, actor);
   }
 
-  /** Estimates the data that new servers must copy from the largest existing journal. */
-  #bytesToCopy(component: ServerComponent, { steps }: DegreePlanning): number {
-    if (!keepsState(component)) return 0;
-    const stored = this.#parts.registry.of(component).map(({ health }) => health?.counters.storedBytes ?? 0);
-    return steps.filter(({ action }) => action === "start").length * Math.max(0, ...stored);
-  }
-
   /** Plans a change without recording it. */
   planningFor(component: ServerComponent, target: number): DegreePlanning {
+    return this.#estimated(component, target);
+  }
+
+  #estimated(component: ServerComponent, target: number): DegreePlanning & CopyEstimate {
     const { membership, registry, pods } = this.#parts;
     const question = {
       component,
@@ -344,7 +342,7 @@ export class Degrees {
         .map(({ server }) => server),
       collocated: this.#isCollocated,
     };
-    return pods?.plan(question) ?? planDegreeChange(question);
+    return withCopyEstimate(this.#parts, component, pods?.plan(question) ?? planDegreeChange(question));
   }
 
   #watch(row: PlanRow): DegreeRun {

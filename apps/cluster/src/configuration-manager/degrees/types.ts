@@ -62,6 +62,14 @@ export interface DegreeVerdict {
   sentence: string;
 }
 
+export interface DiskNeed {
+  /** The nodes on this disk that get a server. */
+  nodes: string[];
+  neededBytes: number;
+  /** Null if it is not reported, as for a pod that does not exist yet. */
+  freeBytes: number | null;
+}
+
 /** A saved plan: nothing has changed yet. */
 export interface DegreePlan {
   planId: string;
@@ -72,6 +80,8 @@ export interface DegreePlan {
   steps: DegreePlanStep[];
   bytesToCopy: number;
   estimatedMs: number;
+  /** The disks that get new replicas or masters. */
+  disks: DiskNeed[];
   /** Whether the group stays available at every step. */
   availability: DegreeVerdict;
   /** Whether every verified version keeps t+1 copies at every step. */

@@ -6,6 +6,8 @@ import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { SERVICE_ACCOUNT } from "../../runtime/configuration/helm-release.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Registry } from "../membership/registry.ts";
+import { isAnyAdvancing, recoveriesOf } from "../membership/server-tasks.ts";
 import type { Joining } from "../nodes/joining.ts";
 import { podAdmitter } from "./pod-admission.ts";
 import { type ReadinessParts, readyProcessOf } from "./pod-readiness.ts";
@@ -18,6 +20,7 @@ interface Parts extends ReadinessParts, Pick<PodsParts, "nodes" | "membership" |
   readonly cluster: ClusterFile;
   readonly server: Pick<ServerProcess, "environment" | "layout" | "log">;
   readonly joining: Joining;
+  readonly registry: Registry;
 }
 
 /** Undefined outside Kubernetes. */
@@ -29,7 +32,11 @@ export function podsOf(parts: Parts): Pods | undefined {
   joining.admitBy(SERVICE_ACCOUNT, podAdmitter(release, api, nodes));
   joining.readyProcessOf = (node) => readyProcessOf(parts, node);
   const common = { release, api, membership, incidents, log: server.log };
-  const rollout = new Rollout({ ...common, isReady: async (pod) => (await readyProcessOf(parts, pod)) !== undefined });
+  const rollout = new Rollout({
+    ...common,
+    isReady: async (pod) => (await readyProcessOf(parts, pod)) !== undefined,
+    isRecovering: (component) => isAnyAdvancing(recoveriesOf(parts.registry.of(component))),
+  });
   return new Pods({
     ...common,
     nodes,

@@ -9,7 +9,7 @@ import type { Membership } from "../membership/membership.ts";
 import type { ProblemKind } from "./problem-incident.ts";
 import type { UpkeepTask } from "./upkeep.ts";
 
-/** Time for which an upgrade in Kubernetes may wait for a pod, before an incident is raised. @limit Hosts */
+/** Time for which an upgrade in Kubernetes may wait for a pod that makes no progress, before an incident is raised. @limit Hosts */
 export const ROLLOUT_WAIT_LIMIT_MS = 10 * 60_000;
 const MANAGER = "configuration-manager";
 
@@ -27,6 +27,8 @@ export interface RolloutParts {
   readonly log: { info(details: object, message: string): void };
   /** The manager's own view, which the kubelet's probe follows only after some seconds. */
   readonly isReady: (pod: string) => Promise<boolean>;
+  /** A server of the component is making progress with its journal or its copy of the data. */
+  readonly isRecovering: (component: ServerComponent) => boolean;
 }
 
 interface Member {
@@ -74,6 +76,7 @@ export class Rollout implements UpkeepTask {
     const { api, release, log } = this.#parts;
     const set = await api.statefulSet(statefulSetOf(release, component));
     if (set?.revision !== undefined && !set.isUpdated) {
+      if (component === "state-replica" && !(await this.#areMastersUpdated())) return [];
       const members = await this.#membersOf(component);
       const next = nextOf(members, set.revision);
       if (!next?.pod || !(await api.evictPod(next.name, next.pod.uid))) return this.#wait(component, members, nowMs);
@@ -81,6 +84,12 @@ export class Rollout implements UpkeepTask {
     }
     this.#waitingSinceMs.delete(component);
     return [];
+  }
+
+  /** Masters of an earlier release cannot admit a replica of this one. Their own wait raises the incident. */
+  async #areMastersUpdated(): Promise<boolean> {
+    const { api, release } = this.#parts;
+    return (await api.statefulSet(statefulSetOf(release, "state-master")))?.isUpdated ?? true;
   }
 
   #membersOf(component: ServerComponent): Promise<Member[]> {
@@ -94,7 +103,7 @@ export class Rollout implements UpkeepTask {
   }
 
   #wait(component: ServerComponent, members: readonly Member[], nowMs: number): string[] {
-    const sinceMs = this.#waitingSinceMs.get(component) ?? nowMs;
+    const sinceMs = this.#parts.isRecovering(component) ? nowMs : (this.#waitingSinceMs.get(component) ?? nowMs);
     this.#waitingSinceMs.set(component, sinceMs);
     if (nowMs - sinceMs < ROLLOUT_WAIT_LIMIT_MS) return [];
     const set = statefulSetOf(this.#parts.release, component);

@@ -19,17 +19,21 @@ beforeEach(() => {
 
 describe("an upgrade", () => {
   /** Each pod is "REVISION STATE". A `lagging` pod is ready for the kubelet, but not for the manager. */
-  function rolloutOf(pods: string[], { areManagersUpdated = true, isAllowed = true } = {}): Rollout {
+  function rolloutOf(
+    pods: string[],
+    { areManagersUpdated = true, areMastersUpdated = true, isAllowed = true, isRecovering = false } = {},
+  ): Rollout {
     const wordsOf = (name: string) => pods[Number(name.at(-1)) - 1]?.split(" ") ?? [];
     return new Rollout({
       release,
       membership,
       log,
       isReady: async (name) => wordsOf(name)[1] === "ready",
+      isRecovering: () => isRecovering,
       api: {
         statefulSet: async (name) => ({
           revision: "new",
-          isUpdated: name === "r-manager" && areManagersUpdated,
+          isUpdated: (name === "r-manager" && areManagersUpdated) || (name === "r-master" && areMastersUpdated),
           storage: undefined,
         }),
         pod: async (name) => {
@@ -55,6 +59,17 @@ describe("an upgrade", () => {
   ])("with the pods %j evicts %j", async (pods, evicted) => {
     await rolloutOf(pods).step(0);
     expect(calls).toEqual(evicted);
+  });
+
+  test("replaces no replica before the masters", async () => {
+    await rolloutOf(["old ready", "old ready", "old ready"], { areMastersUpdated: false }).step(0);
+    expect(calls).toEqual([]);
+  });
+
+  test("waits without a limit for a pod that makes progress", async () => {
+    const rollout = rolloutOf(["new unready", "old ready", "old ready"], { isRecovering: true });
+    await rollout.step(0);
+    expect(await rollout.step(3 * ROLLOUT_WAIT_LIMIT_MS)).toEqual([]);
   });
 
   test("replaces nothing before the managers", async () => {

@@ -161,9 +161,9 @@ export class StateLink {
   }
 
   /** The first usable answer, trying the primary first. */
-  async askAny(about: MetadataQueryMessage["about"]): Promise<unknown> {
+  async askAny(about: MetadataQueryMessage["about"], timeoutMs = METADATA_TIMEOUT_MS): Promise<unknown> {
     for (const master of this.masters) {
-      const answer = await this.ask(master, about, METADATA_TIMEOUT_MS);
+      const answer = await this.ask(master, about, timeoutMs);
       if (answer !== undefined) return answer;
     }
     return undefined;

@@ -1,3 +1,4 @@
+import type { TaskProgress } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { blockedBy, type GroupWaitParts, groupWait, queued, type Wait, working } from "../membership/waits.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
@@ -16,8 +17,15 @@ function incidentsOf(waitAt: (second: number) => Wait | undefined, bytesAt = (_s
     openOfKind: async () => [],
   });
   const actions = new LongActions({
-    running: () => [waitAt(second) ?? []].flat().map((wait) => ({ kind: "degree-change", title: "Scaling", wait })),
-    copiedBytes: () => bytesAt(second),
+    running: () =>
+      [waitAt(second) ?? []]
+        .flat()
+        .map((wait) => ({
+          kind: "degree-change",
+          title: "Scaling",
+          wait,
+          progress: [{ isAdvancing: bytesAt(second) > bytesAt(second - 1) } as TaskProgress],
+        })),
     nodeOf: () => "node-4",
   });
   for (; second < 1_800; second++) {

@@ -1,5 +1,6 @@
 /** Watches every action that takes a while, and reports one that stays blocked or makes no progress. */
 import type { Finding } from "../health/finding.ts";
+import { isAnyAdvancing } from "../membership/server-tasks.ts";
 import type { Wait } from "../membership/waits.ts";
 import type { LongAction } from "./types.ts";
 
@@ -10,7 +11,7 @@ const ACTION_IDLE_MS = 10 * 60_000;
 /** A server in a crash loop is on its way up for part of the time. */
 const UNBLOCKED_MS = 15_000;
 
-export interface RunningAction extends Pick<LongAction, "kind" | "title"> {
+export interface RunningAction extends Pick<LongAction, "kind" | "title" | "progress"> {
   /** Distinguishes the actions of one kind. */
   readonly name?: string;
   readonly wait: Wait;
@@ -20,8 +21,6 @@ export interface RunningAction extends Pick<LongAction, "kind" | "title"> {
 
 export interface LongActionParts {
   readonly running: () => readonly RunningAction[];
-  /** Changes while a replica copies data, which most actions wait for. */
-  readonly copiedBytes: () => number;
   /** The node of a server, or a node itself. */
   readonly nodeOf: (name: string) => string | undefined;
 }
@@ -45,8 +44,9 @@ export class LongActions {
 
   list(): LongAction[] {
     return this.#parts.running().map((action) => {
-      const { kind, title, wait } = action;
-      return { kind, title, detail: wait.detail, isStuck: this.#watched.get(idOf(action))?.finding !== undefined };
+      const { kind, title, wait, progress = [] } = action;
+      const isStuck = this.#watched.get(idOf(action))?.finding !== undefined;
+      return { kind, title, detail: wait.detail, isStuck, ...(progress.length > 0 && { progress }) };
     });
   }
 
@@ -62,8 +62,9 @@ export class LongActions {
   #watch(action: RunningAction, nowMs: number): Watched {
     const { wait, idleMs = ACTION_IDLE_MS } = action;
     const before = this.#watched.get(idOf(action));
-    const progress = `${wait.detail} ${this.#parts.copiedBytes()}`;
-    const progressAtMs = before?.progress === progress && wait.state !== "queued" ? before.progressAtMs : nowMs;
+    const progress = wait.detail;
+    const isExcused = wait.state === "queued" || isAnyAdvancing(action.progress ?? []);
+    const progressAtMs = before?.progress === progress && !isExcused ? before.progressAtMs : nowMs;
     const recent = before?.blocked && nowMs - before.blocked.atMs < UNBLOCKED_MS ? before.blocked : undefined;
     if (wait.state === "blocked") {
       const blocked = { sinceMs: recent?.sinceMs ?? nowMs, atMs: nowMs };

@@ -13,6 +13,7 @@ import type {
   ServerName,
   ServerReport,
   ServerState,
+  TaskProgress,
 } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
@@ -23,6 +24,7 @@ import { Heartbeats } from "./heartbeats.ts";
 import { nodesOf } from "./node-list.ts";
 import { judgeSilentNode } from "./node-liveness.ts";
 import { Readiness, type ReplicaGroup } from "./readiness.ts";
+import { ServerTasks } from "./server-tasks.ts";
 
 const TICK_MS = 500;
 /** `redoubt join` starts the agent only after the node has been admitted. */
@@ -66,12 +68,13 @@ export interface ServerView {
   /** The current process's report. */
   health: ServerHealthMessage | undefined;
   healthAtMs: number;
-  /** When this manager first saw this process running, on the observer's clock. */
+  /** When this manager first saw this process running, or last saw its replay advance, on the observer's clock. */
   runningSinceMs: number;
   /** What is wrong with the file system of its journal, as the manager's disk check found. */
   diskFault?: string | undefined;
   /** Why it could not take over from another server, although it runs. */
   unready?: string | undefined;
+  progress?: TaskProgress | undefined;
 }
 
 /** Why a server cannot write its journal, by its own report or by the disk check. */
@@ -106,6 +109,7 @@ export class Registry {
   readonly #servers = new Map<ServerName, ServerView>();
   readonly #clock = new ObserverClock(TICK_MS);
   readonly #readiness = new Readiness((component) => this.of(component));
+  readonly #tasks = new ServerTasks(() => this.of("state-replica"));
   readonly #rest: () => void;
   readonly #self: ServerName | undefined;
   #listener: RegistryListener | undefined;
@@ -283,7 +287,8 @@ export class Registry {
     if (!view || view.node !== node) return;
     const previous = view.report;
     view.report = report;
-    if (previous?.incarnation !== report.incarnation || previous.state !== report.state)
+    const hasReplayed = previous?.replay?.doneBytes !== report.replay?.doneBytes;
+    if (previous?.incarnation !== report.incarnation || previous.state !== report.state || hasReplayed)
       view.runningSinceMs = this.#clock.at(performance.now());
     for (const ended of endedBetween(previous, report)) this.#listener?.onEnded(view, ended);
     this.#judge(view);
@@ -308,6 +313,7 @@ export class Registry {
     const now = this.#clock.at(performance.now());
     const isHeard = health !== undefined && health.incarnation === (report ?? health).incarnation;
     view.unready = isHeard ? this.#readiness.causeOf(view) : undefined;
+    view.progress = this.#tasks.progressOf(view, now);
     // This manager needs no report to know that it is up.
     if (view.server === this.#self && health !== undefined) {
       this.#enterServer(view, "up", "answers");

@@ -86,6 +86,8 @@ test("one page has nodes, servers, requests and incidents", async () => {
     expect(text).toContain(`${line}\n`);
   const memory = /^redoubt_server_resident_memory_bytes\{server="state-replica-1".* (\d+)$/m.exec(text)?.[1];
   if (process.platform === "linux") expect(Number(memory)).toBeGreaterThan(10_000_000);
+  const anonymous = /^redoubt_server_anonymous_memory_bytes\{server="state-replica-1".* (\d+)$/m.exec(text)?.[1];
+  expect(Number(anonymous)).toBeLessThan(Number(memory));
   expect(text).not.toMatch(/^redoubt_server_resident_memory_bytes\{server="state-replica-2"/m);
 });
 

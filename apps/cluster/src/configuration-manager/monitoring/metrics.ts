@@ -67,6 +67,10 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
     ofServers((view) => processUse(view)?.memoryBytes),
   );
   metrics.gauge(
+    { ...server, name: "redoubt_server_anonymous_memory_bytes", help: "Resident memory without mapped files" },
+    ofServers((view) => processUse(view)?.anonymousBytes),
+  );
+  metrics.gauge(
     { ...server, name: "redoubt_backup_lag_records", help: "Records of the regulator's logs that its backup lacks" },
     ofServers((view) => (view.component === "traffic-regulator" ? regulator.lagOf(view.server) : undefined)),
   );
@@ -103,7 +107,10 @@ function openIncidents({ database }: MetricsParts): () => Promise<readonly Label
 }
 
 /** Undefined if the process has exited or the system has no /proc. */
-function processUse({ health, report }: ServerView): { cpuSeconds: number; memoryBytes: number } | undefined {
+function processUse({
+  health,
+  report,
+}: ServerView): Record<"cpuSeconds" | "memoryBytes" | "anonymousBytes", number> | undefined {
   // A server in a PID namespace does not know its pid on the host, but its agent does.
   const pid = report?.separation ? report.pid : health?.pid;
   if (!pid) return undefined;
@@ -114,8 +121,13 @@ function processUse({ health, report }: ServerView): { cpuSeconds: number; memor
       .slice(text.lastIndexOf(")") + 2)
       .split(" ")
       .map(Number);
-    const [user = 0, system = 0, pages = 0] = [fields[11], fields[12], fields[21]];
-    return { cpuSeconds: (user + system) / TICKS_PER_SECOND, memoryBytes: pages * PAGE_BYTES };
+    const [user = 0, system = 0] = [fields[11], fields[12]];
+    const [, pages = 0, mapped = 0] = readFileSync(`/proc/${pid}/statm`, "utf8").split(" ").map(Number);
+    return {
+      cpuSeconds: (user + system) / TICKS_PER_SECOND,
+      memoryBytes: pages * PAGE_BYTES,
+      anonymousBytes: (pages - mapped) * PAGE_BYTES,
+    };
   } catch {
     return undefined;
   }

@@ -27,6 +27,7 @@ const serverReport = z.looseObject({
   evidenceKeyPem: text(512),
   since: time,
   rebuilt: name.optional(),
+  replay: z.object({ doneBytes: z.int().min(0), totalBytes: z.int().min(0) }).optional(),
   separation: z
     .discriminatedUnion("mechanism", [
       z.object({ mechanism: z.literal("user"), userId: z.int(), privateFiles: z.boolean() }),

@@ -11,6 +11,7 @@ import type { Registry } from "../membership/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
+import { isAnyAdvancing, recoveriesOf } from "../membership/server-tasks.ts";
 import { blockedBy, type Wait, working } from "../membership/waits.ts";
 import type { Joining } from "../nodes/joining.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
@@ -20,7 +21,7 @@ import { readyServers } from "./move-readiness.ts";
 
 /** How long a move may be held up before it is reported as failed. @limit Hosts */
 const MOVE_STALL_MS = 180_000;
-/** How long a moved replica or master may take to copy its data. @limit Hosts */
+/** How long a moved replica or master may make no progress with copying its data. @limit Hosts */
 const MOVE_COPY_MS = 60 * 60_000;
 /** A stopped server is started again if its group cannot spare it for this long. A handover takes less. */
 const UNSAFE_MS = 5_000;
@@ -242,6 +243,10 @@ export class MoveRun {
 
   #watchTime(nowMs: number): void {
     this.#progressAtMs ??= nowMs;
+    const { registry, membership } = this.#parts;
+    // A move also waits for the other servers of its group.
+    const awaited = membership.placement.filter((each) => this.#open.some((move) => move.component === each.component));
+    if (isAnyAdvancing(recoveriesOf(awaited.map(({ server }) => registry.server(server))))) this.#progressAtMs = nowMs;
     if (this.#open.some((move) => this.#isCopying(move))) this.#activeAtMs = nowMs;
     const isStalled = nowMs - Math.max(this.#progressAtMs, this.#activeAtMs) > MOVE_STALL_MS;
     if (!isStalled && nowMs - this.#progressAtMs <= MOVE_COPY_MS) return;

@@ -215,6 +215,7 @@ export class Retention {
       historyBytes: counters.historyBytes ?? null,
       snapshotBytes: counters.snapshotBytes ?? null,
       unarchivedSegments: counters.unarchivedSegments ?? null,
+      ...(view.progress?.task === "snapshot" && { progress: view.progress }),
       problem: ofArchive ? `dropped segments cannot be archived: ${ofArchive}` : ofSnapshot,
     };
   }

@@ -1,4 +1,5 @@
 /** Plain data about retention (docs/operate/retention.md). Times are ISO 8601 UTC. */
+import type { TaskProgress } from "@redoubt/shared";
 
 /** With neither limit, nothing is dropped. */
 export interface RetentionPolicy {
@@ -26,6 +27,8 @@ export interface ReplicaRetention {
   snapshotBytes: number | null;
   /** Dropped segments that are still in the journal's folder. */
   unarchivedSegments: number | null;
+  /** While it writes a snapshot. */
+  progress?: TaskProgress;
   problem: string | null;
 }
 

@@ -1,7 +1,7 @@
 /** What the start of a first host waits for. Its other hosts may be off, or may not have joined yet. */
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import type { MembershipMessage } from "@redoubt/shared";
+import { type MembershipMessage, tasksOf } from "@redoubt/shared";
 import type { ClusterStatus } from "../../configuration-manager/overview/types.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
@@ -53,11 +53,14 @@ export async function awaitFirstHost(
   }
   if (used.every((node) => cluster.nodes.some(({ name }) => name === node.name))) {
     await awaitReady(cluster, data, print, interrupted, ["traffic regulator"]);
-    return undefined;
+    status = await running.status().catch(() => status);
+    if (tasksOf(status.actions).length === 0) return undefined;
   }
-  for (const endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs; ) {
+  const progress = running.watchProgress(print);
+  for (let endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS; performance.now() < endsAtMs; ) {
     if (shortage(status) === undefined) break;
     await pause(POLL_MS);
+    if (await progress.poll(performance.now())) endsAtMs = performance.now() + OTHER_HOSTS_LIMIT_MS;
     interrupted.throwIfAborted();
     status = await running.status().catch(() => status);
   }

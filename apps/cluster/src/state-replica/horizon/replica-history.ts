@@ -56,7 +56,14 @@ export class ReplicaHistory {
     if (base && records < base.through)
       throw new JournalDamagedError("the last segment", 0, "the journal ends before its snapshot");
     this.#base = base;
-    return base && { from: base.from, through: base.through, inputs: (skip) => this.#startInputs(base, skip) };
+    return (
+      base && {
+        from: base.from,
+        through: base.through,
+        bytes: base.horizon.bytes,
+        inputs: (skip) => this.#startInputs(base, skip),
+      }
+    );
   }
 
   async *#startInputs(base: JournalBase, hasCheckpoint: boolean): AsyncGenerator<SnapshotInput> {

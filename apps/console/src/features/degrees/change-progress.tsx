@@ -11,6 +11,7 @@ import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
+import { ActionTasks } from "../shell/long-actions";
 import { usePermission } from "../shell/use-permission";
 
 const tones: Record<DegreeChange["state"], Tone> = { running: "accent", done: "good", stopped: "warn", failed: "bad" };
@@ -52,6 +53,7 @@ export function ChangeProgress({ change }: { change: DegreeChange }) {
           </Button>
         )}
       </div>
+      {!ended && <ActionTasks kind="degree-change" component={change.component} />}
       {stop.isError && <Banner tone="bad" title={problemOf(stop.error).sentence} urgent />}
     </div>
   );

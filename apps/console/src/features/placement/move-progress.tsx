@@ -12,6 +12,7 @@ import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
+import { ActionTasks } from "../shell/long-actions";
 import { usePermission } from "../shell/use-permission";
 import { useNodesRefresh } from "./node-list";
 
@@ -52,6 +53,7 @@ export function MoveProgress({ className }: { className: string }) {
         </div>
         {isRunning && stop.error !== null && <Banner tone="bad" title={problemOf(stop.error).sentence} urgent />}
         {isRunning && <ProgressBar label="Servers moved" done={done} total={moves.length} />}
+        {isRunning && <ActionTasks kind="moves" />}
         {state !== "done" && moves.length > 0 && (
           <Table label="Server moves" stacks>
             <Head titles={["Server", "From", "To", "State"]} />

@@ -16,6 +16,7 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { LongActions } from "../shell/long-actions";
 import { usePermission } from "../shell/use-permission";
 import { PolicyDialog } from "./policy-dialog";
 
@@ -35,6 +36,7 @@ export function RetentionPanel() {
         title="Retention"
         sentence="Every write adds to the history. With a limit, a snapshot replaces the history that exceeds it."
       />
+      <LongActions kind="horizon" />
       {data === undefined ? (
         <Unavailable error={error} what="the retention policy" />
       ) : (

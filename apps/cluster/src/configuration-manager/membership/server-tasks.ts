@@ -1,0 +1,96 @@
+/** Derives from the reports on a replica or master which long task it is doing, and how far that has got. */
+import { Countdown, type ServerReport, type TaskProgress } from "@redoubt/shared";
+import type { Reporter } from "./readiness.ts";
+
+/** A replica checks its copy about this many times as fast as it makes it. */
+const CHECK_SPEEDUP = 4;
+
+export interface TaskView extends Reporter {
+  readonly report: Pick<ServerReport, "incarnation" | "replay"> | undefined;
+  readonly unready?: string | undefined;
+  readonly progress?: TaskProgress | undefined;
+}
+
+type Counters = Readonly<Record<string, number>>;
+
+interface Reading extends Pick<TaskProgress, "task" | "done" | "total"> {
+  /** The work that is left, if that is more than this task's. */
+  readonly left?: number;
+}
+
+/** What a new replica must copy from this one. */
+export const replicaBytes = ({ storedBytes = 0, historyBytes = storedBytes, snapshotBytes = 0 }: Counters): number =>
+  historyBytes + snapshotBytes;
+
+/** The median over the servers that are in sync, because a replica may lie. */
+export function typical(
+  views: readonly TaskView[],
+  of: (counters: Counters) => number | undefined,
+): number | undefined {
+  const values = views
+    .flatMap(({ health, unready }) => (health && unready === undefined ? (of(health.counters) ?? []) : []))
+    .filter((value) => value >= 0 && value <= Number.MAX_SAFE_INTEGER);
+  return values.sort((one, other) => one - other)[values.length >> 1];
+}
+
+/** The tasks that keep these servers from being ready. */
+export const recoveriesOf = (views: readonly (Pick<TaskView, "progress"> | undefined)[]): TaskProgress[] =>
+  views.flatMap((view) => view?.progress ?? []).filter(({ task }) => task !== "snapshot");
+
+export const isAnyAdvancing = (tasks: readonly TaskProgress[]): boolean => tasks.some(({ isAdvancing }) => isAdvancing);
+
+function copyOf(counters: Counters, total: number): Reading {
+  const { transferBytes = 0, scrubDoneBytes = 0 } = counters;
+  const own = replicaBytes(counters);
+  // A snapshot counts among the replica's own bytes only once it is complete.
+  const done = Math.max(own, transferBytes);
+  const left = Math.max(0, total - done) + Math.max(0, Math.max(own, total) - scrubDoneBytes) / CHECK_SPEEDUP;
+  return scrubDoneBytes > 0
+    ? { task: "check", done: scrubDoneBytes, total: own, left }
+    : { task: "copy", done, total, left };
+}
+
+function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {
+  const { component, state, report, health, unready } = view;
+  if (component !== "state-replica" && component !== "state-master") return undefined;
+  if (!health || health.incarnation !== (report ?? health).incarnation)
+    return report?.replay && { task: "replay", done: report.replay.doneBytes, total: report.replay.totalBytes };
+  if (state === "down" || state === "discarded") return undefined;
+  const { snapshotDoneBytes: done = 0, snapshotTotalBytes: total = 0 } = health.counters;
+  if (component === "state-replica") {
+    if (unready === undefined) return done < total ? { task: "snapshot", done, total } : undefined;
+    const ofMembers = typical(replicas(), replicaBytes);
+    return ofMembers ? copyOf(health.counters, ofMembers) : undefined;
+  }
+  if (total > 0) return { task: "copy", done, total };
+  const { databaseUp, databaseAnswers, appliedSlot = 0, decidedThrough = 0 } = health.counters;
+  const isFilling = unready !== undefined && databaseUp !== 0 && databaseAnswers !== 0 && appliedSlot < decidedThrough;
+  return isFilling ? { task: "database", done: appliedSlot, total: decidedThrough } : undefined;
+}
+
+export class ServerTasks {
+  readonly #replicas: () => readonly TaskView[];
+  readonly #runs = new WeakMap<TaskView, { readonly name: string; readonly countdown: Countdown }>();
+
+  constructor(replicas: () => readonly TaskView[]) {
+    this.#replicas = replicas;
+  }
+
+  /** To be called regularly. */
+  progressOf(view: TaskView, nowMs: number): TaskProgress | undefined {
+    const reading = readingOf(view, this.#replicas);
+    if (!reading) {
+      this.#runs.delete(view);
+      return undefined;
+    }
+    const { task, total } = reading;
+    const done = Math.max(0, Math.min(reading.done, total));
+    // A copy and its check are one run, so a check that is repeated forever is no progress.
+    const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task}`;
+    const known = this.#runs.get(view);
+    const countdown = known?.name === name ? known.countdown : new Countdown();
+    this.#runs.set(view, { name, countdown });
+    const unit = task === "database" ? "slots" : "bytes";
+    return { server: view.server, task, unit, done, total, ...countdown.note(reading.left ?? total - done, nowMs) };
+  }
+}
