@@ -10,6 +10,7 @@ import {
   type Hasher,
   type JournalBase,
   manifestRangeOf,
+  MemoryRows,
   openManifest,
   type Stretch,
 } from "@redoubt/protocol";
@@ -43,7 +44,8 @@ export class SnapshotStore {
   }
 
   build(hasher: Hasher, plan: BuildPlan, stretchFrom: (from: number) => Stretch): BuildResult {
-    const building = buildSnapshot(hasher, plan);
+    // So small a filter that names collide.
+    const building = buildSnapshot(hasher, plan, { rows: new MemoryRows(), filterBytes: 32 });
     let next = building.next(undefined);
     while (!next.done) {
       const step = next.value;

@@ -6,6 +6,9 @@ import { tryOr } from "../try-or.ts";
 /** Inside a journal's folder, the only place where a separated server may write. */
 export const STORE_FOLDER = "store";
 
+/** Inside a replica's store while it writes a snapshot: a second store, for the builder's notes. */
+export const SCRATCH_FOLDER = "scratch";
+
 /** LevelDB finds its files through `CURRENT`, and a folder without it is emptied before it is opened. */
 export const ENTRY_FILE = "CURRENT";
 

@@ -1,6 +1,8 @@
 /** Performs the core's work on snapshot files, and drops the journal's segments from before the horizon. */
+import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import {
+  BUILD_PASSES,
   type BuildPlan,
   type BuildResult,
   type Hasher,
@@ -13,13 +15,14 @@ import {
 } from "@redoubt/protocol";
 import type { Logger } from "pino";
 import { DROPPED_SUFFIX, type Journal, JournalDamagedError, SnapshotFolder } from "../../adapters/journal/index.ts";
+import { removeStore, SCRATCH_FOLDER, STORE_FOLDER } from "../../adapters/store/store-folder.ts";
 import type { ReplayBase } from "../../runtime/driver.ts";
-import type { BuildOrder } from "./snapshot-thread.ts";
+import type { BuildMessage, BuildOrder } from "./snapshot-thread.ts";
 
 /** One file, as the servers' programs are (bundle-servers.mjs). */
 const PROGRAM = new URL("../../servers/snapshot-thread.cjs", import.meta.url);
-/** Writing a snapshot takes about 400 bytes for each object. */
-const MEMORY_MEGABYTES = 4_096;
+/** A ceiling. Only the lists of parts grow with the data, by about 1 % of its size. */
+const MEMORY_MEGABYTES = 1_024;
 const DONE = new Uint8Array();
 
 export interface HistoryParts {
@@ -27,6 +30,8 @@ export interface HistoryParts {
   readonly hasher: Hasher;
   readonly log: Logger;
   readonly input: (input: SnapshotInput) => void;
+  /** The thread's program, if it is not beside this server's. */
+  readonly program?: URL;
 }
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
@@ -35,8 +40,11 @@ export class ReplicaHistory {
   readonly #parts: HistoryParts;
   readonly #folder: SnapshotFolder;
   readonly #recordsAtStart: number;
+  readonly #scratch: string;
   #base: JournalBase | undefined;
   #thread: Worker | undefined;
+  /** In bytes of the history and the previous snapshot, which the new one replaces. */
+  #progress: { done: number; readonly total: number } | undefined;
   #unarchived = 0;
   #hasFailed = false;
   #markSlot = 0;
@@ -45,10 +53,12 @@ export class ReplicaHistory {
     this.#parts = parts;
     this.#recordsAtStart = parts.journal.records;
     this.#folder = new SnapshotFolder(parts.journal.extent.directory);
+    this.#scratch = join(parts.journal.extent.directory, STORE_FOLDER, SCRATCH_FOLDER);
   }
 
   /** Throws JournalDamagedError if records are missing that no snapshot replaces. */
   async open(): Promise<ReplayBase | undefined> {
+    this.#removeScratch();
     const base = (await this.#folder.readBase()) as JournalBase | undefined;
     const { firstRecord, records } = this.#parts.journal.statistics;
     if (firstRecord > (base?.from ?? 0))
@@ -119,19 +129,39 @@ export class ReplicaHistory {
     this.#parts.log.info({ slot: horizon.slot, firstRecord: from }, "the journal continues from a snapshot");
   }
 
+  #removeScratch(): void {
+    try {
+      removeStore(this.#scratch);
+    } catch (error) {
+      this.#parts.log.warn({ error: reasonOf(error) }, "a snapshot's scratch files could not be removed");
+    }
+  }
+
   #build(plan: BuildPlan): void {
-    const workerData: BuildOrder = { plan, extent: this.#parts.journal.extent };
+    const { journal } = this.#parts;
+    const bytesBetween = (first: number, next: number): number => journal.bytesFrom(first) - journal.bytesFrom(next);
+    const progress = {
+      done: 0,
+      total: (plan.snapshot?.bytes ?? 0) + bytesBetween(this.#base?.from ?? 0, plan.through),
+    };
+    this.#progress = progress;
+    const workerData: BuildOrder = { plan, extent: journal.extent, scratch: this.#scratch };
     const resourceLimits = { maxOldGenerationSizeMb: MEMORY_MEGABYTES, maxYoungGenerationSizeMb: 8 };
-    const thread = new Worker(PROGRAM, { env: {}, execArgv: [], resourceLimits, workerData });
+    const thread = new Worker(this.#parts.program ?? PROGRAM, { env: {}, execArgv: [], resourceLimits, workerData });
     this.#thread = thread;
     let result: BuildResult = { kind: "failed", reason: "the snapshot thread exited" };
-    thread.on("message", (message: BuildResult) => {
-      result = message;
+    thread.on("message", (message: BuildMessage) => {
+      if (message.kind === "snapshotRead") progress.done += message.bytes / BUILD_PASSES.snapshot;
+      else if (message.kind === "recordsRead")
+        progress.done += bytesBetween(message.first, message.next) / BUILD_PASSES.journal;
+      else result = message;
     });
     thread.on("error", (error) => {
       result = { kind: "failed", reason: reasonOf(error) };
     });
     thread.on("exit", () => {
+      this.#progress = undefined;
+      this.#removeScratch();
       if (this.#thread !== thread) return;
       this.#thread = undefined;
       if (result.kind !== "built")
@@ -144,6 +174,7 @@ export class ReplicaHistory {
   counters({ newestMark }: StateReplica): Record<string, number> {
     const { journal } = this.#parts;
     const base = this.#base;
+    const { done = 0, total = 0 } = this.#progress ?? {};
     // The node agent removes them, so they are counted again for the next report.
     if (this.#unarchived > 0)
       void this.#folder.dropped().then(
@@ -158,6 +189,8 @@ export class ReplicaHistory {
       markSlot: newestMark?.slot ?? base?.horizon.slot ?? 0,
       bytesSinceMark: journal.bytesFrom(newestMark?.through ?? base?.through ?? 0),
       snapshotBytes: base?.horizon.bytes ?? 0,
+      snapshotDoneBytes: Math.min(total, Math.round(done)),
+      snapshotTotalBytes: total,
       snapshotFailed: this.#hasFailed ? 1 : 0,
       unarchivedSegments: this.#unarchived,
     };

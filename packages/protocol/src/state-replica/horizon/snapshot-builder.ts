@@ -1,13 +1,13 @@
 /**
  * Writes the snapshot as of a mark, from the previous snapshot and the journal. Like a scrub it runs outside the core and
- * recomputes every checksum from the disk. A first pass finds each object's newest version, and a second copies the values,
- * so no more than a part of them is in memory. It does no I/O: its host performs each step and passes the answer back.
+ * recomputes every checksum from the disk. A first pass notes which objects the journal writes, a second follows their
+ * chains, and a third copies the newest versions. Only the manifests grow with the data; the rest lies in scratch rows.
+ * It does no I/O: its host performs each step and passes the answer back.
  */
 import type { Batch, Digest, ObjectClusterNumber, Slot, SnapshotName } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText } from "../../digests.ts";
 import type { HistorySources } from "../scrub/sources.ts";
-import { type ObjectChain, Sweep } from "../scrub/sweep.ts";
 import type { Stretch } from "../scrub/sweep-reader.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import {
@@ -17,16 +17,20 @@ import {
   fingerprintOfId,
   openPart,
   readSnapshot,
-  type SnapshotManifest,
   type SnapshotPart,
   type SnapshotVersion,
 } from "../storage/snapshot-format.ts";
 import type { StateReplicaDurable } from "../types.ts";
+import { PendingBatches } from "./pending-batches.ts";
+import { type BuildScratch, VerifiedVersions } from "./verified-versions.ts";
+
+/** How often a build reads each of its sources, for progress reports. */
+export const BUILD_PASSES = { journal: 3, snapshot: 2 } as const;
 
 /** A part ends with the version that reaches this size. Part of the format: all replicas must cut alike. */
 const PART_CHARACTERS = 32 * 1024;
 const VERSION_CHARACTERS = 160;
-/** Batches of different domains are verified out of journal order, so the second pass may step back. */
+/** Batches of different domains are verified out of journal order, so the last pass may step back. */
 const STRETCHES_KEPT = 2;
 
 export interface BuildPlan extends HistorySources {
@@ -50,60 +54,52 @@ export type BuildResult =
   | { readonly kind: "failed"; readonly reason: string };
 
 type Building<Result> = Generator<BuildStep, Result, Stretch | Uint8Array | undefined>;
-type Value = Omit<SnapshotVersion, "c2">;
 
-export function* buildSnapshot(hasher: Hasher, plan: BuildPlan): Building<BuildResult> {
-  const sweep = new Sweep({ hasher, isInShare: () => true, mustHold: () => true });
-  const previous = yield* loadPrevious(hasher, plan, sweep);
-  if (!previous) return { kind: "corruptSnapshot" };
-  const heads = new Map<ObjectClusterNumber, Digest>(previous.heads);
-  const source = new ValueSource(hasher, previous);
-  const { abandoned, through, slot } = plan;
-  for (let number = skipRanges(abandoned, 0); number < through; number = skipRanges(abandoned, number + 1)) {
-    const record = yield* source.record(number);
-    if (!record || sweep.take(record, number).kind === "lacks" || sweep.isBroken) return corrupt(number);
-    for (const decision of record.kind === "applied" ? record.slot.decisions : [])
-      if (decision.kind === "verified" && !decision.readOnly)
-        for (const cluster of decision.clusters) heads.set(cluster, decision.change.digest);
-  }
-  const file = new PartWriter(hasher);
-  for (const [object, chain] of [...sweep.chains].sort(([, one], [, other]) => one.order - other.order)) {
-    const value = yield* source.value(object, chain);
-    if (!value) return corrupt(chain.record);
-    yield* file.add({ ...value, c2: chain.c2 });
-  }
-  yield* file.flush();
-  const bytes = encodeManifest(slot, { heads: [...heads].sort(([one], [other]) => one - other), parts: file.parts });
-  yield { kind: "write", offset: file.end, bytes };
-  const snapshot = { slot, digest: hasher.sha256(bytes), bytes: file.end + bytes.length, manifestBytes: bytes.length };
-  return { kind: "built", snapshot };
+/** The host should write the scratch rows out between steps. */
+export function* buildSnapshot(hasher: Hasher, plan: BuildPlan, scratch: BuildScratch): Building<BuildResult> {
+  const build = new Build(hasher, plan, scratch);
+  return (
+    (yield* build.survey()) ??
+    (yield* build.loadPrevious()) ??
+    (yield* build.followChains()) ??
+    (yield* build.copyNewest()) ??
+    (yield* build.finish())
+  );
 }
 
-const corrupt = (number: RecordNumber): BuildResult =>
-  number < 0 ? { kind: "corruptSnapshot" } : { kind: "corruptRecord", number };
+/** Returns a result only if the build cannot go on. */
+type Phase = Building<BuildResult | undefined>;
 
-function* loadPrevious(hasher: Hasher, { snapshot }: BuildPlan, sweep: Sweep): Building<SnapshotManifest | undefined> {
-  if (!snapshot) return { heads: [], parts: [] };
-  const reading = readSnapshot(hasher, snapshot, (versions, part) => sweep.begin(versions, part));
-  let next = reading.next(undefined);
-  while (!next.done) next = reading.next((yield { kind: "read", ...next.value }) as Uint8Array | undefined);
-  return next.value;
-}
+const corrupt = (number: RecordNumber): BuildResult => ({ kind: "corruptRecord", number });
 
-/** Finds values by record number, with the last record or part cached. */
-class ValueSource {
+const batchOf = (record: StateReplicaDurable | undefined): Batch | undefined =>
+  record?.kind === "accepted" || record?.kind === "fetched" ? record.batch : undefined;
+
+class Build {
   readonly #hasher: Hasher;
-  readonly #previous: SnapshotManifest;
+  readonly #plan: BuildPlan;
+  readonly #versions: VerifiedVersions;
+  readonly #pending: PendingBatches;
+  readonly #file: PartWriter;
+  #heads = new Map<ObjectClusterNumber, Digest>();
+  #previous: readonly SnapshotPart[] = [];
   #stretches: Stretch[] = [];
-  #number: RecordNumber | undefined;
-  #values = new Map<string, Value>();
 
-  constructor(hasher: Hasher, previous: SnapshotManifest) {
+  constructor(hasher: Hasher, plan: BuildPlan, scratch: BuildScratch) {
     this.#hasher = hasher;
-    this.#previous = previous;
+    this.#plan = plan;
+    this.#versions = new VerifiedVersions(hasher, scratch);
+    this.#pending = new PendingBatches(hasher);
+    this.#file = new PartWriter(hasher);
   }
 
-  *record(number: RecordNumber): Building<StateReplicaDurable | undefined> {
+  *#numbers(): Generator<RecordNumber> {
+    const { abandoned, through } = this.#plan;
+    for (let number = skipRanges(abandoned, 0); number < through; number = skipRanges(abandoned, number + 1))
+      yield number;
+  }
+
+  *#record(number: RecordNumber): Building<StateReplicaDurable | undefined> {
     let stretch = this.#stretches.find(({ first, next }) => number >= first && number < next);
     if (!stretch) {
       stretch = (yield { kind: "records", from: number }) as Stretch;
@@ -112,31 +108,95 @@ class ValueSource {
     return stretch.recordAt(number);
   }
 
-  *value(object: string, { record, number }: ObjectChain): Building<Value | undefined> {
-    if (record !== this.#number) {
-      this.#number = record;
-      // A later version in the same batch replaces an earlier one.
-      this.#values = new Map((yield* this.#load(record)).map((value) => [value.object, value]));
+  *survey(): Phase {
+    for (const number of this.#numbers()) {
+      const record = yield* this.#record(number);
+      if (!record) return corrupt(number);
+      for (const { writes } of batchOf(record) ?? []) for (const { object } of writes) this.#versions.expect(object);
     }
-    const value = this.#values.get(object);
-    return value?.number === number ? value : undefined;
+    return undefined;
   }
 
-  *#load(number: RecordNumber): Building<readonly Value[]> {
-    const part = number < 0 ? this.#previous.parts[-1 - number] : undefined;
-    if (part) {
-      const bytes = (yield { kind: "read", offset: part.offset, length: part.length }) as Uint8Array | undefined;
-      return openPart(this.#hasher, part, bytes) ?? [];
+  *loadPrevious(): Phase {
+    if (!this.#plan.snapshot) return undefined;
+    const reading = readSnapshot(this.#hasher, this.#plan.snapshot, (versions) => this.#versions.begin(versions));
+    let next = reading.next(undefined);
+    while (!next.done) next = reading.next((yield { kind: "read", ...next.value }) as Uint8Array | undefined);
+    if (!next.value) return { kind: "corruptSnapshot" };
+    this.#heads = new Map(next.value.heads);
+    this.#previous = next.value.parts;
+    return undefined;
+  }
+
+  *followChains(): Phase {
+    for (const number of this.#numbers()) {
+      const record = yield* this.#record(number);
+      if (!record) return corrupt(number);
+      const batch = batchOf(record);
+      if (batch) this.#pending.add(batch, number);
+      for (const decision of record.kind === "applied" ? record.slot.decisions : []) {
+        if (decision.kind !== "verified" || decision.readOnly) continue;
+        if (!(yield* this.#verify(decision.change.digest))) return corrupt(number);
+        for (const cluster of decision.clusters) this.#heads.set(cluster, decision.change.digest);
+      }
     }
-    const record = yield* this.record(number);
-    return record && "batch" in record ? valuesOf(record.batch) : [];
+    return undefined;
+  }
+
+  /** False if the batch is missing, or does not continue its objects' chains. */
+  *#verify(digest: Digest): Building<boolean> {
+    const pending = this.#pending;
+    const record = pending.recordOf(digest);
+    if (record === undefined) return false;
+    const evicted = pending.writesOf(digest) ? undefined : batchOf(yield* this.#record(record));
+    if (evicted) pending.add(evicted, record);
+    const writes = pending.writesOf(digest);
+    pending.remove(digest);
+    return writes !== undefined && this.#versions.extend(digest, record, writes);
+  }
+
+  *copyNewest(): Phase {
+    const newest = this.#versions.newest();
+    for (const part of this.#previous) {
+      const bytes = (yield { kind: "read", offset: part.offset, length: part.length }) as Uint8Array | undefined;
+      const versions = openPart(this.#hasher, part, bytes);
+      if (!versions) return { kind: "corruptSnapshot" };
+      for (const version of versions) if (newest.next().value) yield* this.#file.add(version);
+    }
+    for (const { record, checksums } of this.#versions.batches()) {
+      const isKept = checksums.map(() => newest.next().value);
+      if (!isKept.includes(true)) continue;
+      const batch = batchOf(yield* this.#record(record));
+      const versions = batch && versionsOf(batch, checksums);
+      if (versions?.length !== checksums.length) return corrupt(record);
+      for (const version of versions.filter((_, index) => isKept[index])) yield* this.#file.add(version);
+    }
+    return undefined;
+  }
+
+  *finish(): Building<BuildResult> {
+    yield* this.#file.flush();
+    const { parts, fingerprints, end } = this.#file;
+    const { slot } = this.#plan;
+    const heads = [...this.#heads].sort(([one], [other]) => one - other);
+    const bytes = encodeManifest(slot, { heads, parts, fingerprints });
+    yield { kind: "write", offset: end, bytes };
+    const digest = this.#hasher.sha256(bytes);
+    return { kind: "built", snapshot: { slot, digest, bytes: end + bytes.length, manifestBytes: bytes.length } };
   }
 }
 
-const valuesOf = (batch: Batch): Value[] =>
-  batch.flatMap(({ ticket: { body }, writes }) =>
-    writes.map((write) => ({ ...write, requestId: body.requestId, executionServer: body.executionServer })),
-  );
+function versionsOf(batch: Batch, checksums: readonly Digest[]): SnapshotVersion[] {
+  const versions: SnapshotVersion[] = [];
+  for (const { ticket, writes } of batch) {
+    const { requestId, executionServer } = ticket.body;
+    for (const { object, number, epoch, parent, bytes } of writes) {
+      const c2 = checksums[versions.length] as Digest;
+      versions.push({ object, number, epoch, parent, bytes, requestId, executionServer, c2 });
+    }
+  }
+  return versions;
+}
 
 class PartWriter {
   readonly parts: SnapshotPart[] = [];
@@ -144,12 +204,24 @@ class PartWriter {
   readonly #hasher: Hasher;
   #versions: SnapshotVersion[] = [];
   #characters = 0;
+  #fingerprints = new Uint32Array(16);
+  #count = 0;
 
   constructor(hasher: Hasher) {
     this.#hasher = hasher;
   }
 
+  get fingerprints(): Uint32Array {
+    return this.#fingerprints.subarray(0, this.#count);
+  }
+
   *add(version: SnapshotVersion): Building<void> {
+    if (this.#count === this.#fingerprints.length) {
+      const larger = new Uint32Array(2 * this.#count);
+      larger.set(this.#fingerprints);
+      this.#fingerprints = larger;
+    }
+    this.#fingerprints[this.#count++] = fingerprintOfId(digestText(this.#hasher, "object", version.object));
     this.#versions.push(version);
     this.#characters += VERSION_CHARACTERS + version.object.length + version.bytes.length;
     if (this.#characters >= PART_CHARACTERS) yield* this.flush();
@@ -157,10 +229,9 @@ class PartWriter {
 
   *flush(): Building<void> {
     if (this.#versions.length === 0) return;
-    const hasher = this.#hasher;
     const bytes = encodePart(this.#versions);
-    const fingerprints = this.#versions.map(({ object }) => fingerprintOfId(digestText(hasher, "object", object)));
-    this.parts.push({ offset: this.end, length: bytes.length, digest: hasher.sha256(bytes), fingerprints });
+    const digest = this.#hasher.sha256(bytes);
+    this.parts.push({ offset: this.end, length: bytes.length, digest, count: this.#versions.length });
     yield { kind: "write", offset: this.end, bytes };
     this.end += bytes.length;
     this.#versions = [];

@@ -40,13 +40,16 @@ export interface ByteRange {
 
 export interface SnapshotPart extends ByteRange {
   readonly digest: Digest;
-  readonly fingerprints: readonly number[];
+  /** The number of its versions. */
+  readonly count: number;
 }
 
 export interface SnapshotManifest {
   /** The verified head of every chain that has one. */
   readonly heads: readonly (readonly [ObjectClusterNumber, Digest])[];
   readonly parts: readonly SnapshotPart[];
+  /** One for each version, in the order of the file. */
+  readonly fingerprints: Uint32Array;
 }
 
 /** `id`: the digest of an object's name. */
@@ -81,12 +84,14 @@ export function openPart(
   }, LIST_MAX);
 }
 
-export function encodeManifest(slot: Slot, { heads, parts }: SnapshotManifest): Uint8Array {
-  const writer = new ByteWriter(8 * 1024).text(FORMAT).integer(slot);
+export function encodeManifest(slot: Slot, { heads, parts, fingerprints }: SnapshotManifest): Uint8Array {
+  const capacity = 128 + 36 * heads.length + 40 * parts.length + fingerprints.byteLength;
+  const writer = new ByteWriter(capacity).text(FORMAT).integer(slot);
   writer.list(heads, ([cluster, head]) => writer.u32(cluster).digest(head));
-  writer.list(parts, ({ length, digest, fingerprints }) => {
-    writer.u32(length).digest(digest);
-    writer.list(fingerprints, (fingerprint) => writer.u32(fingerprint));
+  let next = 0;
+  writer.list(parts, ({ length, digest, count }) => {
+    writer.u32(length).digest(digest).u32(count);
+    for (let left = count; left > 0; left--) writer.u32(fingerprints[next++] as number);
   });
   return writer.finish();
 }
@@ -101,13 +106,15 @@ export function openManifest(
   const reader = new ByteReader(bytes);
   if (reader.text() !== FORMAT || reader.integer() !== slot) return undefined;
   const heads = reader.list(() => [reader.u32(), readDigest(reader)] as const, LIST_MAX);
-  let end = 0;
+  const fingerprints = new Uint32Array(bytes.length >>> 2);
+  let [end, next] = [0, 0];
   const parts = reader.list((): SnapshotPart => {
-    const [offset, length] = [end, reader.u32()];
-    end += length;
-    return { offset, length, digest: readDigest(reader), fingerprints: reader.list(() => reader.u32(), LIST_MAX) };
+    const part = { offset: end, length: reader.u32(), digest: readDigest(reader), count: reader.u32() };
+    end += part.length;
+    for (let left = part.count; left > 0; left--) fingerprints[next++] = reader.u32();
+    return part;
   }, LIST_MAX);
-  return { heads, parts };
+  return { heads, parts, fingerprints: fingerprints.subarray(0, next) };
 }
 
 /** Reads and checks a whole snapshot, asking for one range after another. Returns undefined if it is corrupt. */

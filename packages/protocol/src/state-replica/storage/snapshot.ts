@@ -5,7 +5,7 @@
 import type { Digest, Epoch, Horizon, ServerName } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";
 import type { AbandonedRecords } from "../types.ts";
-import { FingerprintTable, type Hash } from "./fingerprint-table.ts";
+import { PartIndex } from "./part-index.ts";
 import { fingerprintOfId, type SnapshotManifest, type SnapshotPart, type SnapshotVersion } from "./snapshot-format.ts";
 
 /** Where a mark lies in this replica's journal. */
@@ -34,31 +34,26 @@ export interface LoadedPart {
   readonly bytes: number;
 }
 
-const hashOf = (fingerprint: number): Hash => ({ high: fingerprint, low: (fingerprint << 8) >>> 0 });
-
 export class Snapshot {
   readonly base: JournalBase;
-  readonly #parts: readonly SnapshotPart[];
-  readonly #index = new FingerprintTable();
+  readonly #index: PartIndex;
   /** The record number of part 0. The others count down from it. */
   readonly #first: RecordNumber;
 
-  constructor(base: JournalBase, { parts }: SnapshotManifest, before: Snapshot | undefined) {
+  constructor(base: JournalBase, manifest: SnapshotManifest, before: Snapshot | undefined) {
     this.base = base;
-    this.#parts = parts.map((part) => ({ ...part, fingerprints: [] }));
-    this.#first = before ? before.#first - before.#parts.length : -1;
-    for (const [index, { fingerprints }] of parts.entries())
-      for (const fingerprint of fingerprints) this.#index.add(hashOf(fingerprint), index);
+    this.#index = new PartIndex(manifest);
+    this.#first = before ? before.#first - before.#index.size : -1;
   }
 
   /** The parts that may hold the object with this ID. */
   recordsOf(id: Digest): RecordNumber[] {
-    return this.#index.candidates(hashOf(fingerprintOfId(id))).map((index) => this.#first - index);
+    return this.#index.candidates(fingerprintOfId(id)).map((index) => this.#first - index);
   }
 
   /** Undefined for a journal record, and for a part of an earlier snapshot. */
   partAt(number: RecordNumber): SnapshotPart | undefined {
-    return number < 0 ? this.#parts[this.#first - number] : undefined;
+    return number < 0 ? this.#index.at(this.#first - number) : undefined;
   }
 }
 

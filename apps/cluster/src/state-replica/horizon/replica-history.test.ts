@@ -1,0 +1,83 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { gunzipSync } from "node:zlib";
+import type { SnapshotInput, StateReplica } from "@redoubt/protocol";
+import { build } from "esbuild";
+import { pino } from "pino";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { openJournal } from "../../adapters/journal/index.ts";
+import { useJournalFolder } from "../../adapters/testing/journal-folder.test-support.ts";
+import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
+import { waitUntil } from "../../adapters/testing/wait.ts";
+import { createHasher } from "../../runtime/hasher.ts";
+import { ReplicaHistory } from "./replica-history.ts";
+
+/** Of the snapshot that earlier releases write from this journal. */
+const DIGEST = "0c0d190d6a373e7806a0064160017fdf034b96aeb37149787b40502babb8eec1";
+const records: { payload: string }[] = JSON.parse(
+  gunzipSync(readFileSync(new URL("../fixtures/before-batches.json.gz", import.meta.url))).toString(),
+);
+const folder = useJournalFolder();
+const programs = temporaryDirectory();
+const outfile = join(programs.path, "snapshot-thread.cjs");
+const scratch = (): string => join(folder.directory, "store", "scratch");
+
+beforeAll(async () => {
+  const engine = createRequire(import.meta.url).resolve("classic-level");
+  await build({
+    entryPoints: [fileURLToPath(new URL("snapshot-thread.ts", import.meta.url))],
+    outfile,
+    bundle: true,
+    platform: "node",
+    conditions: ["source"],
+    alias: { "classic-level": engine },
+    external: [engine],
+  });
+});
+afterAll(() => programs.remove());
+
+async function opened() {
+  const journal = folder.opened(await openJournal({ directory: folder.directory }));
+  for (const { payload } of records) journal.append(Buffer.from(payload, "base64"));
+  await journal.sync();
+  const inputs: SnapshotInput[] = [];
+  const history = new ReplicaHistory({
+    journal,
+    hasher: createHasher(),
+    log: pino({ enabled: false }),
+    input: (input) => inputs.push(input),
+    program: pathToFileURL(outfile),
+  });
+  await history.open();
+  const write = async (): Promise<SnapshotInput | undefined> => {
+    history.perform({ kind: "buildSnapshot", plan: { slot: 9, through: records.length, abandoned: [] } });
+    await waitUntil(() => inputs.length > 0, "the end of the build");
+    return inputs[0];
+  };
+  return { journal, write, counters: () => history.counters({} as StateReplica) };
+}
+
+test("the thread writes the same snapshot as earlier releases, and leaves no scratch files", async () => {
+  const { journal, write, counters } = await opened();
+  const written = write();
+  expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: journal.bytesFrom(0) });
+  expect(await written).toMatchObject({ result: { kind: "built", snapshot: { digest: DIGEST } } });
+  expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: 0, snapshotFailed: 0 });
+  expect(existsSync(scratch())).toBe(false);
+});
+
+test("a start removes the scratch files that a crash left", async () => {
+  mkdirSync(scratch(), { recursive: true });
+  writeFileSync(join(scratch(), "000005.ldb"), "left over");
+  await opened();
+  expect(existsSync(scratch())).toBe(false);
+});
+
+test("a build that cannot create its scratch store fails, and the replica goes on", async () => {
+  const { write, counters } = await opened();
+  writeFileSync(join(folder.directory, "store"), "not a folder");
+  expect(await write()).toMatchObject({ result: { kind: "failed" } });
+  expect(counters()).toMatchObject({ snapshotTotalBytes: 0, snapshotFailed: 1 });
+});
