@@ -5,6 +5,6 @@ type: application
 version: 0.2.0
 appVersion: "0.2.0"
 annotations:
-  redoubt/data-format: "15"
+  redoubt/data-format: "16"
 # StatefulSets that count from 1, and tokens that name their node.
 kubeVersion: ">=1.30.0-0"

@@ -233,16 +233,9 @@ export const corruptCopies: ReplicaAdversaryFactory = (tools) => ({
   id: "B6",
   title: "a replica with corrupt copies",
   bendMessage: (_to, message) =>
-    message.kind !== "checksums" || message.entries.length === 0
-      ? [message]
-      : [
-          {
-            ...message,
-            entries: message.entries.map((entry, index) =>
-              index === 0 ? { ...entry, c2: otherDigest(tools, entry.c2) } : entry,
-            ),
-          },
-        ],
+    message.kind === "checksums" && message.end?.checksum
+      ? [{ ...message, end: { ...message.end, checksum: otherDigest(tools, message.end.checksum) } }]
+      : [message],
 });
 
 /** Sends false values and tips to execution servers and other members. */

@@ -63,7 +63,7 @@ export interface CheckpointOptions {
   /** When this count changes, the core has dropped data: the segment ends and a checkpoint is taken at once. */
   readonly erasures?: () => number;
   /** Called once that checkpoint has been written. */
-  readonly onErased?: () => void;
+  readonly onErased?: (erasures: number) => void;
   readonly onFailure?: (error: Error) => void;
   readonly onSaved?: (saved: { readonly through: number; readonly bytes: number; readonly ms: number }) => void;
 }
@@ -147,7 +147,7 @@ export class Checkpoints {
     if (!hasErased && !isStoreDue && records < this.#dueAt && appendedBytes < this.#dueAtBytes) return;
     if (hasErased && !store) this.#journal.endSegment();
     this.#dueAtBytes = appendedBytes + this.#everyBytes;
-    const made = this.#make(hasErased ? onErased : undefined);
+    const made = this.#make(hasErased ? () => onErased?.(erasures) : undefined);
     if (made || !store) this.#erasures = erasures;
     this.#dueAt = made ? this.#dueAfter(records) : records + AGAIN_RECORDS;
     const saving = made ?? (store && store.load >= SPILL_LOAD ? this.#spill(store) : undefined);

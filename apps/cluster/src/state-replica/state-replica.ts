@@ -7,6 +7,7 @@ import type { PartedLeak } from "@redoubt/application";
 import {
   type AcceptanceTestEffect,
   createStateReplica,
+  DEFAULT_MEMORY,
   type DerivedInput,
   type DeriveEffect,
   type SendEffect,
@@ -22,13 +23,16 @@ import {
   confidentialDigests,
   createAcceptanceTesting,
 } from "../acceptance-test-server/acceptance-testing.ts";
+import { storeBytes } from "../adapters/store/store-folder.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
+import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import {
+  type ComponentBasis,
   firstRegulator,
   type JournalRetention,
   journalCounters,
@@ -37,18 +41,16 @@ import {
 } from "../server-base/component.ts";
 import { reportReplay } from "../server-base/replay-progress.ts";
 import { LimitWarnings } from "../server-base/limit-warnings.ts";
+import { openServerStore } from "../server-base/server-store.ts";
 import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
+import { StoreUpkeep } from "./store-upkeep.ts";
 import { watchTransfer } from "./transfer-log.ts";
 
 /** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
-const CHECKPOINT_OWNER = "state-replica 3";
-/**
- * A replica needs fewer checkpoints than a master: its record is one change instead of a batch, replays in about 100 µs
- * in a cold process, and the other replicas serve meanwhile.
- */
-const CHECKPOINT_RECORDS_MIN = 2_000;
-const CHECKPOINT_GROWTH_SHARE = 8;
+const CHECKPOINT_OWNER = "state-replica 4";
+/** A checkpoint writes only the rows that have changed, so its interval does not grow with the journal. */
+const CHECKPOINT_RECORDS = 4_000;
 const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
 
 const retentionSettings = z.object({
@@ -84,6 +86,7 @@ function scrubCounters({ scrub, transfer }: StateReplica): Record<string, number
     scrubPasses: scrub.passes,
     scrubLastPassMs: Math.round(scrub.lastPassMs),
     scrubLastPassBytes: scrub.lastPassBytes,
+    scrubDoneBytes: scrub.doneBytes,
     scrubFound: scrub.found,
     scrubRepaired: scrub.repaired,
     transferChanges: transfer.changes,
@@ -112,16 +115,15 @@ const checkpointOptions = (
   log: ServerProcess["log"],
 ): CheckpointOptions => ({
   owner: `${CHECKPOINT_OWNER} ${index.current}`,
-  formerOwner: `${CHECKPOINT_OWNER} ${index.former}`,
-  fewestRecords: CHECKPOINT_RECORDS_MIN,
-  growthShare: CHECKPOINT_GROWTH_SHARE,
+  fewestRecords: CHECKPOINT_RECORDS,
+  everyRecords: CHECKPOINT_RECORDS,
   companion: {
     recorded: (record) => noteStored(testing, record as StateReplicaDurable),
     save: () => testing.confidential.save(),
     restore: (parts) => testing.confidential.restore(parts),
     started: () => testing.confidential.started(),
   },
-  onSaved: (saved) => log.info(saved, "checkpoint"),
+  onSaved: (saved) => log.debug(saved, "checkpoint"),
   onFailure: (error) => log.warn({ error: error.message }, "a checkpoint could not be written"),
 });
 
@@ -149,6 +151,26 @@ const deriving =
       done(input);
     });
 
+/** Half of the memory budget caches hot objects, and the store has the rest. */
+async function openCore({ server, settings, applications, hasher }: ComponentBasis) {
+  const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
+  const store = await openServerStore(server, memoryBytes / 2);
+  const core = createStateReplica(
+    { hasher, rows: store, ...applicationPorts(applications, hasher) },
+    {
+      self: server.environment.server,
+      masters: settings.masters,
+      trafficRegulator: firstRegulator(settings),
+      hostsAcceptanceTests: settings.profile === "optimized",
+      journalIdentity: randomBytes(16).toString("hex"),
+      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 2 },
+      keepsEverything: true,
+      ...readScrubSettings(server.environment.settings),
+    },
+  );
+  return { core, store };
+}
+
 /** Seams between core and links; the honest replica passes everything through unchanged. */
 export interface StateReplicaSeams {
   readonly sent: (effect: SendEffect) => readonly SendEffect["message"][];
@@ -160,20 +182,13 @@ export async function runStateReplica(
   environment: ServerEnvironment,
   seams: StateReplicaSeams = honest,
 ): Promise<void> {
-  const { server, settings, applications, hasher } = openComponent(environment);
+  const basis = openComponent(environment);
+  const { server, applications, hasher } = basis;
   const journal = await openServerJournal(server, readRetention(server.environment.settings));
-  const core = createStateReplica(
-    { hasher, ...applicationPorts(applications, hasher) },
-    {
-      self: environment.server,
-      masters: settings.masters,
-      trafficRegulator: firstRegulator(settings),
-      hostsAcceptanceTests: settings.profile === "optimized",
-      journalIdentity: randomBytes(16).toString("hex"),
-      keepsEverything: true,
-      ...readScrubSettings(server.environment.settings),
-    },
-  );
+  // Earlier releases kept their checkpoints in files.
+  await journal.removeCheckpoints(Number.POSITIVE_INFINITY);
+  const { core, store } = await openCore(basis);
+  const upkeep = new StoreUpkeep(store, core, server.log);
   const testing = createAcceptanceTesting(
     applications,
     (input) => driver.input(input),
@@ -198,10 +213,17 @@ export async function runStateReplica(
       else if (effect.kind === "sweep") scrubReader.order(effect);
       else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
       else history.perform(effect);
+      if (effect.kind === "dropHistory") upkeep.horizonMoved(effect.base.horizon.slot);
+      if (effect.kind === "sweep" && effect.order.kind === "begin") void upkeep.check(effect.order.plan);
     },
     onStepped: () => history.stepped(core),
     isInternal: (effect) => effect.kind === "test" || effect.kind === "derive",
-    checkpoints: checkpointOptions(confidentialDigests(applications.all), testing, server.log),
+    checkpoints: {
+      ...checkpointOptions(confidentialDigests(applications.all), testing, server.log),
+      store,
+      erasures: () => upkeep.erasures,
+      onErased: (erasures) => upkeep.erase(erasures),
+    },
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {
     if (news.kind === "failed") server.log.warn({ reason: news.reason }, "the journal scrub did not finish");
@@ -229,6 +251,9 @@ export async function runStateReplica(
       steps: driver.steps,
       appliedThrough: core.appliedThrough,
       tests: testing.started(),
+      objects: core.memory.objects,
+      storeBytes: storeBytes(store.directory),
+      erasedThrough: upkeep.erasedThrough,
       ...journalCounters(journal),
       ...scrubCounters(core),
       ...history.counters(core),

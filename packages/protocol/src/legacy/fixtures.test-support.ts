@@ -16,7 +16,6 @@ interface Fixture {
   readonly changes: readonly { readonly record: ChangeRecord; readonly digest: Digest }[];
   /** A replica's journal and checkpoint, while the last two changes are pending. */
   readonly journal: readonly (OldAccepted | StateReplicaDurable)[];
-  readonly replicaCheckpoint: { readonly through: number; readonly parts: readonly string[] };
   /** The masters' log with each slot's effect. It also has a read, aborted changes, closed requests and splits. */
   readonly slots: readonly { readonly commands: MasterCommand[]; readonly applied: Applied; readonly digest: Digest }[];
   /** The masters' metadata while the last two changes are survivors. */
@@ -24,9 +23,7 @@ interface Fixture {
 }
 
 const path = join(import.meta.dirname, "fixtures/before-batches.json.gz");
-const { changes, journal, replicaCheckpoint, slots, metadata } = JSON.parse(
-  gunzipSync(readFileSync(path)).toString(),
-) as Fixture;
+const { changes, journal, slots, metadata } = JSON.parse(gunzipSync(readFileSync(path)).toString()) as Fixture;
 
 const decode = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "base64"));
 
@@ -36,7 +33,6 @@ export const oldFormats = {
     (each): StateReplicaDurable =>
       "record" in each ? { kind: each.kind, batch: [each.record], parents: each.parents } : each,
   ),
-  replicaCheckpoint: { through: replicaCheckpoint.through, parts: replicaCheckpoint.parts.map(decode) },
   slots,
   metadata: { slot: metadata.slot, blocks: metadata.blocks.map(decode) },
 };

@@ -14,7 +14,7 @@ import { digestOf, MASTERS, MEMBERS, order, slot, summaryOf, ToyHolder } from ".
 import { openSummary } from "../well-formed.ts";
 import { oldFormats } from "./fixtures.test-support.ts";
 
-const { changes, journal, replicaCheckpoint, slots, metadata } = oldFormats;
+const { changes, journal, slots, metadata } = oldFormats;
 const pending = changes.slice(2);
 /** The last slot that the replica has applied. */
 const APPLIED = 5;
@@ -56,14 +56,12 @@ describe("from before batches", () => {
     expectOldEffects(run);
   });
 
-  it("a replica's checkpoint gives the state that its journal gives, and so does the next checkpoint", () => {
+  it("a replica's journal fills a store, whose checkpoint gives the same state", () => {
     const member = oldMember(MEMBERS[2]);
     const replayed = member.checkpoint();
-    for (const checkpoint of [replicaCheckpoint, replayed]) {
-      member.restartFrom(checkpoint);
-      expect(isSameState(member.checkpoint(), replayed)).toBe(true);
-      expect(member.core.cluster(1)).toMatchObject({ verifiedHead: changes[1]?.digest, tip: changes[3]?.digest });
-    }
+    member.restartFrom(replayed);
+    expect(isSameState(member.checkpoint(), replayed)).toBe(true);
+    expect(member.core.cluster(1)).toMatchObject({ verifiedHead: changes[1]?.digest, tip: changes[3]?.digest });
   });
 });
 

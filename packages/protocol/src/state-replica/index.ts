@@ -20,4 +20,5 @@ export * from "./scrub/sweep-host.ts";
 export * from "./scrub/sweep-reader.ts";
 export type { JournalBase } from "./storage/snapshot.ts";
 export * from "./storage/snapshot-format.ts";
+export { DEFAULT_MEMORY } from "./storage/store.ts";
 export * from "./types.ts";

@@ -9,6 +9,7 @@ import {
   type Verdict,
 } from "@redoubt/shared";
 import { type Checkpoint, DAMAGED } from "../core.ts";
+import { MemoryRows } from "../row-store.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import {
   type Batched,
@@ -27,6 +28,7 @@ import {
 import { createStateReplica, type StateReplica } from "./state-replica.ts";
 import type { StateReplicaConfiguration, StateReplicaDurable, StateReplicaEffect, StateReplicaInput } from "./types.ts";
 
+type Saved = Checkpoint & { readonly rows: MemoryRows };
 type ReadEffect = Extract<StateReplicaEffect, { kind: "readRecord" }>;
 
 export class Member {
@@ -35,6 +37,7 @@ export class Member {
   /** Effects since the last {@link clear}. */
   effects: StateReplicaEffect[] = [];
   core: StateReplica;
+  rows = new MemoryRows();
   through = 0;
   /** Answers the member's reads of its journal at once; otherwise {@link read} does. */
   answersReads = true;
@@ -54,9 +57,10 @@ export class Member {
     this.step({ kind: "start", durable: [], now: 0, wall: 0 });
   }
 
-  #create(): StateReplica {
+  #create(rows = new MemoryRows()): StateReplica {
+    this.rows = rows;
     return createStateReplica(
-      { hasher: nodeHasher, application: toyApplication },
+      { hasher: nodeHasher, rows, application: toyApplication },
       {
         self: this.name,
         masters: MASTERS,
@@ -107,10 +111,16 @@ export class Member {
     this.step({ kind: "start", durable: [], ...clock });
   }
 
-  /** Restarts from a current or earlier checkpoint. */
-  restartFrom(checkpoint: Checkpoint): void {
-    const clock = { now: this.now, wall: this.now };
+  /** Begins a restart, and stops before this record. */
+  replayOnly(through: number): void {
     this.core = this.#create();
+    this.step({ kind: "replay", first: 0, records: this.journal.slice(0, through), now: this.now, wall: this.now });
+  }
+
+  /** Restarts from a current or earlier checkpoint. */
+  restartFrom(checkpoint: Saved): void {
+    const clock = { now: this.now, wall: this.now };
+    this.core = this.#create(checkpoint.rows.copy());
     this.clear();
     const { through, parts } = checkpoint;
     this.step({ kind: "restore", checkpoint: parts, through, ...clock });
@@ -118,10 +128,10 @@ export class Member {
     this.step({ kind: "start", durable: [], ...clock });
   }
 
-  checkpoint(): Checkpoint {
+  checkpoint(): Saved {
     const checkpoint = this.core.checkpoint();
     if (!checkpoint) throw new Error("no checkpoint now");
-    return checkpoint;
+    return { ...checkpoint, rows: this.rows.copy() };
   }
 
   receive(from: string, message: ToStateReplica): StateReplicaEffect[] {

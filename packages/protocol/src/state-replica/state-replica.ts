@@ -43,6 +43,7 @@ import { ReadConfirmations } from "./storage/confirmations.ts";
 import type { ObjectVersion } from "./storage/object-store.ts";
 import { RecordReads } from "./storage/record-reads.ts";
 import { ReplicaStore } from "./storage/store.ts";
+import type { ObsoleteRows } from "./storage/verified-state.ts";
 import { versionsInMemory } from "./storage/versions.ts";
 import type {
   StateReplicaConfiguration,
@@ -64,9 +65,8 @@ export interface ReplicaClusterView {
 }
 
 export interface ReplicaMemoryUse {
-  /** Request ids known: of verified changes and fenced ones. */
-  readonly requests: number;
-  readonly tableBytes: number;
+  /** Objects with a verified version. */
+  readonly objects: number;
   /** Number of tasks waiting for records to be read. */
   readonly waitingReads: number;
 }
@@ -89,6 +89,7 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   readonly endedChanges: readonly AbortedChange[];
   /** Sizes, for health reports. */
   readonly memory: ReplicaMemoryUse;
+  obsoleteRows(): readonly ObsoleteRows[];
   cluster(cluster: number): ReplicaClusterView;
 }
 
@@ -114,7 +115,8 @@ export function createStateReplica(
       replica.store.trim();
       return step.effects;
     },
-    checkpoint: () => (started ? takeCheckpoint(replica) : undefined),
+    checkpoint: () => (started || replaying.isResumable ? takeCheckpoint(replica) : undefined),
+    obsoleteRows: () => replica.store.objects.verified.obsoleteRows(replica.store.firstRecord),
     get wakeAt() {
       return started ? earliest(replica) : undefined;
     },
@@ -150,8 +152,7 @@ export function createStateReplica(
     get memory() {
       const { store, reads } = replica;
       return {
-        requests: store.requests.size,
-        tableBytes: store.requests.bytes + store.objects.table.bytes,
+        objects: store.objects.verified.size,
         waitingReads: reads.waitingCount,
       };
     },
@@ -181,7 +182,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     configuration,
     masters: configuration.masters,
     examiner: { hasher, applications, self, keyOf: (epoch) => keys.of(epoch) },
-    store: new ReplicaStore(hasher, applications, clusters, configuration.memory),
+    store: new ReplicaStore(hasher, applications, clusters, dependencies.rows, configuration.memory),
     reads: new RecordReads(),
     journal: { next: 0, identity: "", abandoned: [] },
     transfer: new Transfer(configuration.transferBytesPerSecond),
@@ -292,6 +293,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
   changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
+  parents: (replica, _step, from, message) => replica.scrub.repairs.offerParents(from, message),
   takeSnapshot: (replica, step, from, { slot }) => replica.horizon.take(replica, step, from, slot),
   fetchSnapshotBytes: (replica, step, from, message) => replica.files.serve(step, from, message),
   snapshotBytes: (replica, step, from, message) => replica.horizon.received(step, from, message),
@@ -338,15 +340,17 @@ function runTimers(replica: Replica, step: Step): void {
   replica.scrub.run(replica, step);
   replica.damage.run(replica, step);
   replica.keys.run(replica, step);
+  replica.derivedReads.run(replica, step);
 }
 
-function earliest({ stream, held, gaps, reports, scrub, horizon, damage, keys }: Replica): number {
+function earliest({ stream, held, gaps, reports, scrub, horizon, damage, keys, derivedReads }: Replica): number {
   return Math.min(
     stream.wakeAt,
     scrub.wakeAt,
     horizon.wakeAt,
     damage.wakeAt,
     keys.wakeAt,
+    derivedReads.wakeAt,
     held.wakeAt ?? Number.POSITIVE_INFINITY,
     gaps.wakeAt ?? Number.POSITIVE_INFINITY,
     reports.wakeAt ?? Number.POSITIVE_INFINITY,

@@ -29,6 +29,7 @@ import type {
   MastersInput,
   RecordNumber,
 } from "../core.ts";
+import type { RowStore } from "../row-store.ts";
 import type { BuildPlan, BuildResult } from "./horizon/snapshot-builder.ts";
 import type { AccessLog } from "./reads/accesses.ts";
 import type { SweepEvent, SweepOrder } from "./scrub/sweep-reader.ts";
@@ -37,6 +38,7 @@ import type { ByteRange, SnapshotVersion } from "./storage/snapshot-format.ts";
 
 export interface StateReplicaDependencies {
   readonly hasher: Hasher;
+  readonly rows: RowStore;
   readonly application: ApplicationPort;
   /** Other application versions that are loaded from the start. */
   readonly otherVersions?: readonly ApplicationPort[];
@@ -66,12 +68,12 @@ export interface StateReplicaConfiguration {
   readonly scrubBytesPerSecond?: number;
 }
 
-/** Approximate cache sizes in bytes. Anything else is read back from the journal on demand. */
+/** Approximate cache sizes in bytes. Anything else is read back from the store or the journal on demand. */
 export interface ReplicaMemory {
   /** Newest verified versions of hot objects. */
   readonly headBytesMax: number;
-  /** Newest verified versions of other objects, in a compact form. None by default. */
-  readonly packedBytesMax?: number;
+  /** Store reads in one step after which derived reads wait for the next. */
+  readonly coldReadsMax?: number;
   /** Recently used verified changes. */
   readonly recordBytesMax: number;
 }

@@ -18,6 +18,7 @@ import {
   type ExecutionServerEffect,
   type ExecutionServerInput,
 } from "../execution-server/index.ts";
+import { MemoryRows } from "../row-store.ts";
 import {
   createStateReplica,
   type StateReplica,
@@ -125,7 +126,7 @@ export class TestNetwork {
 
   startReplica(server: string): void {
     const core = createStateReplica(
-      { hasher: nodeHasher, application: toyApplication },
+      { hasher: nodeHasher, rows: new MemoryRows(), application: toyApplication },
       { self: server, masters: [MASTER], trafficRegulator: REGULATOR, hostsAcceptanceTests: true },
     );
     const durable = this.journals.get(server) ?? [];

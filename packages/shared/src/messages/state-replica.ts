@@ -127,6 +127,14 @@ export type FetchChangesMessage = {
   readonly digests: readonly Digest[];
   /** Request IDs from the same batches, in the same order. Verified changes are looked up by them. */
   readonly requestIds: readonly RequestId[];
+  /** Asks for the `parents` of this request's batch. Release 0.2.0 and older ignore it. */
+  readonly parentsOf?: RequestId;
+};
+/** The requests that wrote the versions which a batch continues, to repair its journal record. */
+export type ParentsMessage = {
+  readonly kind: "parents";
+  readonly digest: Digest;
+  readonly parents: readonly (RequestId | null)[];
 };
 export type ChangesMessage = {
   readonly kind: "changes";
@@ -189,6 +197,7 @@ export type ToStateReplica =
   | DamageNotedMessage
   | FetchChangesMessage
   | ChangesMessage
+  | ParentsMessage
   | TakeSnapshotMessage
   | FetchSnapshotBytesMessage
   | SnapshotBytesMessage

@@ -27,7 +27,7 @@ const ROWS = {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
     "traffic-regulator": ["ticketKey", "answerAgain", "redesignate", "givenState"],
     "state-master": ["stream", "promise", "fence", "reported", "checksumsDiffer", "damageNoted", "takeSnapshot"],
-    "state-replica": ["fetchChanges", "changes", "fetchSnapshotBytes", "snapshotBytes"],
+    "state-replica": ["fetchChanges", "changes", "parents", "fetchSnapshotBytes", "snapshotBytes"],
     "acceptance-test-server": ["fetchRecord"],
     "configuration-manager": ["describeObject", "describeChanges"],
   },

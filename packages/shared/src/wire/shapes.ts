@@ -13,6 +13,8 @@ import { misbehaviourActs } from "../events/misbehaviour.ts";
 type Shape = (value: unknown) => boolean;
 
 const NAME_MAX = 256;
+/** More than the writes of the largest batch. */
+const PARENTS_MAX = 65_536;
 const DETAIL_MAX = 64 * 1024;
 
 const text =
@@ -239,7 +241,8 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   damage: object({ events: listOf(damage) }),
   snapshotTaken: object({ identity: name, slot: integer, digest, bytes: integer, manifestBytes: integer }),
   // To state replicas.
-  fetchChanges: object({ digests, requestIds: digests }),
+  fetchChanges: object({ digests, requestIds: digests, parentsOf: optional(digest) }),
+  parents: object({ digest, parents: listOf(orNull(digest), PARENTS_MAX) }),
   fetchSnapshotBytes: object({ slot: integer, offset: integer, length: integer }),
   snapshotBytes: object({ slot: integer, offset: integer, bytes: (value) => value instanceof Uint8Array }),
   fetchRecord: object({ digest, versions: optional(references) }),

@@ -126,7 +126,7 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
   const draw = (): number => (random.chance(0.5) ? 1 : 16_384 + random.below(262_144));
   if (!random.chance(0.5)) return { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
   const [headBytesMax, recordBytesMax] = [draw(), draw()];
-  return { headBytesMax, recordBytesMax, packedBytesMax: recordBytesMax };
+  return { headBytesMax, recordBytesMax, coldReadsMax: 1 + (recordBytesMax % 8) };
 }
 
 /** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
@@ -197,9 +197,9 @@ export function buildCluster(
           { hasher, application, otherVersions, random, sign: (digest) => signatureOf(process, digest) },
           { self, trafficRegulator },
         ),
-      "state-replica": (self) =>
+      "state-replica": (self, _process, rows) =>
         createStateReplica(
-          { hasher, application, otherVersions },
+          { hasher, rows, application, otherVersions },
           { ...replicaSettings(shape, hasher, random, `${self}/${journals++}`), self, masters, trafficRegulator },
         ),
       "state-master": (self) => createStateMaster({ hasher, random }, { ...identify(self), self, masters }),

@@ -119,9 +119,8 @@ export class ReplicaHistory {
     return DONE;
   }
 
-  async #drop({ from, through, horizon }: JournalBase): Promise<void> {
+  async #drop({ from, horizon }: JournalBase): Promise<void> {
     await this.#parts.journal.cutBefore(from, horizon.archives && DROPPED_SUFFIX);
-    await this.#parts.journal.removeCheckpoints(through);
     await this.#folder.removeSnapshotsBefore(horizon.slot);
     if (!horizon.archives) await this.#folder.removeDropped();
     this.#unarchived = (await this.#folder.dropped()).length;

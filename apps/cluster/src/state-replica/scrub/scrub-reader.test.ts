@@ -37,7 +37,7 @@ async function filled(): Promise<Journal> {
   return journal;
 }
 
-const plan: SweepPlan = { through: COUNT, share: 0, shares: 1, abandoned: [], bytesPerSecondMax: 1e9 };
+const plan: SweepPlan = { through: COUNT, heads: [], abandoned: [], bytesPerSecondMax: 1e9 };
 
 async function answerTo(order: SweepOrder, sweep = 1): Promise<SweepEvent> {
   const before = heard.length;
@@ -61,8 +61,7 @@ test("the thread reads a journal in ranges, reports corrupt records, and rereads
   let stretches = 1;
   for (; news.kind === "stretch"; stretches++) news = await answerTo({ kind: "take", again: false });
   expect(stretches).toBeGreaterThan(2);
-  expect(news).toEqual({ kind: "reached", next: COUNT, sweep: 1 });
-  expect(await answerTo({ kind: "report" })).toMatchObject({ kind: "objects", entries: [], isLast: true });
+  expect(news).toEqual({ kind: "reached", isBroken: false, sweep: 1 });
 });
 
 test("a sweep's thread stops when the next sweep starts, and reports nothing more", async () => {

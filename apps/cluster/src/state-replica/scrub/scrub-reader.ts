@@ -12,7 +12,7 @@ const MEMORY_MEGABYTES = 512;
 
 export interface ThreadOrder {
   readonly order: Exclude<SweepOrder, { kind: "end" }>;
-  /** The journal's current extent, when more of it is to be read. */
+  /** The journal's current extent, at the beginning. */
   readonly extent?: JournalExtent;
 }
 
@@ -36,8 +36,7 @@ export class ScrubReader {
       void this.close();
       return;
     }
-    const isReading = order.kind === "begin" || order.kind === "read";
-    const message: ThreadOrder = isReading ? { order, extent: this.#journal.extent } : { order };
+    const message: ThreadOrder = order.kind === "begin" ? { order, extent: this.#journal.extent } : { order };
     this.#thread?.postMessage(message);
   }
 

@@ -31,8 +31,8 @@ const FETCH_RETRY_MS = 100;
  */
 const FULL_FETCH_RETRY_MS = 500;
 const FETCH_DIGESTS_MAX = 128;
-/** Records read from the disk for one answer; the rest is asked for again. */
-const COLD_PER_ANSWER_MAX = 32;
+/** Records read from the disk at a time for one answer. */
+const COLD_READS_MAX = 32;
 const RECORD_CHARACTERS_MAX = LIMITS.changeBytesMax / 3;
 
 /** `place` is set if the change was journalled before a crash and its slot was not. */
@@ -120,7 +120,8 @@ const charactersOf = (batch: Batch): number => batch.reduce((sum, record) => sum
 
 /** Answers another member's `fetchChanges` with as much as fits into a message. */
 export function sendChanges(replica: Replica, step: Step, to: ServerName, message: FetchChangesMessage): void {
-  const { digests, requestIds } = message;
+  const { digests, requestIds, parentsOf } = message;
+  if (parentsOf !== undefined) sendParents(replica, step, to, parentsOf);
   withRecords(
     replica,
     step,
@@ -128,7 +129,10 @@ export function sendChanges(replica: Replica, step: Step, to: ServerName, messag
       const batches: Batch[] = [];
       let characters = 0;
       for (const [index, digest] of digests.slice(0, FETCH_DIGESTS_MAX).entries()) {
-        if (needs.size >= COLD_PER_ANSWER_MAX) break;
+        // Read only what will probably fit, going by the batches so far.
+        const expected = characters + ((needs.size + 1) * characters) / batches.length;
+        if (batches.length === 0 ? needs.size > 0 : expected > RECORD_CHARACTERS_MAX) break;
+        if (needs.size >= COLD_READS_MAX) break;
         const batch = findBatch(replica, digest, requestIds?.[index], needs);
         if (!batch) continue;
         characters += charactersOf(batch);
@@ -139,6 +143,14 @@ export function sendChanges(replica: Replica, step: Step, to: ServerName, messag
     },
     { sender: to },
   );
+}
+
+function sendParents(replica: Replica, step: Step, to: ServerName, requestId: RequestId): void {
+  const work = (later: Step, needs: Needs): void => {
+    const { digest, place } = replica.store.byRequest(requestId, needs)?.batch ?? {};
+    if (digest && place) put(later, send("state-replica", to, { kind: "parents", digest, parents: place.parents }));
+  };
+  withRecords(replica, step, work, { sender: to });
 }
 
 function findBatch(

@@ -197,7 +197,7 @@ export function retryFetch(replica: Replica, step: Step): void {
 /** Another member's answer to `fetchChanges`. */
 export function receiveChanges(replica: Replica, step: Step, from: ServerName, batches: readonly Batch[]): void {
   const { stream } = replica;
-  replica.scrub.offer(replica, step, batches);
+  replica.scrub.offer(replica, batches);
   if (!keepWanted(replica, step, batches)) return;
   // This member has the changes, so continue with it immediately.
   stream.fetchAt = undefined;

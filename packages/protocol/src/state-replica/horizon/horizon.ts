@@ -15,9 +15,9 @@ import {
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import { sourcesOf } from "../scrub/sources.ts";
-import { ObjectTable } from "../storage/object-table.ts";
 import { type JournalBase, type JournalMark, Snapshot } from "../storage/snapshot.ts";
 import type { SnapshotManifest } from "../storage/snapshot-format.ts";
+import type { VerifiedState } from "../storage/verified-state.ts";
 import { endEpochsThrough, installSnapshot, loadVersions } from "./install.ts";
 import type { BuildResult } from "./snapshot-builder.ts";
 import { SnapshotCheck } from "./snapshot-check.ts";
@@ -121,30 +121,30 @@ export class HorizonKeeper {
     if (!decided || decided.slot <= (current?.slot ?? 0)) {
       if (current && this.#isDamaged) this.#begin(replica, step, current, undefined);
     } else if (this.isAhead(replica)) {
-      if (this.#resume) this.#begin(replica, step, decided, new ObjectTable());
+      if (this.#resume) this.#begin(replica, step, decided, replica.store.newState());
       // A scrub starts over at a new snapshot, so one that something is waiting for may finish first.
     } else if (!replica.scrub.isExpedited) this.#begin(replica, step, decided, undefined);
   }
 
-  /** `table` collects the snapshot's objects if they are to replace this replica's state. */
-  #begin(replica: Replica, step: Step, horizon: Horizon, table: ObjectTable | undefined): void {
+  /** `objects` collects the snapshot's objects if they are to replace this replica's state. */
+  #begin(replica: Replica, step: Step, horizon: Horizon, objects: VerifiedState | undefined): void {
     this.#check = new SnapshotCheck(replica, horizon, {
-      part: (later, versions) => table && loadVersions(replica, later, table, versions),
+      part: (later, versions) => objects && loadVersions(replica, later, objects, versions),
       ended: (later, manifest) => {
         this.#check = undefined;
-        if (manifest) this.#commit(replica, later, horizon, manifest, table);
+        if (manifest) this.#commit(replica, later, horizon, manifest, objects);
         else this.#pause(later);
       },
     });
     this.#check.begin(step);
   }
 
-  #commit(replica: Replica, step: Step, horizon: Horizon, manifest: SnapshotManifest, table?: ObjectTable): void {
-    const base = this.#baseFor(replica, horizon, table !== undefined);
+  #commit(replica: Replica, step: Step, horizon: Horizon, manifest: SnapshotManifest, objects?: VerifiedState): void {
+    const base = this.#baseFor(replica, horizon, objects !== undefined);
     this.#isBusy = true;
-    this.isInstalling = table !== undefined;
+    this.isInstalling = objects !== undefined;
     // Records that are journalled from here on are replayed on top of the snapshot, so none may be a batch.
-    if (table) endEpochsThrough(replica, horizon.slot);
+    if (objects) endEpochsThrough(replica, horizon.slot);
     replica.files.commit(step, base, (later, written) => {
       this.#isBusy = false;
       if (!written) {
@@ -152,13 +152,13 @@ export class HorizonKeeper {
         return;
       }
       this.isInstalling = false;
-      if (table) installSnapshot(replica, base, manifest, table);
+      if (objects) installSnapshot(replica, base, manifest, objects);
       this.continueFrom(replica, base, manifest);
       put(later, { kind: "dropHistory", base });
       replica.scrub.restart(replica, later);
       if (this.#isDamaged) reportDamage(replica, later, "repaired");
       this.#isDamaged = false;
-      if (table) replica.stream.followAt = later.now;
+      if (objects) replica.stream.followAt = later.now;
     });
   }
 
@@ -182,7 +182,7 @@ export class HorizonKeeper {
 
   /** Also called at a start. */
   continueFrom({ store }: Replica, base: JournalBase, manifest: SnapshotManifest): void {
-    store.continueFrom(new Snapshot(base, manifest, store.snapshot));
+    store.snapshot = new Snapshot(base, manifest, store.snapshot);
     for (const slot of this.marks.keys()) if (slot <= base.horizon.slot) this.marks.delete(slot);
   }
 

@@ -1,24 +1,19 @@
 /** Replaces a replica's state with a snapshot: at a start without a checkpoint, and when it is behind the horizon. */
 import { OBJECT_CLUSTERS, type Slot } from "@redoubt/shared";
 import { put } from "../../core.ts";
-import { computeC1 } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
-import type { ObjectTable } from "../storage/object-table.ts";
 import type { JournalBase } from "../storage/snapshot.ts";
 import type { SnapshotManifest, SnapshotVersion } from "../storage/snapshot-format.ts";
+import { Head, storedFrom, type VerifiedState } from "../storage/verified-state.ts";
 
-/** Record 0 is before every snapshot's base, so these rows are read from the snapshot. */
+/** Record 0 is before every snapshot's base, so the history of these objects is looked up in the snapshot. */
 export function loadVersions(
-  { hasher, store }: Replica,
+  { hasher }: Replica,
   step: Step,
-  table: ObjectTable,
+  objects: VerifiedState,
   versions: readonly SnapshotVersion[],
 ): void {
-  for (const version of versions) {
-    const { object, number, epoch, c2, requestId: writer } = version;
-    const c1 = computeC1(hasher, version, writer);
-    table.set(store.objects.idOf(object), { record: 0, version: number, epoch, c1, c2, writer });
-  }
+  for (const version of versions) objects.replace(undefined, new Head(storedFrom(hasher, version), version.c2, 0));
   put(step, { kind: "snapshotLoaded", versions });
 }
 
@@ -34,10 +29,10 @@ export function installSnapshot(
   replica: Replica,
   { horizon, regulator: lease, peers }: JournalBase,
   { heads }: SnapshotManifest,
-  table: ObjectTable,
+  objects: VerifiedState,
 ): void {
   const { store, stream, regulator } = replica;
-  store.reset(table, heads);
+  store.reset(objects, heads);
   endEpochsThrough(replica, horizon.slot);
   stream.restartAt(horizon.slot);
   for (const peer of peers) stream.peers.add(peer);

@@ -15,6 +15,7 @@ import {
 import type { DerivedOutcome } from "../../application-port.ts";
 import { put, send } from "../../core.ts";
 import { digestReply } from "../../digests.ts";
+import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
 import { isOpenForChanges } from "../storage/clusters.ts";
 import type { Needs } from "../storage/object-store.ts";
@@ -49,6 +50,8 @@ export class DerivedReads {
   readonly #rounds = new Map<string, OpenRound>();
   /** In the test thread, by the name of their effect. */
   readonly #deriving = new Map<string, Deriving>();
+  /** Reads that have not begun, because their step had used up its store reads. */
+  readonly #queued = new Queue<(step: Step) => void>();
   #waiting = 0;
   #characters = 0;
 
@@ -69,13 +72,24 @@ export class DerivedReads {
     this.#waiting += round.reads.length;
     for (const read of round.reads) {
       const start = (later: Step, needs: Needs): void => {
-        // The chain may have moved, or the epoch ended, while records were loaded.
+        // The chain may have moved, or the epoch ended, while the read waited.
         const now = later === step ? state : isCurrentEpoch(replica, round) && stateAtPoint(replica.store, round);
         if (now) this.#start(replica, later, open, read, now, needs);
         else this.#finish(later, open, read.index, DECLINED);
       };
-      withRecords(replica, step, start, { failed: (later) => this.#finish(later, open, read.index, DECLINED) });
+      const failed = (later: Step): void => this.#finish(later, open, read.index, DECLINED);
+      if (state) this.#queued.push((later) => withRecords(replica, later, start, { failed }));
+      else failed(step);
     }
+    this.run(replica, step);
+  }
+
+  get wakeAt(): number {
+    return this.#queued.size > 0 ? 0 : Number.POSITIVE_INFINITY;
+  }
+
+  run({ store }: Replica, step: Step): void {
+    while (this.#queued.size > 0 && !store.objects.isBusy) this.#queued.shift()?.(step);
   }
 
   #start(replica: Replica, step: Step, open: OpenRound, read: DerivedRead, state: StateAtPoint, needs: Needs): void {

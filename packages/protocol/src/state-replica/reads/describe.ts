@@ -17,8 +17,9 @@ import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import type { AbortedChange } from "../storage/aborted-changes.ts";
-import { type Needs, type ObjectVersion, storedFrom } from "../storage/object-store.ts";
+import { type Needs, type ObjectVersion } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
+import { storedFrom } from "../storage/verified-state.ts";
 import { findVersion } from "../storage/versions.ts";
 import type { JournalledBatch } from "../types.ts";
 
@@ -159,7 +160,7 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
       else ended(later);
     });
   };
-  const newest = replica.store.objects.verifiedC2(object);
+  const newest = replica.store.objects.verifiedHead(object);
   readNext(step, newest ? [newest.record] : [], undefined);
 }
 
@@ -176,7 +177,7 @@ function visitSnapshot(
     const found = store.inSnapshot(object, needs);
     if (!found) return;
     const { version } = found;
-    if (version && version.requestId === (sought ?? store.objects.verifiedC2(object)?.writer)) {
+    if (version && version.requestId === (sought ?? store.objects.verifiedHead(object)?.stored.requestId)) {
       const { executionServer } = version;
       const stored = storedFrom(hasher, version);
       visit(describe(hasher, { stored, change: ZERO_DIGEST, executionServer, status: "verified" }, bytesOf));

@@ -145,8 +145,7 @@ function inScope(
     reached.add(object);
     const reference = named.get(object);
     if (reference) return bytesOfVersion(store, reference, needs)?.bytes;
-    const newest = store.objects.newest(object, needs);
-    return newest && (newest.version?.bytes ?? null);
+    return store.objects.newest(object)?.bytes ?? null;
   });
   return (object) => reached.has(object) || !scope.needsResolving(object);
 }
@@ -194,7 +193,7 @@ function composeFetched(
     characters += 512 + (version?.bytes.length ?? 0);
     if (answer.length === 0 || characters <= ANSWER_CHARACTERS_MAX) answer.push({ object, version });
   };
-  for (const object of objects) if (isServed(object)) add(object, store.objects.newest(object, needs)?.version ?? null);
+  for (const object of objects) if (isServed(object)) add(object, store.objects.newest(object) ?? null);
   for (const reference of at) {
     if (isServed(reference.object)) add(reference.object, findVersion(store, reference, needs)?.version ?? null);
   }

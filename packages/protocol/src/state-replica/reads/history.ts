@@ -126,17 +126,17 @@ function seekVersions(
 /** Walks back as far as the records in memory allow. Undefined if it needs more. */
 function advance(store: ReplicaStore, search: Search, needs: Needs): StoredVersion | null | undefined {
   const { object, number } = search;
-  const newest = store.objects.verifiedC2(object);
+  const newest = store.objects.verifiedHead(object)?.stored;
   if (!newest || newest.number < number) return null;
-  if (newest.number === number) return store.objects.verifiedHead(object, needs)?.version;
+  if (newest.number === number) return newest;
   const atHorizon = (): StoredVersion | null | undefined => {
-    const found = store.objects.atHorizon(object, needs);
+    const found = store.atHorizon(object, needs);
     return found && (found.version?.number === number ? found.version : null);
   };
   if (search.writer === undefined) {
     const version = atHorizon();
     if (version !== null) return version;
-    search.writer = newest.writer;
+    search.writer = newest.requestId;
   }
   for (let above = Number.POSITIVE_INFINITY; ; ) {
     const entry = store.byRequest(search.writer, needs);
@@ -158,7 +158,7 @@ function resultsOf(store: ReplicaStore, searches: readonly Search[]): SoughtVers
   return searches.map(({ object, version, writer }) => {
     if (version === null) return null;
     if (!version) {
-      const next = writer ?? store.objects.verifiedC2(object)?.writer;
+      const next = writer ?? store.objects.verifiedHead(object)?.stored.requestId;
       return next ? { writer: next } : null;
     }
     characters += object.length + version.bytes.length;

@@ -33,7 +33,6 @@ export function stateAtPoint(store: ReplicaStore, { cluster, epoch, point }: Rea
       const bytes = bytesOfVersion(store, earlier, needs)?.bytes;
       return bytes === undefined ? undefined : { object, number: earlier.number, bytes };
     }
-    const newest = store.objects.newest(object, needs);
-    return newest && (newest.version ?? { object, number: 0, bytes: null });
+    return store.objects.newest(object) ?? { object, number: 0, bytes: null };
   };
 }

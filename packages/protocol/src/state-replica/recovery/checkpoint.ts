@@ -1,7 +1,7 @@
 /**
- * Serialises and restores a replica's state (`CheckpointedCore` in `core.ts`). Tables are written without copying;
- * chains, pending changes and the rest follow in a canonical encoding. Caches, held changes and read confirmations are
- * omitted, because a restart loses them anyway. The bytes come from this replica's own checksummed file, so a mismatch
+ * Serialises and restores a replica's state (`CheckpointedCore` in `core.ts`). Verified versions are in the store;
+ * chains, pending changes and the rest are here, in a canonical encoding. Caches, held changes and read confirmations are
+ * omitted, because a restart loses them anyway. The bytes come from this replica's own checksummed store, so a mismatch
  * means a bug or another program version, and restoring throws.
  */
 import {
@@ -10,7 +10,6 @@ import {
   ByteReader,
   ByteWriter,
   type Digest,
-  readLegacyRecord,
   readStoredBatch,
   type RequestId,
   writeStoredBatch,
@@ -18,19 +17,14 @@ import {
 } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../../core.ts";
 import { summarize } from "../../digests.ts";
+import type { MemoryRows } from "../../row-store.ts";
+import { StateChecksum } from "../../state-checksum.ts";
 import type { Replica } from "../context.ts";
 import type { FetchedBatch } from "../decisions/fetched-changes.ts";
 import type { ClusterState, ClusterTable, EpochDescription } from "../storage/clusters.ts";
-import { FingerprintTable } from "../storage/fingerprint-table.ts";
-import { ObjectTable } from "../storage/object-table.ts";
 import { type BatchPlace, storedBatch } from "../storage/stored-batch.ts";
 
-const FORMAT = "redoubt state replica checkpoint 6";
-/** Adds the marks, and is written only while there are any. */
-const FORMAT_WITH_MARKS = "redoubt state replica checkpoint 7";
-/** Earlier formats hold single changes instead of batches. Format 4 also lacks the list of aborted changes. */
-const FORMAT_5 = "redoubt state replica checkpoint 5";
-const FORMAT_4 = "redoubt state replica checkpoint 4";
+const FORMAT = "redoubt state replica checkpoint 8";
 /** No checkpoint is taken while pending changes exceed this size. */
 const UNDECIDED_BYTES_MAX = 32 * 1024 * 1024;
 const LIST_MAX = 1_000_000;
@@ -39,64 +33,49 @@ const LIST_MAX = 1_000_000;
 export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
   const { store, journal, horizon } = replica;
   if (store.undecidedBytes > UNDECIDED_BYTES_MAX || horizon.isInstalling) return undefined;
-  const hasMarks = horizon.marks.size > 0;
-  const writer = new ByteWriter(64 * 1024).text(hasMarks ? FORMAT_WITH_MARKS : FORMAT).integer(journal.next);
+  const writer = new ByteWriter(64 * 1024).text(FORMAT).integer(journal.next);
   writeClusters(writer, store.clusters);
   writeChanges(writer, replica);
   writeStream(writer, replica);
   writer.list([...store.verifiedDigests.keys()], (digest) => writer.digest(digest));
   store.ended.save(writer);
-  writer.integer(store.objects.table.size);
-  if (hasMarks) writeMarks(writer, replica);
-  return { through: journal.next, parts: [writer.finish(), ...store.requests.parts(), ...store.objects.table.parts()] };
+  writeMarks(writer, replica);
+  const { generation, size, checksum } = store.objects.verified;
+  writer.integer(generation).integer(size).digest(checksum.digest);
+  return { through: journal.next, parts: [writer.finish(), new ByteWriter(8).integer(store.lastGeneration).finish()] };
 }
 
 /** Restores into a fresh replica. Throws if the bytes are not a checkpoint of this version. */
 export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[], through: RecordNumber): void {
   const { store, journal } = replica;
   const reader = new ByteReader(parts[0] ?? new Uint8Array());
-  const format = reader.text();
-  assert([FORMAT_WITH_MARKS, FORMAT, FORMAT_5, FORMAT_4].includes(format), "a checkpoint of this version");
+  assert(reader.text() === FORMAT, "a checkpoint of this version");
   assert(reader.integer() === through, "a checkpoint says itself which records it stands for");
   readClusters(reader, replica);
-  const readBatch =
-    format === FORMAT || format === FORMAT_WITH_MARKS
-      ? readStoredBatch
-      : (from: ByteReader): Batch => [readLegacyRecord(from)];
-  const undecided = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
-  const fetched = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
+  const undecided = reader.list(() => readChange(reader, replica), LIST_MAX);
+  const fetched = reader.list(() => readChange(reader, replica), LIST_MAX);
   readStream(reader, replica);
   for (const digest of reader.list(() => reader.digest() as Digest, LIST_MAX)) store.verifiedDigests.add(digest);
-  if (format !== FORMAT_4) store.ended.restore(reader);
-  const objects = reader.integer();
-  if (format === FORMAT_WITH_MARKS) readMarks(reader, replica);
+  store.ended.restore(reader);
+  readMarks(reader, replica);
+  const verified = store.stateOf(reader.integer());
+  verified.size = reader.integer();
+  verified.checksum = new StateChecksum(reader.digest() as Digest);
   reader.end();
-  const tables = 1 + FingerprintTable.partCount;
-  store.restoreRequests(new FingerprintTable(parts.slice(1, tables)));
-  store.objects.restore(new ObjectTable(objects, parts.slice(tables)));
+  store.objects.restore(verified);
+  store.lastGeneration = new ByteReader(parts[1] ?? new Uint8Array()).integer();
   for (const { batch, summary, place } of undecided) store.insert(storedBatch(batch, summary, place));
   for (const each of fetched) replica.stream.fetched.set(each.summary.digest, each);
   journal.next = through;
 }
 
-/**
- * Whether two checkpoints hold the same state. The request ID index is compared by size only, because its layout
- * depends on how it grew.
- */
-export function isSameState(one: Checkpoint, other: Checkpoint): boolean {
-  const tables = 1 + FingerprintTable.partCount;
-  const sizesOf = ({ parts }: Checkpoint) => new FingerprintTable(parts.slice(1, tables)).size;
-  const compared = ({ parts }: Checkpoint) => [
-    ...parts.slice(0, 1),
-    ...parts.slice(tables + FingerprintTable.partCount),
-  ];
-  const others = compared(other);
-  return (
-    one.through === other.through &&
-    one.parts.length === other.parts.length &&
-    sizesOf(one) === sizesOf(other) &&
-    compared(one).every((part, index) => isSameBytes(part, others[index] as Uint8Array))
-  );
+type SavedState = Checkpoint & { readonly rows: MemoryRows };
+
+/** Whether two checkpoints hold the same state. Rows of a snapshot that was never installed are not in the journal. */
+export function isSameState(one: SavedState, other: SavedState): boolean {
+  const isSamePart = (index: number): boolean =>
+    isSameBytes(one.parts[index] as Uint8Array, other.parts[index] as Uint8Array);
+  return isSamePart(0) && (!isSamePart(1) || one.rows.equals(other.rows));
 }
 
 const isSameBytes = (one: Uint8Array, other: Uint8Array): boolean =>
@@ -156,9 +135,9 @@ function writeChange(writer: ByteWriter, batch: Batch, place: BatchPlace | undef
   writer.list(place.parents, (parent) => writer.digest(parent ?? ZERO_DIGEST));
 }
 
-function readChange(reader: ByteReader, { hasher }: Replica, readBatch: (reader: ByteReader) => Batch): FetchedBatch {
+function readChange(reader: ByteReader, { hasher }: Replica): FetchedBatch {
   const number = reader.integer();
-  const batch = readBatch(reader);
+  const batch = readStoredBatch(reader);
   const parents = reader.list(() => {
     const parent = reader.digest();
     return parent === ZERO_DIGEST ? null : (parent as string as RequestId);

@@ -23,6 +23,11 @@ export class Replaying {
   #damagedAt: RecordNumber | undefined;
   #start: SnapshotStart | undefined;
 
+  /** True if a checkpoint taken now would let a later start continue this replay. */
+  get isResumable(): boolean {
+    return this.#start === undefined && this.#damagedAt === undefined;
+  }
+
   /** Takes an input that precedes `start`. */
   prepare(replica: Replica, step: Step, input: StateReplicaInput): void {
     if (input.kind === "based") this.#start = new SnapshotStart(replica, input.base, input.manifest);

@@ -6,9 +6,9 @@ import type { DamagedRecord, RecordNumber } from "../../core.ts";
 import { summarize } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import { installSnapshot, loadVersions } from "../horizon/install.ts";
-import { ObjectTable } from "../storage/object-table.ts";
 import type { JournalBase } from "../storage/snapshot.ts";
 import { openManifest, openPart, type SnapshotManifest } from "../storage/snapshot-format.ts";
+import type { VerifiedState } from "../storage/verified-state.ts";
 import { storedBatch } from "../storage/stored-batch.ts";
 import type { JournalledBatch, StateReplicaDurable } from "../types.ts";
 import { restoreCheckpoint } from "./checkpoint.ts";
@@ -16,12 +16,13 @@ import { restoreCheckpoint } from "./checkpoint.ts";
 export class SnapshotStart {
   readonly base: JournalBase;
   readonly #manifest: SnapshotManifest | undefined;
-  readonly #table = new ObjectTable();
+  readonly #objects: VerifiedState;
   readonly #pending: Map<RecordNumber, JournalledBatch | undefined>;
   #intactParts = 0;
 
   constructor(replica: Replica, base: JournalBase, manifest: Uint8Array | undefined) {
     this.base = base;
+    this.#objects = replica.store.newState();
     this.#manifest = openManifest(replica.hasher, base.horizon, manifest);
     this.#pending = new Map(base.pending.map((number) => [number, undefined]));
     replica.journal.next = base.from;
@@ -43,7 +44,7 @@ export class SnapshotStart {
     const part = this.#manifest?.parts[index];
     const versions = part && openPart(replica.hasher, part, bytes);
     if (!versions || index !== this.#intactParts) return;
-    loadVersions(replica, step, this.#table, versions);
+    loadVersions(replica, step, this.#objects, versions);
     this.#intactParts++;
   }
 
@@ -56,7 +57,7 @@ export class SnapshotStart {
   finish(replica: Replica): boolean {
     const manifest = this.#manifest;
     if (manifest?.parts.length !== this.#intactParts || [...this.#pending.values()].includes(undefined)) return false;
-    installSnapshot(replica, this.base, manifest, this.#table);
+    installSnapshot(replica, this.base, manifest, this.#objects);
     replica.horizon.continueFrom(replica, this.base, manifest);
     replica.journal.abandoned = this.base.abandoned.filter(({ through }) => through < this.base.through);
     for (const [number, record] of this.#pending) {

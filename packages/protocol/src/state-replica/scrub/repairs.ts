@@ -2,17 +2,19 @@
  * Repairs corrupt journal records (docs/internals/protocol.md §10). A recent record is rewritten from memory. For an older one,
  * the decisions show which change is missing; the replica fetches it from another replica, checks its digest, and
  * offers it for each corrupt position. The journal accepts only bytes that match its hash chain, so a wrong guess
- * changes nothing.
+ * changes nothing. No digest covers the record's `parents`, so every other replica's version of them is tried.
  *
  * `sweep-reader.ts` does the reading. A record that no decision names and that is not in memory stays corrupt and is
  * reported; the replica should then be restarted without its journal.
  */
-import type { Batch, ChangeName, Digest, RequestId } from "@redoubt/shared";
+import type { Batch, ChangeName, Digest, ParentsMessage, RequestId, ServerName } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 const ASK_AGAIN_MS = 100;
+/** How long a repair waits for the parents from the remaining replicas. */
+const PARENTS_MS = 500;
 const TIMEOUT_MS = 3_000;
 /** Limit on tracked corrupt records. Beyond it, the disk is not worth repairing. */
 const DAMAGED_MAX = 4_096;
@@ -24,8 +26,10 @@ interface Trial {
 
 interface Wanted {
   readonly change: ChangeName;
-  readonly until: number;
+  readonly since: number;
   askAt: number;
+  batch: Batch | undefined;
+  readonly parents: Map<ServerName, ParentsMessage["parents"]>;
 }
 
 export class Repairs {
@@ -115,7 +119,7 @@ export class Repairs {
   }
 
   want(replica: Replica, step: Step, change: ChangeName): void {
-    this.#wanted = { change, until: step.now + TIMEOUT_MS, askAt: step.now };
+    this.#wanted = { change, since: step.now, askAt: step.now, batch: undefined, parents: new Map() };
     this.run(replica, step);
   }
 
@@ -123,7 +127,7 @@ export class Repairs {
     const wanted = this.#wanted;
     if (!wanted || step.now < wanted.askAt) return;
     const { digest, requestId } = wanted.change;
-    if (step.now >= wanted.until) {
+    if (step.now >= wanted.since + TIMEOUT_MS) {
       this.hasGivenUp = true;
       this.#wanted = undefined;
       return;
@@ -131,23 +135,38 @@ export class Repairs {
     wanted.askAt = step.now + ASK_AGAIN_MS;
     const peers = [...replica.stream.peers];
     const peer = peers[this.#nextPeer++ % Math.max(1, peers.length)];
-    const message = { kind: "fetchChanges", digests: [digest], requestIds: [requestId] } as const;
-    if (peer !== undefined) put(step, send("state-replica", peer, message));
+    for (const each of peers) {
+      const isSource = each === peer && !wanted.batch;
+      if (!isSource && wanted.parents.has(each)) continue;
+      const asked = isSource ? { digests: [digest], requestIds: [requestId] } : { digests: [], requestIds: [] };
+      put(step, send("state-replica", each, { kind: "fetchChanges", ...asked, parentsOf: requestId }));
+    }
   }
 
   /** Called when the wanted change has arrived. */
-  found(): void {
-    this.#supplied = this.#wanted?.change.digest;
-    this.#wanted = undefined;
+  found(batch: Batch): void {
+    if (this.#wanted) this.#wanted.batch = batch;
   }
 
-  /** Tries the supplied change, with `parents` as journalled here, at every corrupt position. */
-  supplied(replica: Replica, step: Step, batch: Batch, parents: readonly (RequestId | null)[]): void {
-    if (this.#supplied) this.#missing.add(this.#supplied);
-    this.#trials = [...this.#damaged].flatMap((number) => trialsOf(number, batch, parents));
+  offerParents(from: ServerName, { digest, parents }: ParentsMessage): void {
+    if (this.#wanted?.change.digest === digest) this.#wanted.parents.set(from, parents);
+  }
+
+  /** Once the wanted change and its parents are here, tries them at every corrupt position and returns the change. */
+  trySupplied(replica: Replica, step: Step): Batch | undefined {
+    const wanted = this.#wanted;
+    if (!wanted?.batch || wanted.parents.size === 0) return undefined;
+    if (wanted.parents.size < replica.stream.peers.size && step.now < wanted.since + PARENTS_MS) return undefined;
+    const { batch, change } = wanted;
+    this.#wanted = undefined;
+    this.#supplied = change.digest;
+    this.#missing.add(change.digest);
+    const distinct = [...new Map([...wanted.parents.values()].map((parents) => [parents.join(), parents])).values()];
+    this.#trials = [...this.#damaged].flatMap((number) => distinct.flatMap((each) => trialsOf(number, batch, each)));
     this.#tryNext(step);
     // No record is corrupt, yet the change is missing: other bytes with a valid checksum are in its place.
     if (!this.#isTrying) report(replica, step, "found", -1, batch);
+    return batch;
   }
 
   #tryNext(step: Step): void {

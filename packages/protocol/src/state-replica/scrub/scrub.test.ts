@@ -1,11 +1,4 @@
-import {
-  type Batch,
-  type ChangeRecord,
-  type ChecksumsMessage,
-  type DamageEvent,
-  type Digest,
-  ZERO_DIGEST,
-} from "@redoubt/shared";
+import { type Batch, type ChangeRecord, type DamageEvent, type Digest, ZERO_DIGEST } from "@redoubt/shared";
 import { beforeEach, describe, expect, test } from "vitest";
 import { extendC2, passDigest } from "../../digests.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
@@ -25,96 +18,8 @@ import {
   verified,
 } from "../../testing/toy.test-support.ts";
 import { Member } from "../member.test-support.ts";
-import { SweepHost } from "./sweep-host.ts";
-import type { SweepPlan } from "./sweep-reader.ts";
-import type { StateReplicaConfiguration, StateReplicaDurable } from "../types.ts";
-
-const PERIOD_MS = 5_000;
-
-/** A member with a disk, which answers reads, repairs and scrub commands as a server would. */
-class ScrubbedMember extends Member {
-  readonly repaired: number[] = [];
-  readonly plans: SweepPlan[] = [];
-  readonly #sweeps = new SweepHost(nodeHasher, (number) => {
-    this.readCount++;
-    return this.damaged.has(number) ? undefined : this.journal[number];
-  });
-  /** Records read from the disk by scrubs. */
-  readCount = 0;
-  /** True while its scrub's reader has not finished. */
-  isReading = false;
-
-  constructor(settings: Partial<StateReplicaConfiguration> = {}) {
-    super(MEMBERS[2], true, { journalIdentity: "journal-a", scrubPeriodMs: PERIOD_MS, ...settings });
-  }
-
-  /** Answers everything the core asks of the disk until it asks for nothing more. */
-  serveDisk(): void {
-    for (let effects = this.effects.splice(0); effects.length > 0; effects = this.effects.splice(0)) {
-      for (const effect of effects) {
-        const now = { now: this.now, wall: this.now };
-        if (effect.kind === "readRecord") {
-          const { number, token } = effect;
-          const record = this.damaged.has(number) ? undefined : this.journal[number];
-          this.step({ kind: "recordRead", number, token, record, ...now });
-        } else if (effect.kind === "sweep") {
-          const { sweep, order } = effect;
-          if (order.kind === "begin") this.plans.push(order.plan);
-          const news = this.isReading ? undefined : this.#sweeps.order(effect);
-          if (news) this.step({ kind: "swept", sweep, news, ...now });
-        } else if (effect.kind === "repairRecord") {
-          const { number, record } = effect;
-          const ok = JSON.stringify(record) === JSON.stringify(this.journal[number]);
-          if (ok) {
-            this.damaged.delete(number);
-            this.repaired.push(number);
-          }
-          this.step({ kind: "recordRepaired", number, ok, ...now });
-        } else this.kept.push(effect);
-      }
-    }
-  }
-
-  /** All other effects. */
-  readonly kept: (typeof this.effects)[number][] = [];
-
-  /** Lets time pass, with a disk that answers at once. */
-  pass(milliseconds: number, stepMs = 1): void {
-    for (let passed = 0; passed < milliseconds; passed += stepMs) {
-      this.wait(stepMs);
-      this.serveDisk();
-    }
-  }
-
-  /** Waits for the next pass to begin, and then for its end, or until it needs another member. */
-  scrub(): void {
-    for (const before = this.plans.length; this.plans.length === before; ) this.pass(1);
-    this.pass(100);
-  }
-
-  messages<Kind extends string>(kind: Kind): { readonly kind: Kind }[] {
-    return this.kept.flatMap((effect) =>
-      effect.kind === "send" && effect.message.kind === kind
-        ? [effect.message as unknown as { readonly kind: Kind }]
-        : [],
-    );
-  }
-
-  checksums(): ChecksumsMessage[] {
-    return this.messages("checksums") as ChecksumsMessage[];
-  }
-
-  events(): string[] {
-    const events = (this.messages("damage") as unknown as { events: DamageEvent[] }[]).flatMap((it) => it.events);
-    const distinct = new Map(events.map((event) => [event.number, event]));
-    return [...distinct.values()].map((it) => `${it.state} ${it.record} ${it.object}#${it.version}`);
-  }
-
-  numberOf(kind: StateReplicaDurable["kind"], nth = 0): number {
-    const numbers = this.journal.flatMap((record, number) => (record.kind === kind ? [number] : []));
-    return numbers[nth] ?? -1;
-  }
-}
+import { PERIOD_MS, ScrubbedMember } from "./scrubbed-member.test-support.ts";
+import type { StateReplicaConfiguration } from "../types.ts";
 
 let member: ScrubbedMember;
 let holder: ToyHolder;
@@ -147,17 +52,19 @@ function c2Of(object: string, ...batches: Batch[]): Digest {
   return c2;
 }
 
+function checksumOf(...batches: Batch[]): string {
+  const [one, two] = ["account/1", "account/2"].map((object) => BigInt(`0x${c2Of(object, ...batches)}`));
+  return ((one as bigint) ^ (two as bigint)).toString(16).padStart(64, "0");
+}
+
 beforeEach(() => fill());
 
 describe("a pass over the disk", () => {
-  test("sends all masters C2 of every object's newest verified version, recomputed from the bytes", () => {
+  test("sends all masters the checksum over every object's newest C2", () => {
     member.scrub();
     const [first] = member.checksums();
     expect(first).toMatchObject({ identity: "journal-a", since: 6, end: { objects: 2, appliedThrough: 6 } });
-    expect(first?.entries).toEqual([
-      { object: "account/1", number: 3, c2: c2Of("account/1") },
-      { object: "account/2", number: 1, c2: c2Of("account/2") },
-    ]);
+    expect(first?.end?.checksum).toBe(checksumOf());
     expect(member.checksums()).toHaveLength(MASTERS.length);
   });
 
@@ -174,7 +81,14 @@ describe("a pass over the disk", () => {
   test("leaves pending changes out of C2", () => {
     fill({}, 1);
     member.scrub();
-    expect(member.checksums()[0]?.entries).toContainEqual(expect.objectContaining({ object: "account/1", number: 2 }));
+    changes.pop();
+    expect(member.checksums()[0]?.end?.checksum).toBe(checksumOf());
+  });
+
+  test.each([3, 4, 5])("reports a wrong checksum if decision %i was removed from an intact journal", (nth) => {
+    member.journal[member.numberOf("applied", nth)] = { kind: "applied", slot: slot(nth + 1) };
+    member.scrub();
+    expect(member.checksums()[0]?.end?.checksum).toBe(ZERO_DIGEST);
   });
 
   test("is spread over its period, within its rate limit", () => {
@@ -215,8 +129,14 @@ describe("a pass over the disk", () => {
 describe("a damaged record", () => {
   beforeEach(() => fill({ memory: { headBytesMax: 1, recordBytesMax: 1 } }));
 
-  const supply = (record: ChangeRecord | undefined, from: string = MEMBERS[0]) => {
-    if (record) member.receive(from, { kind: "changes", batches: [[record]] });
+  /** The first member lies about the parents. */
+  const supply = (first: ChangeRecord | undefined, ...others: ChangeRecord[]) => {
+    const batch: Batch = [first as ChangeRecord, ...others];
+    const { parents = [] } =
+      member.journal.filter((each) => "batch" in each).find((each) => each.batch[0] === first) ?? {};
+    member.receive(MEMBERS[0], { kind: "changes", batches: [batch] });
+    member.receive(MEMBERS[0], { kind: "parents", digest: digestOf(batch), parents: [...parents, null] });
+    member.receive(MEMBERS[1], { kind: "parents", digest: digestOf(batch), parents });
     member.serveDisk();
   };
 
@@ -228,6 +148,7 @@ describe("a damaged record", () => {
       kind: "fetchChanges",
       digests: [digestOf(changes[1] as ChangeRecord)],
       requestIds: [changes[1]?.ticket.body.requestId],
+      parentsOf: changes[1]?.ticket.body.requestId,
     });
     supply(changes[1]);
     member.pass(1_000);
@@ -247,13 +168,10 @@ describe("a damaged record", () => {
     const number = member.numberOf("accepted", 3);
     member.damaged.add(number);
     member.scrub();
-    member.receive(MEMBERS[0], { kind: "changes", batches: [batch] });
+    supply(...batch);
     member.pass(1_000);
     expect(member.repaired).toEqual([number]);
-    expect(member.checksums()[0]?.entries).toEqual([
-      { object: "account/1", number: 6, c2: c2Of("account/1", batch) },
-      { object: "account/2", number: 2, c2: c2Of("account/2", batch) },
-    ]);
+    expect(member.checksums()[0]?.end?.checksum).toBe(checksumOf(batch));
   });
 
   test("keeps the pass from completing until it is repaired", () => {
@@ -379,6 +297,7 @@ test("an evicted replica does not wait for the end of a background pass to be re
   member.isReading = false;
   const evicted = { ...opened(7), members: MEMBERS.slice(0, 2), wanted: [...MEMBERS] };
   member.decide(slot(7, evicted), slot(8, settled(7)));
-  member.pass(450);
+  member.pass(2_000);
+  expect(member.checksums().length).toBeGreaterThan(2 * MASTERS.length);
   expect(member.plans.map(({ withinMs }) => withinMs)).toEqual([PERIOD_MS, undefined]);
 });

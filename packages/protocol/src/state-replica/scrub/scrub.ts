@@ -1,13 +1,13 @@
 /**
- * Scrubbing (docs/internals/protocol.md §10). Once per period the replica reads its whole journal from disk, recomputes all C1
- * and C2 checksums, and sends each object's C2 to the masters. Corrupt records are rewritten from other replicas
- * (`repairs.ts`). A replica that is waiting to become a member scrubs continuously, because a complete matching pass
- * admits it.
+ * Scrubbing (docs/internals/protocol.md §10). Once per period the replica reads its whole journal from disk, recomputes every
+ * C1, and checks that this history leads to its current state. It then sends that state's checksum to the masters.
+ * Corrupt records are rewritten from other replicas (`repairs.ts`). A replica that is waiting to become a member scrubs
+ * at once, because a complete matching pass admits it.
  *
  * `sweep-reader.ts` does the reading, thousands of records at a time; this file issues its commands and handles the
- * results. With many objects, a pass consists of several sweeps, each over a share of them.
+ * results.
  */
-import type { Batch } from "@redoubt/shared";
+import { type Batch, ZERO_DIGEST } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import { summarize } from "../../digests.ts";
 import { isIntactBatch } from "../../well-formed.ts";
@@ -18,11 +18,6 @@ import { Repairs } from "./repairs.ts";
 import { sourcesOf } from "./sources.ts";
 import type { SweepEvent, SweepOrder, SweepPlan } from "./sweep-reader.ts";
 
-/** A sweep ends near the end of the journal, or after following this much growth. */
-const GROWTH_FACTOR = 1.25;
-const GROWTH_RECORDS = 8_192;
-const TAIL_RECORDS = 1_024;
-const REPORT_PAUSE_MS = 2;
 /** A reader that is silent for this long (a hung disk) is abandoned. */
 const READER_TIMEOUT_MS = 10 * 60_000;
 export const SCRUB_BYTES_PER_SECOND = 4 * 1024 * 1024;
@@ -39,29 +34,22 @@ const RETRY_PASSES = 10;
 
 interface Pass {
   readonly number: number;
-  readonly since: number;
   readonly startedAt: number;
   /** Something is waiting for the pass's findings or its completion. */
   readonly isExpedited: boolean;
-  share: number;
-  readonly shares: number;
-  /** Identifies the current sweep in commands and results. */
-  sweep: number;
-  /** The sweep follows the journal's growth as far as this. */
-  limit: RecordNumber;
   heardAt: number;
   bytes: number;
   /** Corrupt records in the current range for which a repair from memory has not been tried. */
   untried: RecordNumber[];
   isRepaired: boolean;
-  reportAt: number;
-  sent: number;
 }
 
 export interface ScrubView {
   readonly passes: number;
   readonly lastPassMs: number;
   readonly lastPassBytes: number;
+  /** Read so far in the running pass. */
+  readonly doneBytes: number;
   readonly found: number;
   readonly repaired: number;
 }
@@ -70,15 +58,15 @@ export class Scrub {
   readonly repairs = new Repairs();
   #pass: Pass | undefined;
   #passes = 0;
-  #sweeps = 0;
   #dueAt = Number.POSITIVE_INFINITY;
   #isExpedited = false;
   /** The last pass ended at a corrupt snapshot. */
   #isInterrupted = false;
   #lastPassMs = 0;
   #lastPassBytes = 0;
-  #shares = 1;
   #found: Batch | undefined;
+  /** A pass has found nothing wrong since this replica began to wait for admission, so only the report is repeated. */
+  #isProven = false;
 
   start(replica: Replica, { now, wall }: Step): void {
     const { scrubPeriodMs } = replica.configuration;
@@ -91,6 +79,7 @@ export class Scrub {
 
   /** After an epoch is installed: a replica that is wanted as a member scrubs without waiting for the period. */
   expedite(replica: Replica, step: Step): void {
+    this.#isProven &&= replica.store.clusters.isWanted();
     if (replica.configuration.scrubPeriodMs === undefined || !replica.store.clusters.isWanted()) return;
     // A background pass may take days. One begins while a rebuilt replica replays an earlier membership of its own.
     if (this.#pass && !this.#pass.isExpedited) this.#end(replica, step);
@@ -130,6 +119,7 @@ export class Scrub {
       passes: this.#passes,
       lastPassMs: this.#lastPassMs,
       lastPassBytes: this.#lastPassBytes,
+      doneBytes: this.#pass?.bytes ?? 0,
       found: damage.found,
       repaired: damage.repaired,
     };
@@ -137,23 +127,30 @@ export class Scrub {
 
   get wakeAt(): number {
     const pass = this.#pass;
-    return pass ? Math.min(pass.heardAt + READER_TIMEOUT_MS, this.repairs.wakeAt, pass.reportAt) : this.#dueAt;
+    return pass ? Math.min(pass.heardAt + READER_TIMEOUT_MS, this.repairs.wakeAt) : this.#dueAt;
   }
 
   run(replica: Replica, step: Step): void {
     if (!this.#pass && step.now >= this.#dueAt) this.#begin(replica, step);
     const pass = this.#pass;
     if (!pass) return;
+    const found = this.repairs.trySupplied(replica, step);
+    if (found) {
+      this.#found = found;
+      this.#goOn(replica, step, pass);
+    }
     this.repairs.run(replica, step);
     if (this.repairs.hasGivenUp || step.now >= pass.heardAt + READER_TIMEOUT_MS) this.#end(replica, step, true);
-    else if (step.now >= pass.reportAt) {
-      pass.reportAt = Number.POSITIVE_INFINITY;
-      this.#order(step, pass, { kind: "report" });
-    }
   }
 
   #begin(replica: Replica, step: Step): void {
     const isWanted = replica.store.clusters.isWanted();
+    if (isWanted && this.#isProven && !this.#isExpedited) {
+      this.#report(replica, step, false);
+      this.#dueAt = step.now + CATCH_UP_PAUSE_MS;
+      return;
+    }
+    this.#isProven = false;
     if ((replica.stream.slots.size > 0 && isWanted) || replica.horizon.isAhead(replica)) {
       // Still catching up, and missing data cannot be compared.
       this.#dueAt = step.now + CATCH_UP_PAUSE_MS;
@@ -162,31 +159,18 @@ export class Scrub {
     this.#passes += 1;
     this.#pass = {
       number: this.#passes,
-      since: replica.stream.appliedThrough,
       startedAt: step.now,
       isExpedited: this.#isExpedited || isWanted,
-      share: 0,
-      shares: this.#shares,
-      sweep: 0,
-      limit: 0,
       heardAt: step.now,
       bytes: 0,
       untried: [],
       isRepaired: false,
-      reportAt: Number.POSITIVE_INFINITY,
-      sent: 0,
     };
     this.#isExpedited = false;
-    this.#beginSweep(replica, step, this.#pass);
+    this.#order(step, this.#pass, { kind: "begin", plan: planOf(replica, this.#pass) });
   }
 
-  #beginSweep(replica: Replica, step: Step, pass: Pass): void {
-    pass.sweep = ++this.#sweeps;
-    pass.limit = Math.floor(replica.journal.next * GROWTH_FACTOR) + GROWTH_RECORDS;
-    this.#order(step, pass, { kind: "begin", plan: planOf(replica, pass) });
-  }
-
-  #order(step: Step, { sweep }: Pass, order: SweepOrder): void {
+  #order(step: Step, { number: sweep }: Pass, order: SweepOrder): void {
     put(step, { kind: "sweep", sweep, order });
   }
 
@@ -215,7 +199,7 @@ export class Scrub {
   /** Handles a result from the reader. */
   heard(replica: Replica, step: Step, sweep: number, news: SweepEvent): void {
     const pass = this.#pass;
-    if (!pass || pass.sweep !== sweep) return;
+    if (!pass || pass.number !== sweep) return;
     pass.heardAt = step.now;
     switch (news.kind) {
       case "stretch":
@@ -224,23 +208,10 @@ export class Scrub {
       case "lacks":
         this.repairs.want(replica, step, news.change);
         return;
-      case "supplied":
-        if (this.#found) this.repairs.supplied(replica, step, this.#found, news.parents);
-        this.#found = undefined;
-        this.#goOn(replica, step, pass);
-        return;
       case "reached":
-        this.#reached(replica, step, pass, news.next);
-        return;
-      case "objects":
-        this.#report(replica, step, pass, news);
-        return;
-      case "overfull":
-        // More objects than there is memory for: begin again, with smaller shares.
-        this.#shares *= 2;
-        this.#isExpedited = pass.isExpedited;
+        if (!this.repairs.hasDamage) this.#report(replica, step, news.isBroken);
+        this.#isProven = !this.repairs.hasDamage && !news.isBroken && replica.store.clusters.isWanted();
         this.#end(replica, step);
-        this.#dueAt = step.now;
         return;
       case "corruptSnapshot":
         this.#isInterrupted = true;
@@ -273,7 +244,8 @@ export class Scrub {
     if (this.repairs.isBusy) return;
     const again = pass.isRepaired;
     pass.isRepaired = false;
-    this.#order(step, pass, { kind: "take", again });
+    this.#order(step, pass, { kind: "take", again, supplied: this.#found });
+    this.#found = undefined;
   }
 
   repaired(replica: Replica, step: Step, number: RecordNumber, ok: boolean): void {
@@ -286,54 +258,37 @@ export class Scrub {
   }
 
   /** Accepts the wanted change from another member if it matches its digest. */
-  offer(replica: Replica, step: Step, batches: readonly Batch[]): void {
+  offer(replica: Replica, batches: readonly Batch[]): void {
     const { wanted } = this.repairs;
     if (!this.#pass || !wanted) return;
     const found = batches.find((batch) => batch.some(({ ticket }) => ticket.body.requestId === wanted.requestId));
     if (!found || !isIntactBatch(replica.hasher, found) || summarize(replica.hasher, found).digest !== wanted.digest)
       return;
-    this.#found = found;
-    this.repairs.found();
-    this.#order(step, this.#pass, { kind: "supply", batch: found });
+    this.repairs.found(found);
   }
 
-  #reached(replica: Replica, step: Step, pass: Pass, next: RecordNumber): void {
-    const through = Math.min(replica.journal.next, pass.limit);
-    const isNear = through - next < TAIL_RECORDS;
-    this.#order(step, pass, isNear ? { kind: "report" } : { kind: "read", through });
-  }
-
-  #report(replica: Replica, step: Step, pass: Pass, news: Extract<SweepEvent, { kind: "objects" }>): void {
-    const { entries, isLast: isSwept, isBroken } = news;
-    pass.sent += entries.length;
-    const isLast = isSwept && pass.share + 1 === pass.shares;
-    const isWhole = isLast && !isBroken && !this.repairs.hasDamage;
-    const end = { objects: pass.sent, appliedThrough: replica.stream.appliedThrough };
-    const { identity } = replica.journal;
-    const content = { identity, pass: pass.number, since: pass.since, entries, ...(isWhole ? { end } : {}) };
-    if (entries.length > 0 || isWhole)
-      for (const master of replica.masters) put(step, send("state-master", master, { kind: "checksums", ...content }));
-    if (!isSwept) pass.reportAt = step.now + REPORT_PAUSE_MS;
-    else if (isLast) this.#end(replica, step);
-    else {
-      pass.share += 1;
-      this.#order(step, pass, { kind: "end" });
-      this.#beginSweep(replica, step, pass);
-    }
+  /** A journal that does not lead to the state is reported with a checksum that no state has. */
+  #report({ store, stream, journal, masters }: Replica, step: Step, isBroken: boolean): void {
+    const { size, checksum } = store.objects.verified;
+    const { appliedThrough } = stream;
+    const end = { objects: size, appliedThrough, checksum: isBroken ? ZERO_DIGEST : checksum.digest };
+    const content = { identity: journal.identity, pass: this.#passes, since: appliedThrough, entries: [], end };
+    for (const master of masters) put(step, send("state-master", master, { kind: "checksums", ...content }));
   }
 }
 
-function planOf(replica: Replica, { share, shares, isExpedited }: Pass): SweepPlan {
+function planOf(replica: Replica, { isExpedited }: Pass): SweepPlan {
   const { journal, store, configuration } = replica;
   const { scrubPeriodMs, scrubBytesPerSecond = SCRUB_BYTES_PER_SECOND } = configuration;
   const keeps = store.clusters.kept();
   return {
     through: journal.next,
-    share,
-    shares,
+    heads: [...store.clusters.all()]
+      .filter(({ cluster, verifiedHead }) => verifiedHead !== ZERO_DIGEST && store.clusters.isMine(cluster))
+      .map(({ cluster, verifiedHead }) => [cluster, verifiedHead]),
     ...sourcesOf(replica),
     ...(keeps && { keeps }),
-    ...(!isExpedited && scrubPeriodMs !== undefined && { withinMs: scrubPeriodMs / shares }),
+    ...(!isExpedited && scrubPeriodMs !== undefined && { withinMs: scrubPeriodMs }),
     bytesPerSecondMax: store.clusters.isWanted() ? CATCH_UP_BYTES_PER_SECOND : scrubBytesPerSecond,
   };
 }

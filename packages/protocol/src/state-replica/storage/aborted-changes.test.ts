@@ -123,23 +123,6 @@ describe("a compromised server's aborted writes are listed", () => {
   });
 });
 
-it("a checkpoint that predates the list of aborted changes can be restored", () => {
-  const member = readyMember();
-  const holder = new ToyHolder();
-  const base = holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
-  member.change(base);
-  member.decide(slot(4, verified(base)));
-  const { through, parts } = member.checkpoint();
-  const [head = new Uint8Array(), ...tables] = parts;
-  // Remove three empty lists before the last number, and set that format's number.
-  const older = new Uint8Array([...head.slice(0, -20), ...head.slice(-8)]);
-  const digit = Buffer.from(older).indexOf("checkpoint 6") + "checkpoint ".length;
-  older[digit] = "4".charCodeAt(0);
-  member.restartFrom({ through, parts: [older, ...tables] });
-  expect(member.core.appliedThrough).toBe(4);
-  expect(member.core.endedChanges).toEqual([]);
-});
-
 it("a poisoned change stays on record however many are aborted with it, and the list is bounded", () => {
   const { member, poison } = afterAttack();
   const [, failed] = member.core.endedChanges;

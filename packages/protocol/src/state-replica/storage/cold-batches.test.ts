@@ -22,8 +22,8 @@ const deposit = (to: number, value: number, options = {}): ToyEntry => [
 ];
 
 /** Account 1 has the values 100 to 105, written in three batches among writes to account 2. All are on disk only. */
-function coldMember(packedBytesMax = 0) {
-  const member = readyMember(MEMBERS[0], true, { memory: { headBytesMax: 1, recordBytesMax: 1, packedBytesMax } });
+function coldMember() {
+  const member = readyMember(MEMBERS[0], true, { memory: { headBytesMax: 1, recordBytesMax: 1 } });
   const holder = new ToyHolder();
   const batches = [
     holder.batch([[genesisOrder(["account/2", "account/1"]), { "account/2": 200, "account/1": 100 }]]),
@@ -54,8 +54,8 @@ describe("from batches on disk, a member", () => {
     expect(member.reads()).not.toEqual([]);
   });
 
-  it("reads a batch once for all the newest versions in it, and serves a later version instead", () => {
-    const { member, holder } = coldMember(65_536);
+  it("serves newest versions from its store, without reading the journal", () => {
+    const { member, holder } = coldMember();
     const fetch = (account: number) =>
       member.receive(EXECUTION_SERVER, {
         kind: "fetch",
@@ -65,7 +65,7 @@ describe("from batches on disk, a member", () => {
         at: [],
       });
     for (const account of [1, 2, 1]) fetch(account);
-    expect(member.reads()).toHaveLength(1);
+    expect(member.reads()).toEqual([]);
     holder.newEpoch();
     const later = holder.batch([deposit(2, 204)]);
     member.change(later);

@@ -1,5 +1,6 @@
 import type { ChangeRecord } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
+import { StoreDamagedError } from "../../row-store.ts";
 import {
   digestOf,
   EXECUTION_SERVER,
@@ -24,6 +25,12 @@ const deposit = (to: number, key: string, options = {}) =>
   order({ to, amount: 1 }, { operation: "deposit", key, ...options });
 const genesis = (holder: ToyHolder): ChangeRecord => holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
 const wanted = (record: ChangeRecord) => ({ digests: [digestOf(record)], requestIds: [requestIdOf(record)] });
+
+/** The parts of a fetch that ask for the version before this change's, which only the journal has. */
+const before = ({ writes }: ChangeRecord) => ({
+  objects: [],
+  at: writes.map(({ object, parent }) => ({ object, ...parent })),
+});
 
 /** A member whose account/1 has two verified versions, both on the disk only, and that answers no read by itself. */
 function coldMember(name: string = MEMBERS[2]) {
@@ -118,21 +125,20 @@ describe("what is not in memory is read before it is judged or served", () => {
   });
 
   it("a fetch whose epoch ends while the disk is read is refused", () => {
-    const { member } = coldMember();
+    const { member, second } = coldMember();
     const { ticket, input } = deposit(1, "fetch");
-    member.receive(EXECUTION_SERVER, { kind: "fetch", fetch: "f", ticket, input, objects: ["account/1"], at: [] });
+    member.receive(EXECUTION_SERVER, { kind: "fetch", fetch: "f", ticket, input, ...before(second) });
     member.decide(slot(6, opened(6)), slot(7, settled(6)));
     readAll(member);
     expect(member.sent("execution-server", "fetched")).toEqual([]);
     expect(member.refusals()).toEqual(["stale-epoch"]);
   });
 
-  it("an acceptance test starts when the versions it is given have been read", () => {
+  it("an acceptance test gets the newest versions from the store", () => {
     const { member, holder } = coldMember(MEMBERS[0]);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
-    expect(member.tests()).toEqual([]);
-    readAll(member);
+    expect(member.reads()).toEqual([]);
     expect(member.tests()).toMatchObject([{ writes: [{ object: "account/1", before: "101", after: "102" }] }]);
     member.tested(testOf(third));
     expect(member.answers()).toMatchObject([{ verdict: { kind: "pass" } }]);
@@ -204,7 +210,7 @@ describe("a record that cannot be read", () => {
     const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
     member.damaged.add(damaged);
     const { ticket, input } = deposit(1, "fetch");
-    const fetch = { kind: "fetch", fetch: "f", ticket, input, objects: ["account/1"], at: [] } as const;
+    const fetch = { kind: "fetch", fetch: "f", ticket, input, ...before(second) } as const;
     member.receive(EXECUTION_SERVER, fetch);
     member.receive(MEMBERS[0], { kind: "fetchChanges", ...wanted(second) });
     readAll(member);
@@ -253,11 +259,10 @@ describe("a record that cannot be read", () => {
     const { member, holder, second } = coldMember(MEMBERS[0]);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
-    const [read] = member.reads();
-    member.read([read as never]);
+    // From now on, only the journal has the version that the test needs.
+    member.decide(slot(6, verified(third)));
     member.clear();
     const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
-    expect(read?.number).toBe(damaged);
     member.tested(testOf(third), { kind: "unable", detail: "died" });
     expect(member.answers()).toMatchObject([{ verdict: { kind: "unable" } }]);
     member.damaged.add(damaged);
@@ -274,18 +279,44 @@ describe("a record that cannot be read", () => {
 
 describe("limits of waiting work", () => {
   it("one execution server's waiting disk reads are limited to its share", () => {
-    const { member } = coldMember();
+    const { member, second } = coldMember();
     for (let count = 0; count < 3_000; count++) {
       // Each request has its own budget. A flood under one ticket would be dropped earlier.
       const { ticket, input } = deposit(1, `r${count}`);
       const fetch = `f${count}`;
-      member.receive(EXECUTION_SERVER, { kind: "fetch", fetch, ticket, input, objects: ["account/1"], at: [] });
+      member.receive(EXECUTION_SERVER, { kind: "fetch", fetch, ticket, input, ...before(second) });
     }
     expect(member.core.memory.waitingReads).toBe(1_024);
     expect(member.reads()).toHaveLength(1);
     readAll(member);
     expect(member.core.memory.waitingReads).toBe(0);
     expect(member.sent("execution-server", "fetched")).toHaveLength(1_024);
+  });
+});
+
+describe("the store", () => {
+  it("serves nothing from a row that does not match its C1", () => {
+    const { member } = coldMember();
+    const row = Buffer.from(member.rows.get("0oaccount/1") as Uint8Array);
+    row.write("901", row.indexOf("101"));
+    member.rows.set("0oaccount/1", row);
+    const fetch = { kind: "fetch", fetch: "f", ...deposit(1, "fetch"), objects: ["account/1"], at: [] } as const;
+    expect(() => member.receive(EXECUTION_SERVER, fetch)).toThrow(StoreDamagedError);
+    member.restart();
+    member.key();
+    member.receive(EXECUTION_SERVER, fetch);
+    expect(member.sent("execution-server", "fetched")[0]?.objects).toMatchObject([{ version: { bytes: "101" } }]);
+  });
+
+  it("is rebuilt to the same state wherever a rebuild is interrupted", () => {
+    const { member } = coldMember();
+    member.restart();
+    const whole = member.checkpoint();
+    for (let through = 0; through < member.journal.length; through++) {
+      member.replayOnly(through);
+      member.restartFrom(member.checkpoint());
+      expect(isSameState(member.checkpoint(), whole)).toBe(true);
+    }
   });
 });
 
@@ -337,10 +368,10 @@ describe("a checkpoint", () => {
 
   it("of another version of the program is refused", () => {
     const member = readyMember();
-    const { through, parts } = member.checkpoint();
+    const { through, parts, rows } = member.checkpoint();
     const [head, ...tables] = parts.map((part) => part.slice());
     (head as Uint8Array)[10] = 0;
-    expect(() => member.restartFrom({ through, parts: [head as Uint8Array, ...tables] })).toThrow(
+    expect(() => member.restartFrom({ through, rows, parts: [head as Uint8Array, ...tables] })).toThrow(
       "a checkpoint of this version",
     );
   });

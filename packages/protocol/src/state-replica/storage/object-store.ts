@@ -1,28 +1,22 @@
 /**
- * Stores object versions. The metadata of each object's newest verified version is in a table (`object-table.ts`), so a
- * change is judged without a disk read. Pending versions lie on top of it in memory. Values are in one of two
- * caches, or are read by record number. A version is never overwritten: an aborted change only removes its versions from the
- * top (I1, I5), and `aborted-changes.ts` still lists them. This file knows nothing about epoch rules.
+ * Stores object versions. Each object's newest verified version is in the store (`verified-state.ts`), behind a cache, and
+ * pending versions lie on top of it in memory. An aborted change only removes its versions from the top (I1, I5), and
+ * `aborted-changes.ts` still lists them. This file knows nothing about epoch rules.
  */
 import {
   assert,
-  type Batch,
   type Digest,
   RecentlyUsed,
-  type RequestId,
   type ServerName,
   type StoredVersion,
   type VersionReference,
-  type VersionWrite,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { absent, computeC1, digestText, extendC2 } from "../../digests.ts";
+import { absent, extendC2 } from "../../digests.ts";
 import type { ReplicaMemory } from "../types.ts";
-import { ObjectTable, type Row } from "./object-table.ts";
-import { PackedVersions } from "./packed-versions.ts";
-import type { SnapshotVersion } from "./snapshot-format.ts";
-import { type ChangeEntry, requestIdOf, type StoredBatch, versionAt, versionOf } from "./stored-batch.ts";
+import { type ChangeEntry, versionAt } from "./stored-batch.ts";
+import { Head, type VerifiedState } from "./verified-state.ts";
 
 export type VersionStatus = "pending" | "verified" | "invalid";
 
@@ -44,29 +38,8 @@ export interface PendingVersion {
   readonly stored: StoredVersion;
 }
 
-/** A cached newest verified version, with what its successor needs from the table. */
-interface Head {
-  readonly stored: StoredVersion;
-  readonly row: Row;
-  readonly c2: Digest;
-}
-
-/** Where the values of verified versions are read from. */
-export interface VersionSource {
-  /** The batch of a record, if it is in memory. */
-  readonly batchAt: (number: RecordNumber) => StoredBatch | undefined;
-  /** True if the versions of this record are to be found in the snapshot. */
-  readonly isDropped: (number: RecordNumber) => boolean;
-  readonly inSnapshot: (object: string, needs: Needs) => { readonly version: SnapshotVersion | undefined } | undefined;
-}
-
-export function storedFrom(hasher: Hasher, version: Omit<StoredVersion, "c1">): StoredVersion {
-  const { object, number, epoch, parent, bytes, requestId } = version;
-  return { object, number, epoch, parent, bytes, requestId, c1: computeC1(hasher, version, requestId) };
-}
-
-/** Estimated memory overhead of a version, without its value. */
-const VERSION_BYTES = 1_024;
+/** Store reads after which a step leaves further derived reads to the next, so that a slow disk delays no heartbeat. */
+const COLD_READS_MAX = 512;
 
 export const referenceTo = ({ object, number, epoch, c1 }: StoredVersion): VersionReference => ({
   object,
@@ -75,125 +48,61 @@ export const referenceTo = ({ object, number, epoch, c1 }: StoredVersion): Versi
   c1,
 });
 
-const weightOf = (stored: StoredVersion): number => VERSION_BYTES + stored.bytes.length + stored.object.length;
-
 export class ObjectStore {
   readonly #hasher: Hasher;
-  readonly #source: VersionSource;
-  #table = new ObjectTable();
+  readonly #coldReadsMax: number;
+  #verified: VerifiedState;
   /** Newest verified versions of hot objects. */
   readonly #heads: RecentlyUsed<string, Head>;
-  /** Newest verified versions that have left {@link #heads}, or were in a record that was read for another object. */
-  readonly #packed: PackedVersions;
   /** Versions of undecided changes, oldest first. */
   readonly #pending = new Map<string, PendingVersion[]>();
+  #coldReads = 0;
 
-  constructor(hasher: Hasher, memory: ReplicaMemory, source: VersionSource) {
+  constructor(hasher: Hasher, memory: ReplicaMemory, verified: VerifiedState) {
     this.#hasher = hasher;
-    this.#source = source;
-    this.#packed = new PackedVersions(memory.packedBytesMax ?? 0);
-    this.#heads = new RecentlyUsed(memory.headBytesMax, ({ row, stored }) => this.#pack(row, stored));
+    this.#verified = verified;
+    this.#heads = new RecentlyUsed(memory.headBytesMax);
+    this.#coldReadsMax = memory.coldReadsMax ?? COLD_READS_MAX;
   }
 
-  get table(): ObjectTable {
-    return this.#table;
+  get verified(): VerifiedState {
+    return this.#verified;
   }
 
   /** Only while no version is pending. */
-  restore(table: ObjectTable): void {
+  restore(verified: VerifiedState): void {
     this.#heads.trim(0);
-    this.#packed.clear();
-    this.#table = table;
+    this.#verified = verified;
   }
 
-  idOf(object: string): Digest {
-    return digestText(this.#hasher, "object", object);
+  /** True once this step has used up its store reads. */
+  get isBusy(): boolean {
+    return this.#coldReads >= this.#coldReadsMax;
   }
 
-  newest(object: string, needs: Needs): Newest {
-    const pending = this.#pending.get(object)?.at(-1);
-    return pending ? { version: pending.stored } : this.verifiedHead(object, needs);
+  newest(object: string): StoredVersion | undefined {
+    return (this.#pending.get(object)?.at(-1) ?? this.verifiedHead(object))?.stored;
   }
 
-  /** Newest verified version. */
-  verifiedHead(object: string, needs: Needs): Newest {
+  verifiedHead(object: string): Head | undefined {
     const cached = this.#heads.get(object);
-    if (cached) return { version: cached.stored };
-    const row = this.#table.find(this.idOf(object));
-    if (row === undefined) return { version: undefined };
-    const record = this.#table.recordOf(row);
-    const found =
-      this.#unpack(object, row) ??
-      (this.#source.isDropped(record) ? this.atHorizon(object, needs) : this.#inJournal(object, row, needs));
-    if (!found) return undefined;
-    const stored = found.version;
-    const isNewest = stored?.number === this.#table.versionOf(row) && stored.c1 === this.#table.c1Of(row);
-    assert(isNewest, `record ${record} is not the newest version of ${object}`);
-    this.#heads.set(object, { stored, row, c2: this.#table.c2Of(row) }, weightOf(stored));
-    return { version: stored };
+    if (cached) return cached;
+    this.#coldReads++;
+    const head = this.#verified.headOf(object);
+    if (head) this.#heads.set(object, head, head.length);
+    return head;
   }
 
-  #pack(row: Row, version: VersionWrite): void {
-    if (this.#table.versionOf(row) === version.number) this.#packed.set(row, version);
-  }
-
-  #unpack(object: string, row: Row): Newest {
-    const table = this.#table;
-    const packed = this.#packed.get(row, table.versionOf(row));
-    if (!packed) return undefined;
-    const version = { ...packed, object, epoch: table.epochOf(row), requestId: table.writerOf(row) };
-    return { version: storedFrom(this.#hasher, version) };
-  }
-
-  /** Caches the newest versions in a record that was read from disk, so that it is not read again for each of them. */
-  keepNewestOf(record: RecordNumber, batch: Batch): void {
-    for (const { writes } of batch) {
-      for (const write of writes) {
-        const row = this.#table.find(this.idOf(write.object));
-        if (row !== undefined && this.#table.recordOf(row) === record) this.#pack(row, write);
-      }
-    }
-  }
-
-  #inJournal(object: string, row: Row, needs: Needs): Newest {
-    const record = this.#table.recordOf(row);
-    const batch = this.#source.batchAt(record);
-    if (!batch) {
-      needs.add(record);
-      return undefined;
-    }
-    const writer = this.#table.writerOf(row);
-    const entry = batch.entries.find((each) => requestIdOf(each) === writer);
-    return { version: entry && versionOf(entry, object) };
-  }
-
-  /** The version that was the newest at the horizon. */
-  atHorizon(object: string, needs: Needs): Newest {
-    const found = this.#source.inSnapshot(object, needs);
-    return found && { version: found.version && storedFrom(this.#hasher, found.version) };
-  }
-
-  /** The parent that a change written now must name. Needs no disk read. */
+  /** The parent that a change written now must name. */
   newestReference(object: string): VersionReference {
-    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object)?.stored;
-    if (version) return referenceTo(version);
-    const table = this.#table;
-    const row = table.find(this.idOf(object));
-    if (row === undefined) return absent(object);
-    return { object, number: table.versionOf(row), epoch: table.epochOf(row), c1: table.c1Of(row) };
+    const version = this.newest(object);
+    return version ? referenceTo(version) : absent(object);
   }
 
-  /** The request that wrote the newest version; undefined where there is none. */
-  newestWriter(object: string): RequestId | undefined {
-    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object)?.stored;
-    if (version) return version.requestId;
-    const row = this.#table.find(this.idOf(object));
-    return row === undefined ? undefined : this.#table.writerOf(row);
-  }
-
-  /** Evicts cached versions beyond the budget. */
+  /** Call at the end of a step. Evicts cached versions beyond the budget. */
   trim(): void {
     this.#heads.trim();
+    this.#coldReads = 0;
   }
 
   /** Versions of undecided changes, oldest first. */
@@ -222,16 +131,13 @@ export class ObjectStore {
     const pending = this.#pending.get(object);
     assert(pending && pending.shift() === oldest, `version of ${object} is verified out of turn (I5)`);
     if (pending.length === 0) this.#pending.delete(object);
-    const head = this.#heads.get(object);
-    const row = head?.row ?? this.#table.find(this.idOf(object));
-    const verified = row === undefined ? 0 : this.#table.versionOf(row);
+    // The version was appended on top of its parent, so a first version needs no lookup.
+    const before = stored.number === 1 ? undefined : this.verifiedHead(object);
+    const verified = before?.stored.number ?? 0;
     assert(stored.number === verified + 1, `version ${stored.number} of ${object} follows version ${verified} (I5)`);
-    const previous = head?.c2 ?? (row === undefined ? ZERO_DIGEST : this.#table.c2Of(row));
-    const c2 = extendC2(this.#hasher, previous, stored.c1, verdict);
-    const { number: version, epoch, c1, requestId: writer } = stored;
-    const ownRow = row ?? this.#table.add(this.idOf(object));
-    this.#table.update(ownRow, { record, version, epoch, c1, c2, writer });
-    this.#heads.set(object, { stored, row: ownRow, c2 }, weightOf(stored));
+    const head = new Head(stored, extendC2(this.#hasher, before?.c2 ?? ZERO_DIGEST, stored.c1, verdict), record);
+    this.#verified.replace(before, head);
+    this.#heads.set(object, head, head.length);
   }
 
   /** Takes the newest version away; it must be this one. */
@@ -251,21 +157,5 @@ export class ObjectStore {
       change: entry.batch.digest,
       executionServer: entry.record.ticket.body.executionServer,
     }));
-  }
-
-  /** Number and C2 of the newest verified version; undefined where there is none. */
-  verifiedC2(
-    object: string,
-  ):
-    | { readonly number: number; readonly c2: Digest; readonly record: RecordNumber; readonly writer: RequestId }
-    | undefined {
-    const row = this.#table.find(this.idOf(object));
-    if (row === undefined) return undefined;
-    return {
-      number: this.#table.versionOf(row),
-      c2: this.#table.c2Of(row),
-      record: this.#table.recordOf(row),
-      writer: this.#table.writerOf(row),
-    };
   }
 }

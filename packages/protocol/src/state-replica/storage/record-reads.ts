@@ -131,13 +131,15 @@ export class RecordReads {
   #end(replica: Replica, step: Step, work: Work, how: (step: Step) => void): void {
     if (work.isOver) return;
     work.isOver = true;
+    // First, because the work may go on to wait for further records.
+    if (work.sender !== undefined) {
+      const left = (this.#perSender.get(work.sender) ?? 1) - 1;
+      if (left > 0) this.#perSender.set(work.sender, left);
+      else this.#perSender.delete(work.sender);
+    }
     how(step);
     for (const number of work.held) this.#unpin(replica, number);
     this.#active--;
-    if (work.sender === undefined) return;
-    const left = (this.#perSender.get(work.sender) ?? 1) - 1;
-    if (left > 0) this.#perSender.set(work.sender, left);
-    else this.#perSender.delete(work.sender);
   }
 
   #unpin({ store }: Replica, number: RecordNumber): void {

@@ -3,9 +3,9 @@
  * it verified, or abort it with all its descendants. `admission.ts` and the masters decide what may be inserted; here a
  * batch that does not fit is a bug and crashes the process.
  *
- * Pending batches are held in memory. For verified ones, only the record number by request ID and the recently used
- * records are. A lookup that misses reports which records to read ({@link Needs}), and the caller retries when they are
- * loaded (`record-reads.ts`).
+ * Pending batches are held in memory. Verified ones are found in the journal by request ID (`verified-state.ts`), and the
+ * recently used are cached. A lookup that misses reports which records to read ({@link Needs}), and the caller retries
+ * when they are loaded (`record-reads.ts`).
  */
 import {
   assert,
@@ -19,17 +19,17 @@ import {
 } from "@redoubt/shared";
 import type { ApplicationPort } from "../../application-port.ts";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { passDigest, summarize } from "../../digests.ts";
+import { digestText, passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
+import type { RowStore } from "../../row-store.ts";
 import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
-import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
-import { type Needs, ObjectStore, type PendingVersion } from "./object-store.ts";
-import { ObjectTable } from "./object-table.ts";
+import { type Needs, type Newest, ObjectStore, type PendingVersion } from "./object-store.ts";
 import type { LoadedPart, Snapshot } from "./snapshot.ts";
 import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, parentsOf, requestIdOf, type StoredBatch, storedBatch } from "./stored-batch.ts";
+import { storedFrom, VerifiedState } from "./verified-state.ts";
 
 /** A settlement's command, which lists the pending changes, must fit in one message between masters. */
 const UNDECIDED_SETTLED_BYTES_MAX = 3_600_000;
@@ -41,7 +41,6 @@ const FENCES_MAX = 16_384;
 
 export const DEFAULT_MEMORY: ReplicaMemory = {
   headBytesMax: 48 * 1024 * 1024,
-  packedBytesMax: 64 * 1024 * 1024,
   recordBytesMax: 2 * 1024 * 1024,
 };
 
@@ -69,10 +68,11 @@ export class ReplicaStore {
   readonly ended = new AbortedChanges();
   /** Records that a waiting task needs (`record-reads.ts`). */
   readonly pinned = new Map<RecordNumber, KnownRecord>();
+  /** The newest generation that may have rows. */
+  lastGeneration = 0;
   readonly #hasher: Hasher;
+  readonly #rows: RowStore;
   readonly #application: Pick<ApplicationPort, "clusterOf">;
-  /** Request IDs of verified changes and fences → their journal records. */
-  #requests = new FingerprintTable();
   /** In the order of acceptance. */
   readonly #undecided = new Map<Digest, StoredBatch>();
   readonly #undecidedByRequest = new Map<RequestId, ChangeEntry>();
@@ -91,42 +91,35 @@ export class ReplicaStore {
     hasher: Hasher,
     application: Pick<ApplicationPort, "clusterOf">,
     clusters: ClusterTable,
+    rows: RowStore,
     memory = DEFAULT_MEMORY,
   ) {
     this.#hasher = hasher;
     this.#application = application;
     this.clusters = clusters;
-    this.objects = new ObjectStore(hasher, memory, {
-      batchAt: (number) => {
-        const record = this.known(number);
-        return isStoredBatch(record) ? record : undefined;
-      },
-      isDropped: (number) => this.isDropped(number),
-      inSnapshot: (object, needs) => this.inSnapshot(object, needs),
-    });
+    this.#rows = rows;
+    this.objects = new ObjectStore(hasher, memory, this.stateOf(0));
     this.#recent = new RecentlyUsed(memory.recordBytesMax, ({ digest }) => this.#recentByDigest.delete(digest));
   }
 
-  get requests(): FingerprintTable {
-    return this.#requests;
+  stateOf(generation: number): VerifiedState {
+    return new VerifiedState(this.#hasher, this.#rows, generation);
   }
 
-  /** At the start only. */
-  restoreRequests(requests: FingerprintTable): void {
-    this.#requests = requests;
+  /** An empty state beside the current one, for {@link reset}. */
+  newState(): VerifiedState {
+    return this.stateOf(++this.lastGeneration);
   }
 
-  /** Forgets the request IDs before the snapshot, and reads older values from it. */
-  continueFrom(snapshot: Snapshot): void {
-    this.snapshot = snapshot;
-    this.#requests.removeBelow(snapshot.base.from);
+  /** The request IDs of earlier records are forgotten. */
+  get firstRecord(): RecordNumber {
+    return this.snapshot?.base.from ?? 0;
   }
 
   /** Replaces everything with these objects and chain heads. */
-  reset(objects = new ObjectTable(), heads: Iterable<readonly [ObjectClusterNumber, Digest]> = []): void {
+  reset(objects = this.newState(), heads: Iterable<readonly [ObjectClusterNumber, Digest]> = []): void {
     this.drop([...this.#undecided.keys()]);
     this.#recent.trim(0);
-    this.#requests = new FingerprintTable();
     this.objects.restore(objects);
     for (const state of this.clusters.all()) state.verifiedHead = ZERO_DIGEST;
     for (const [cluster, head] of heads) this.clusters.get(cluster).verifiedHead = head;
@@ -134,13 +127,13 @@ export class ReplicaStore {
 
   /** True for a record before the horizon, and for a part of a snapshot that has been replaced. */
   isDropped(number: RecordNumber): boolean {
-    return number < (this.snapshot?.base.from ?? 0) && !this.snapshot?.partAt(number);
+    return number < this.firstRecord && !this.snapshot?.partAt(number);
   }
 
   /** The object's version at the horizon. Undefined if records must be loaded first. */
   inSnapshot(object: string, needs: Needs): { readonly version: SnapshotVersion | undefined } | undefined {
     const unknown: RecordNumber[] = [];
-    for (const number of this.snapshot?.recordsOf(this.objects.idOf(object)) ?? []) {
+    for (const number of this.snapshot?.recordsOf(digestText(this.#hasher, "object", object)) ?? []) {
       const part = this.pinned.get(number);
       if (!part) unknown.push(number);
       const version = part && "versions" in part ? part.versions.find((each) => each.object === object) : undefined;
@@ -148,6 +141,12 @@ export class ReplicaStore {
     }
     for (const number of unknown) needs.add(number);
     return unknown.length > 0 ? undefined : { version: undefined };
+  }
+
+  /** Like {@link inSnapshot}, with the version's C1. */
+  atHorizon(object: string, needs: Needs): Newest {
+    const found = this.inSnapshot(object, needs);
+    return found && { version: found.version && storedFrom(this.#hasher, found.version) };
   }
 
   /** The journal record of this number, if it is in memory. */
@@ -166,7 +165,6 @@ export class ReplicaStore {
     });
     batch.status = "verified";
     this.#keep(number, batch);
-    this.objects.keepNewestOf(number, durable.batch);
     return batch;
   }
 
@@ -218,14 +216,13 @@ export class ReplicaStore {
 
   /** Journal records that may be the request's, newest first: an ID from before the horizon can be used again. */
   recordsOf(requestId: RequestId): readonly RecordNumber[] {
-    const numbers = this.#requests.candidates(hashOfDigest(requestId));
-    return numbers.length > 1 ? numbers.toSorted((one, other) => other - one) : numbers;
+    return this.objects.verified.recordsOf(requestId, this.firstRecord);
   }
 
   /** True when the request id is never to be recorded here (docs/internals/protocol.md §5). */
   isFenced(requestId: RequestId, needs: Needs): boolean {
     if (this.#recentFences.has(requestId)) return true;
-    for (const number of this.#requests.candidates(hashOfDigest(requestId))) {
+    for (const number of this.recordsOf(requestId)) {
       const record = this.known(number);
       if (!record) needs.add(number);
       else if (!isStoredBatch(record) && isFenceOf(record, requestId)) return true;
@@ -236,7 +233,7 @@ export class ReplicaStore {
   /** `number` is the fence's journal record. */
   fence(requestId: RequestId, number: RecordNumber): void {
     this.#recentFences.add(requestId);
-    this.#requests.add(hashOfDigest(requestId), number);
+    this.objects.verified.addRecord(requestId, number, this.firstRecord);
   }
 
   undecided(): IterableIterator<StoredBatch> {
@@ -273,7 +270,9 @@ export class ReplicaStore {
 
   /** Request ids that wrote the versions which a batch continues (see {@link BatchPlace}). */
   parentsOf(batch: Batch): (RequestId | null)[] {
-    return parentsOf(batch, (object) => (this.keepsObject(object) ? this.objects.newestWriter(object) : undefined));
+    return parentsOf(batch, (object) =>
+      this.keepsObject(object) ? this.objects.newest(object)?.requestId : undefined,
+    );
   }
 
   /** Appends the batch to its chain here, as undecided. */
@@ -314,7 +313,8 @@ export class ReplicaStore {
     const verdict = passDigest(this.#hasher, digest);
     for (const version of versions) this.objects.verify(version, place.number, verdict);
     batch.status = "verified";
-    for (const entry of batch.entries) this.#requests.add(hashOfDigest(requestIdOf(entry)), place.number);
+    for (const entry of batch.entries)
+      this.objects.verified.addRecord(requestIdOf(entry), place.number, this.firstRecord);
     this.verifiedDigests.add(digest);
     this.#keep(place.number, batch);
   }

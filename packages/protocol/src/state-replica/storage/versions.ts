@@ -24,14 +24,12 @@ export function findVersion(store: ReplicaStore, reference: VersionReference, ne
   if (number < 1) return { version: undefined };
   const pending = store.objects.pendingOf(object).find((stored) => stored.number === number);
   if (pending) return { version: isVersion(pending, reference) ? pending : undefined };
-  const head = store.objects.verifiedHead(object, needs);
-  if (!head) return undefined;
-  let version = head.version;
+  let version = store.objects.verifiedHead(object)?.stored;
   for (let step = 0; version && version.number > number; step++) {
     if (step === (object.startsWith("$") ? INDEX_WALK_MAX : WALK_MAX)) return { version: undefined };
     const entry = store.byRequest(version.requestId, needs);
     const before: Newest = entry && versionBefore(store, entry, object, needs);
-    const older: Newest = before ?? (needs.size > 0 ? undefined : store.objects.atHorizon(object, needs));
+    const older: Newest = before ?? (needs.size > 0 ? undefined : store.atHorizon(object, needs));
     if (!older) return undefined;
     version = older.version && older.version.number < version.number ? older.version : undefined;
   }
@@ -63,7 +61,7 @@ export function bytesOfVersion(
 export function versionsInMemory(store: ReplicaStore, object: string): ObjectVersion[] {
   const chain: ObjectVersion[] = [];
   const needs: Needs = new Set();
-  let version = store.objects.verifiedHead(object, needs)?.version;
+  let version = store.objects.verifiedHead(object)?.stored;
   while (version) {
     const entry = store.byRequest(version.requestId, needs);
     if (!entry) break;

@@ -1,0 +1,148 @@
+import { hash } from "node:crypto";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { StoreDamagedError } from "@redoubt/protocol";
+import { ClassicLevel } from "classic-level";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
+import { DiskStore } from "./disk-store.ts";
+
+let folder: TemporaryDirectory;
+let directory: string;
+let store: DiskStore;
+
+const open = async () => {
+  store = await DiskStore.open({ directory, memoryBytes: 4 * 1024 * 1024 });
+};
+const reopen = () => store.close().then(open);
+const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();
+const commit = (label: string) => store.commit(Promise.resolve(Buffer.from(label)));
+const filesOf = (pattern: RegExp) =>
+  readdirSync(directory).flatMap((name) => (pattern.test(name) ? [join(directory, name)] : []));
+const KEYS = Array.from({ length: 400 }, (_, index) => `order/${index}`);
+const rowOf = (key: string, round: unknown) => hash("sha256", `${key} ${round}`, "base64");
+
+async function writeRound(round: number): Promise<void> {
+  for (const key of KEYS) store.set(key, Buffer.from(rowOf(key, round)));
+  await commit(String(round));
+}
+
+beforeEach(async () => {
+  folder = temporaryDirectory();
+  directory = join(folder.path, "store");
+  await open();
+});
+afterEach(async () => {
+  await store.close();
+  folder.remove();
+});
+
+test("a commit saves the rows as they were when it began, while reads see the newest", async () => {
+  expect(store.get("a")).toBeUndefined();
+  store.set("a", Buffer.from("1"));
+  store.set("b", { length: 1, encode: () => Buffer.from("2") });
+  const committed = commit("first");
+  store.delete("b");
+  expect(["a", "b"].map((key) => text(store.get(key)))).toEqual(["1", undefined]);
+  await committed;
+  expect(["a", "b"].map((key) => text(store.get(key)))).toEqual(["1", undefined]);
+  await reopen();
+  expect([store.label, store.get("a"), store.get("b")].map(text)).toEqual(["first", "1", "2"]);
+  await store.commit();
+  expect(store.label).toBeUndefined();
+});
+
+test("keys of any length and script are found", async () => {
+  const keys = Array.from({ length: 300 }, (_, index) => `${"k".repeat(1 + (index % 3))}${"語".repeat(index)}`);
+  for (const key of keys) store.set(key, Buffer.from(key));
+  await commit("");
+  await reopen();
+  expect(keys.map((key) => text(store.get(key)))).toEqual(keys);
+});
+
+test("a scan sees one commit, and a sweep deletes only what is obsolete", async () => {
+  await writeRound(1);
+  const scan = store.scan("order/");
+  await writeRound(2);
+  const seen: unknown[] = [];
+  for await (const page of scan) seen.push(...page.map(([key, row]) => [key, text(row)]));
+  expect(seen).toEqual(KEYS.toSorted().map((key) => [key, rowOf(key, 1)]));
+  for await (const _ of store.sweep("", (key) => key !== "order/7"));
+  await reopen();
+  expect(KEYS.filter((key) => store.get(key))).toEqual(["order/7"]);
+  expect(text(store.label)).toBe("2");
+});
+
+test.each([false, true])("erasure removes overwritten rows from every file (restarted: %s)", async (isRestarted) => {
+  const found = (round: number) => {
+    const bytes = Buffer.concat(filesOf(/./).map((path) => readFileSync(path)));
+    return KEYS.filter((key) => bytes.includes(rowOf(key, round).slice(4, 24))).length;
+  };
+  await writeRound(1);
+  if (isRestarted) await reopen();
+  await writeRound(2);
+  expect(found(1)).toBeGreaterThan(300);
+  await store.erase();
+  expect(found(1)).toBe(0);
+  expect(found(2)).toBeGreaterThan(300);
+});
+
+test.each(["rorder/7", "corder/7"])("the loss of %s is found by a read and by a sweep", async (lost) => {
+  const sweep = async () => {
+    for await (const _ of store.sweep(""));
+  };
+  for (const use of [async () => store.get("order/7"), sweep]) {
+    await writeRound(1);
+    await store.close();
+    const level = new ClassicLevel(directory);
+    await level.del(lost);
+    await level.close();
+    await open();
+    await expect(use()).rejects.toThrow(StoreDamagedError);
+    expect(existsSync(directory)).toBe(false);
+    await reopen();
+  }
+});
+
+test("a store whose log has lost a write in the middle starts empty", async () => {
+  for (const round of [1, 2, 3, 4, 5]) await writeRound(round);
+  await store.close();
+  const [log = ""] = filesOf(/\.log$/);
+  flip(log, 0.5);
+  await open();
+  expect([store.label, store.get("order/1")]).toEqual([undefined, undefined]);
+});
+
+function flip(path: string, share: number): void {
+  const bytes = readFileSync(path);
+  const bit = Math.floor(share * bytes.length * 8);
+  bytes[bit >> 3] = (bytes[bit >> 3] as number) ^ (1 << (bit & 7));
+  writeFileSync(path, bytes);
+}
+
+test.each([
+  ["deleted", 1, (path: string) => rmSync(path)],
+  ["truncated", 4, (path: string, share: number) => truncateSync(path, Math.floor(share * statSync(path).size))],
+] as const)(
+  "with any one file %s, the rows are those of one commit, or the damage is found",
+  async (_, tries, harm) => {
+    for (const round of [1, 2, 3]) await reopen().then(() => writeRound(round));
+    await store.close();
+    const original = join(folder.path, "original");
+    cpSync(directory, original, { recursive: true });
+    const labels = new Set<string | undefined>();
+    for (const path of filesOf(/./)) {
+      for (let attempt = 0; attempt < tries; attempt++) {
+        rmSync(directory, { recursive: true, force: true });
+        cpSync(original, directory, { recursive: true });
+        harm(path, attempt / tries);
+        await open();
+        const label = text(store.label);
+        labels.add(label);
+        expect(KEYS.map((key) => text(store.get(key)))).toEqual(KEYS.map((key) => label && rowOf(key, label)));
+        await store.close();
+      }
+    }
+    expect([...labels]).toEqual(expect.arrayContaining([undefined, "2", "3"]));
+  },
+);
