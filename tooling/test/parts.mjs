@@ -267,6 +267,7 @@ export const furtherParts = [
     limitMs: 60 * minuteMs,
     run: clusterTests("e2e/cluster/suites/durable-parts", "durable-parts"),
   },
+  { name: "stores", limitMs: 10 * minuteMs, run: clusterTests("e2e/cluster/suites/storage/stores.e2e.ts", "stores") },
   { name: "wipe", limitMs: 10 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
   {
     name: "retention",

@@ -45,6 +45,16 @@ export const SETTINGS = {
     meaning:
       "How long the masters keep the full provenance of old versions. 0 keeps it forever; otherwise at least one minute.",
   },
+  replicaMemoryMiB: {
+    unit: "MiB",
+    fallback: /replicaMemoryMiB: (\d+),/,
+    meaning: "Each replica's [memory budget](../operate/sizing.md#memory). 8 to 2048.",
+  },
+  masterMemoryMiB: {
+    unit: "MiB",
+    fallback: /masterMemoryMiB: (\d+),/,
+    meaning: "Each master's [memory budget](../operate/sizing.md#memory). 8 to 2048.",
+  },
   rejuvenationMs: {
     unit: "milliseconds",
     fallback: /rejuvenationMs \?\? ([A-Z_]+)/,

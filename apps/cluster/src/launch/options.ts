@@ -9,6 +9,7 @@ import { checkPeriods } from "../configuration-manager/settings/values.ts";
 import { UsageError } from "../runtime/command-errors.ts";
 import { idempotencyWindowOf, WINDOW_MS_MIN } from "../runtime/configuration/idempotency-window.ts";
 import { listenerOptionsSchema } from "../runtime/configuration/listener-file.ts";
+import { checkBudgets } from "../runtime/configuration/memory-budgets.ts";
 import { remoteOptionsSchema } from "../runtime/configuration/remote-file.ts";
 import { serversMax } from "../runtime/ports.ts";
 import { hostOptionsSchema } from "./join/host-options.ts";
@@ -27,6 +28,8 @@ const SETTINGS = [
   "blockMs",
   "exactSignaturesOnly",
   "idempotencyWindowMs",
+  "replicaMemoryMiB",
+  "masterMemoryMiB",
 ] as const;
 
 const oneOf = (names: readonly string[]): string => `one of ${names.join(", ")} expected`;
@@ -112,6 +115,7 @@ export function checkOptions(given: unknown): LaunchOptions {
   }
   const settings: LaunchOptions["settings"] = options.settings;
   checkPeriods(settings);
+  checkBudgets(settings);
   const windowMs = idempotencyWindowOf(settings);
   if (windowMs < WINDOW_MS_MIN || windowMs > LIMITS.idempotencyWindowMs)
     throw new UsageError(`--setting idempotencyWindowMs: ${WINDOW_MS_MIN} to ${LIMITS.idempotencyWindowMs} expected`);

@@ -13,6 +13,7 @@ import { type ApplicationManifest, loadApplication, readManifest } from "../appl
 import { lastOrders } from "../configuration-manager/storage/memory.ts";
 import { UsageError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { MEMORY_BUDGETS } from "../runtime/configuration/memory-budgets.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { DATA_FORMAT } from "./data-format.ts";
 import type { LaunchOptions } from "./options.ts";
@@ -38,7 +39,11 @@ export async function startAgain(previous: ClusterFile, given: LaunchOptions): P
 }
 
 /** Settings that no stored data depends on. */
-const RECONFIGURABLE: ReadonlySet<string> = new Set(["metadataRetentionMs", "rejuvenationMs"]);
+const RECONFIGURABLE: ReadonlySet<string> = new Set([
+  "metadataRetentionMs",
+  "rejuvenationMs",
+  ...Object.keys(MEMORY_BUDGETS),
+]);
 
 const ordersOf = (data: string, { nodes }: ClusterFile) =>
   lastOrders(dataLayout(data).managerMemory(nodes[0]?.name ?? "node-1"));

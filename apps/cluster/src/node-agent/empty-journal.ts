@@ -1,8 +1,10 @@
 /** Empties the journal of a convicted or moved server, so that its next process copies all data from the others. */
-import { existsSync, lstatSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join, sep } from "node:path";
+import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { lockHolder } from "../adapters/supervisor/process-lock.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 
@@ -41,4 +43,12 @@ async function removeContents(journal: string, data: string): Promise<void> {
   for (const name of (await readdir(folder)).sort())
     if (isLink ? JOURNAL_FILE.test(name) : name !== "lost+found")
       await rm(join(folder, name), { recursive: !isLink, force: true });
+}
+
+/** The server must not be running. A link that it has left in the store's place is removed, not followed. */
+export function discardStore({ environment: { data, node }, log }: Agent, server: string): void {
+  const store = join(dataLayout(data).journal(node, server), STORE_FOLDER);
+  if (!existsSync(store)) return;
+  log.warn({ server }, "the server keeps crashing in native code, so its store is rebuilt from the journal");
+  tryOr(() => rmSync(store, { recursive: true, force: true }), undefined);
 }

@@ -31,7 +31,7 @@ import { type AgentHost, onJoinedHost, readAgentHost } from "./agent-host.ts";
 import { AgentIdentity, type IdentityListener } from "./agent-identity.ts";
 import { agentStart, REMOVED_EXIT_CODE } from "./agent-start.ts";
 import { AgentsKeeper } from "./agents-keeper.ts";
-import { emptyJournal } from "./empty-journal.ts";
+import { discardStore, emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
 import { endServer } from "./isolate-server.ts";
 import { withReplay } from "./journal-notes.ts";
@@ -240,6 +240,7 @@ class NodeAgent {
           },
           isRestartPlanned: (record) => isRestartPlanned(environment.data, record),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
+          discardStore: () => discardStore(this.#server, order.server),
           admitJournal: (of) => this.#stamps.admit(of, this.#server.peers),
           environment: (of, incarnation) => this.#starts.environment(of, incarnation),
           command: (of) => this.#starts.command(of),

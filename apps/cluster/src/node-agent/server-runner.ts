@@ -30,6 +30,8 @@ const PAUSE_FIRST_MS = 50;
 const PAUSE_MAX_MS = 5_000;
 /** A process that lived this long is restarted without back-off. */
 const SETTLED_AFTER_MS = 10_000;
+/** How the storage engine ends a process when a corrupt file trips one of its assertions. */
+const NATIVE_CRASHES: ReadonlySet<string | null> = new Set(["SIGABRT", "SIGBUS", "SIGSEGV"]);
 
 export interface RunnerDependencies {
   readonly supervisor: ProcessSupervisor;
@@ -49,6 +51,8 @@ export interface RunnerDependencies {
   readonly isRestartPlanned: (record: ProcessRecord) => boolean;
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
+  /** Called after two native crashes in a row. The next process rebuilds the store from its journal. */
+  readonly discardStore?: () => void;
   /** Resolves with the reason if the server must not start from its journal. */
   readonly admitJournal?: (order: ServerOrder) => Promise<string | undefined>;
   /** Prepares the files and the enclosure of the next process, if its component is separated. */
@@ -66,6 +70,7 @@ export class ServerRunner {
   #nextStart: NodeJS.Timeout | undefined;
   #startedAt = 0;
   #pauseMs = 0;
+  #nativeCrashes = 0;
   /** This process was stopped on command or to be replaced, so its exit is not a failure. */
   #isShutDown = false;
   /** The incarnation whose certificate is being renewed. */
@@ -200,6 +205,8 @@ export class ServerRunner {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
     this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
+    this.#nativeCrashes = NATIVE_CRASHES.has(end.signal) ? this.#nativeCrashes + 1 : 0;
+    if (this.#nativeCrashes > 0 && this.#nativeCrashes % 2 === 0) this.#dependencies.discardStore?.();
     const cause = end.adopted ? "cause unknown" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
     const isOrdered = this.#isShutDown || this.order.desired !== "running";
     const { incarnation } = this.#report;

@@ -1,5 +1,15 @@
 import { hash } from "node:crypto";
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { StoreDamagedError } from "@redoubt/protocol";
 import { ClassicLevel } from "classic-level";
@@ -146,3 +156,19 @@ test.each([
     expect([...labels]).toEqual(expect.arrayContaining([undefined, "2", "3"]));
   },
 );
+
+test.runIf(existsSync("/dev/full"))("on a full disk reads stay right, and a restart finds a whole commit", async () => {
+  const links = Array.from({ length: 20 }, (_, number) => join(directory, `${String(number).padStart(6, "0")}.ldb`));
+  for (const link of links) symlinkSync("/dev/full", link);
+  let round = 0;
+  const fill = async () => {
+    while (round < 100) await writeRound(++round);
+  };
+  await expect(fill()).rejects.toThrow("No space left");
+  expect(store.isWritable).toBe(false);
+  expect(KEYS.map((key) => text(store.get(key)))).toEqual(KEYS.map((key) => rowOf(key, round)));
+  for (const link of links) rmSync(link, { force: true });
+  await reopen();
+  expect(text(store.label)).toBe(String(round - 1));
+  expect(KEYS.map((key) => text(store.get(key)))).toEqual(KEYS.map((key) => rowOf(key, round - 1)));
+});

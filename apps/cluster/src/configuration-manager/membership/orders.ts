@@ -6,6 +6,7 @@ import type { ServerComponent } from "@redoubt/protocol";
 import { serverNumber } from "@redoubt/protocol";
 import type { CompanionOrder, NodeRecord, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { MEMORY_BUDGETS, usersOfBudget } from "../../runtime/configuration/memory-budgets.ts";
 import { listenerSettings } from "../../runtime/configuration/listener-settings.ts";
 import { portsOf } from "../../runtime/ports.ts";
 
@@ -51,6 +52,7 @@ export function settingsOf({ server, component }: PlacedServer, cluster: Cluster
     // Stands for the primary manager, which the directory identifies.
     managers: "configuration-manager-1",
     profile: cluster.profile,
+    ...Object.fromEntries(Object.entries(cluster.settings).filter(([name]) => usersOfBudget(name).includes(component))),
   };
   if (component === "state-master") {
     const number = serverNumber(server);
@@ -75,8 +77,10 @@ export function settingsOf({ server, component }: PlacedServer, cluster: Cluster
       nodeAddresses: cluster.nodes.map(({ address }) => address).join(","),
     };
   }
-  const { rejuvenationMs: _ofManager, ...ofReplicas } = cluster.settings;
-  return component === "state-replica" ? { ...ofReplicas, ...common } : common;
+  const ofReplicas = Object.entries(cluster.settings).filter(
+    ([name]) => name !== "rejuvenationMs" && !(name in MEMORY_BUDGETS),
+  );
+  return component === "state-replica" ? { ...Object.fromEntries(ofReplicas), ...common } : common;
 }
 
 /** One console runs on each host that has a manager. The first host may have several nodes. */

@@ -50,6 +50,8 @@ const EXAMPLES: SettingValues = {
   "open-metrics": ["true"],
   rejuvenationMs: ["600000"],
   metadataRetentionMs: ["0"],
+  replicaMemoryMiB: ["512"],
+  masterMemoryMiB: ["64"],
 };
 
 test("every setting can be set, read back and restored to its default", () => {
@@ -72,6 +74,7 @@ test.each<[SettingValues, string, string]>([
   [{ "tls-cert": ["/a.crt"] }, "tls-key", "given together"],
   [{ "open-metrics": ["yes"] }, "open-metrics", "true or false"],
   [{ rejuvenationMs: ["5"] }, "rejuvenationMs", "at least 600000"],
+  [{ replicaMemoryMiB: ["4"] }, "replicaMemoryMiB", "from 8 to 2048"],
   [{ metadataRetentionMs: ["1d"] }, "metadataRetentionMs", "a whole number"],
 ])("%j is refused with field and cause", (values, field, cause) => {
   const refusal = { code: "invalid", field, message: expect.stringContaining(cause) };

@@ -5,6 +5,7 @@
  */
 import type { ServerComponent } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { BUDGET_USES, MEMORY_BUDGETS, type MemoryBudget } from "../../runtime/configuration/memory-budgets.ts";
 
 export interface Setting {
   /** The flag of `redoubt up` without its dashes, or a name for `--setting`. */
@@ -153,6 +154,17 @@ export const CLUSTER_SETTINGS: readonly Setting[] = [
     read: ({ settings }) => settings.metadataRetentionMs,
     restarts: ["state-master"],
   },
+  ...Object.entries(BUDGET_USES).map(
+    ([name, { purpose, components }]): Setting => ({
+      name,
+      description: `The memory, in MiB, for ${purpose}.`,
+      kind: "number",
+      fallback: String(MEMORY_BUDGETS[name as MemoryBudget]),
+      option: ["settings", name],
+      read: ({ settings }) => settings[name],
+      restarts: components,
+    }),
+  ),
 ];
 
 export const settingNamed = (name: string): Setting | undefined => CLUSTER_SETTINGS.find((each) => each.name === name);

@@ -1,6 +1,7 @@
 /** Converts between settings' values, the options of `redoubt up` and the cluster's configuration. Reads no file. */
 import { UsageError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { checkBudgets } from "../../runtime/configuration/memory-budgets.ts";
 import type { ListenerOptions } from "../../runtime/configuration/listener-file.ts";
 import { LOCAL } from "../../runtime/configuration/listener-settings.ts";
 import type { RemoteOptions } from "../../runtime/configuration/remote-file.ts";
@@ -37,6 +38,7 @@ export function checkPeriods({ metadataRetentionMs, rejuvenationMs }: Partial<Re
 function withOptions(cluster: ClusterFile, { door, remote, settings: numbers = {} }: Options): ClusterFile {
   const settings = Object.entries({ ...cluster.settings, ...numbers }).filter(([, value]) => value !== NONE);
   checkPeriods(numbers);
+  checkBudgets(Object.fromEntries(settings));
   const clientAddress = door?.clientAddress === NONE ? LOCAL : door?.clientAddress;
   return {
     ...cluster,

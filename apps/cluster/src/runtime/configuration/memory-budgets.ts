@@ -1,4 +1,5 @@
 /** The memory that each kind of server may spend on stored data, whatever the size of that data. */
+import type { ServerComponent } from "@redoubt/shared";
 import { UsageError } from "../command-errors.ts";
 
 /** The defaults, by the name of the setting. */
@@ -15,6 +16,21 @@ const [MIB_MIN, MIB_MAX] = [8, 2_048];
 export function memoryBudgetOf(settings: Readonly<Record<string, string | undefined>>, name: MemoryBudget): number {
   const mebibytes = Number(settings[name] ?? MEMORY_BUDGETS[name]);
   if (!Number.isInteger(mebibytes) || mebibytes < MIB_MIN || mebibytes > MIB_MAX)
-    throw new UsageError(`${name}: a whole number from ${MIB_MIN} to ${MIB_MAX} expected`);
+    throw new UsageError(`--setting ${name}: a whole number from ${MIB_MIN} to ${MIB_MAX} expected`);
   return mebibytes * 1024 * 1024;
+}
+
+export const BUDGET_USES: Readonly<
+  Record<MemoryBudget, { readonly purpose: string; readonly components: readonly ServerComponent[] }>
+> = {
+  replicaMemoryMiB: { purpose: "each replica's cached objects and store", components: ["state-replica"] },
+  masterMemoryMiB: { purpose: "each master's cached metadata and store", components: ["state-master"] },
+};
+
+/** None for a setting that is no budget. */
+export const usersOfBudget = (name: string): readonly string[] => BUDGET_USES[name as MemoryBudget]?.components ?? [];
+
+/** @throws UsageError naming the setting */
+export function checkBudgets(settings: Readonly<Record<string, string | undefined>>): void {
+  for (const name of Object.keys(MEMORY_BUDGETS)) memoryBudgetOf(settings, name as MemoryBudget);
 }
