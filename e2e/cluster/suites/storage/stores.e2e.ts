@@ -95,7 +95,7 @@ check("nobody was blamed", [after(faults)], async () => {
   const { events } = await ask(place, "cluster.events", { limit: 500 });
   assert.ok(events.length > 0 && events.length < 500, `${events.length} events`);
   assert.deepEqual(
-    events.filter(({ kind }: { kind: string }) => /misbehaved|isolated|quarantined|discarded/.test(kind)),
+    events.filter(({ kind }: { kind: string }) => /misbehaved|discarded|quarantine|isolat/.test(kind)),
     [],
   );
 });
