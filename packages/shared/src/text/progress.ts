@@ -6,6 +6,8 @@ const RATE_WINDOW_MS = 60_000;
 const SAMPLE_MS = 1_000;
 /** A shorter time gives no usable rate. */
 const RATE_MIN_MS = 2_000;
+/** Nor do the first few bytes, until a whole window has passed. */
+const RATE_MIN_SHARE = 0.005;
 const WATCH_MS = 3_000;
 /** A server that crashes during its task again and again would otherwise be awaited forever. */
 const SETBACKS_MAX = 5;
@@ -24,7 +26,8 @@ export class Countdown {
     while (nowMs - (samples[1]?.atMs ?? nowMs) >= RATE_WINDOW_MS) samples.shift();
     const [first = { left, atMs: nowMs }] = samples;
     const [gained, spanMs] = [first.left - left, nowMs - first.atMs];
-    const isKnown = left > 0 && gained > 0 && spanMs >= RATE_MIN_MS;
+    const isKnown =
+      left > 0 && gained > 0 && spanMs >= (gained >= left * RATE_MIN_SHARE ? RATE_MIN_MS : RATE_WINDOW_MS);
     return {
       leftMs: isKnown ? Math.ceil((left * spanMs) / gained / 1_000) * 1_000 : null,
       isAdvancing: nowMs - this.#advancedAtMs < RATE_WINDOW_MS,

@@ -98,6 +98,11 @@ test("a degree change shows the copy and its check, and is stuck if the check on
   expect(incidents()).toEqual(["Scaling has made no progress for 10 minutes"]);
 });
 
+test("the first few bytes give no time left", () => {
+  run(5, (second) => copied(second / 1_024));
+  expect(lines()).toEqual([`${THIRD} is copying data: 5.0 KiB of 1000.0 MiB`]);
+});
+
 test("a snapshot is shown as a move of the horizon", () => {
   run(10, (second) => ({ counters: { snapshotDoneBytes: second * MIB, snapshotTotalBytes: 30 * MIB } }));
   expect(actions.list()).toMatchObject([{ kind: "horizon", progress: [{ done: 10 * MIB, leftMs: 20_000 }] }]);
