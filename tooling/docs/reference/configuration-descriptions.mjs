@@ -55,6 +55,18 @@ export const SETTINGS = {
     fallback: /masterMemoryMiB: (\d+),/,
     meaning: "Each master's [memory budget](../operate/sizing.md#memory). 8 to 2048.",
   },
+  executionMemoryMiB: {
+    unit: "MiB",
+    fallback: /executionMemoryMiB: (\d+),/,
+    meaning:
+      "Each execution server's [memory budget](../operate/sizing.md#memory) for cached objects, without its workers. 8 to 2048.",
+  },
+  leakCheckMemoryMiB: {
+    unit: "MiB",
+    fallback: /leakCheckMemoryMiB: (\d+),/,
+    meaning:
+      "Each replica's memory for the [leak check](../develop/applications.md#confidential-fields), if the application has confidential fields. 8 to 2048.",
+  },
   rejuvenationMs: {
     unit: "milliseconds",
     fallback: /rejuvenationMs \?\? ([A-Z_]+)/,

@@ -23,7 +23,7 @@ import { type LoadedApplication, sha256 } from "../applications/load-application
 import { parsedRecordOf } from "../applications/parsing/parsed-objects.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
-import { ConfidentialTexts } from "./confidential-texts.ts";
+import { type ConfidentialStorage, ConfidentialTexts } from "./confidential-texts.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
@@ -46,10 +46,11 @@ export function createAcceptanceTesting(
   applications: ServedApplications,
   onTested: (input: AcceptanceTestedInput) => void,
   onPartedLeak: (effect: AcceptanceTestEffect, leak: PartedLeak) => void = () => {},
+  storage?: ConfidentialStorage,
 ): AcceptanceTesting {
   const merged = mergedContract(applications.all);
   const hasSecrets = Object.values(merged.objects).some((type) => type.confidential.length > 0);
-  const confidential = new ConfidentialTexts(merged);
+  const confidential = new ConfidentialTexts(merged, storage);
   const replies = new ReplyWatch(confidential.find);
   const workers = new Map<string, AcceptanceWorker>();
   const workerOf = (version: string): AcceptanceWorker | undefined => {

@@ -1,4 +1,5 @@
 import type { ContractJson } from "@redoubt/application";
+import { MemoryRows } from "@redoubt/protocol";
 import type { Batch, Decision } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import { ConfidentialTexts } from "./confidential-texts.ts";
@@ -28,17 +29,14 @@ const holder = (name: string) => ({ holder: name, checking: 1 });
 const finds = (texts: ConfidentialTexts, name: string): boolean =>
   texts.find(name.toLowerCase().replaceAll(/[^a-z0-9]/g, ""), () => true) !== undefined;
 
-/** Restored from its own checkpoint. */
-function copyOf(texts: ConfidentialTexts): ConfidentialTexts {
-  const copy = new ConfidentialTexts(contract);
-  copy.restore([...texts.save()]);
-  copy.started();
-  return copy;
-}
+const inStore = (rows = new MemoryRows()) => new ConfidentialTexts(contract, { rows, memoryBytes: 1024 * 1024 });
 
-describe("ConfidentialTexts", () => {
+describe.each([
+  ["in a store", inStore],
+  ["in memory", () => new ConfidentialTexts(contract)],
+])("ConfidentialTexts %s", (_where, create) => {
   it("indexes a value once its change is verified, and drops it once a later change is", () => {
-    const texts = new ConfidentialTexts(contract);
+    const texts = create();
     texts.stored(change({ id: "one", writes: { "account/1": holder("Amara Okafor"), "note/1": "no JSON" } }));
     expect(finds(texts, "Amara Okafor")).toBe(false);
     texts.decided([verified("one")]);
@@ -53,7 +51,7 @@ describe("ConfidentialTexts", () => {
   });
 
   it("keeps the last verified value when pending changes change it and revert it", () => {
-    const texts = new ConfidentialTexts(contract);
+    const texts = create();
     texts.stored(change({ id: "one", writes: { "account/1": holder("Amara Okafor") } }));
     texts.decided([verified("one")]);
     texts.stored(change({ id: "two", writes: { "account/1": holder("Benedikt Moretti") } }));
@@ -63,7 +61,7 @@ describe("ConfidentialTexts", () => {
   });
 
   it("indexes the last value that a batch writes, even if that is the value from before the batch", () => {
-    const texts = new ConfidentialTexts(contract);
+    const texts = create();
     const write = (id: string, name: string): Change => ({ id, writes: { "account/1": holder(name) } });
     for (const round of ["one", "two"]) {
       texts.stored(change(write(round, "Benedikt Moretti"), write("last", "Amara Okafor")));
@@ -71,57 +69,38 @@ describe("ConfidentialTexts", () => {
       expect([finds(texts, "Amara Okafor"), finds(texts, "Benedikt Moretti")]).toEqual([true, false]);
     }
   });
+});
 
-  it("is the same after a restore from its checkpoint, whatever was pending", () => {
-    const texts = new ConfidentialTexts(contract);
-    for (let index = 0; index < 9_000; index++) {
-      texts.stored(change({ id: `id ${index}`, writes: { [`account/${index}`]: holder(`Customer number ${index}`) } }));
+describe("a replica's ConfidentialTexts", () => {
+  it("is the same after a restore, whatever was pending, from a checkpoint that does not grow with the values", () => {
+    const rows = new MemoryRows();
+    const texts = inStore(rows);
+    const emptyBytes = Buffer.concat(texts.save()).length;
+    for (let index = 0; index < 900; index++) {
+      texts.stored(change({ id: `id ${index}`, writes: { [`account/${index}`]: holder(`Customer ${index} here`) } }));
       texts.decided([verified(`id ${index}`)]);
     }
+    expect(Buffer.concat(texts.save()).length).toBe(emptyBytes);
     texts.stored(change({ id: "pending", writes: { "account/5": holder("Carolina Petrenko") } }));
-    const copy = copyOf(texts);
-    const text = (of: ConfidentialTexts) => [...of.save()].map((part) => Buffer.from(part).toString());
-    expect(text(copy)).toEqual(text(texts));
+    const copy = inStore(rows.copy());
+    copy.restore(texts.save());
+    expect(copy.save()).toEqual(texts.save());
+    const found = () => ["Carolina Petrenko", "Customer 5 here", "Customer 899 here"].map((name) => finds(copy, name));
+    copy.stored(change({ id: "revert", writes: { "account/5": holder("Customer 5 here") } }));
     copy.decided([verified("pending")]);
-    expect([finds(copy, "Carolina Petrenko"), finds(copy, "Customer number 5000")]).toEqual([true, true]);
-    expect(finds(copy, "Customer number 8999")).toBe(true);
+    expect(found()).toEqual([true, false, true]);
+    copy.decided([verified("revert")]);
+    expect(found()).toEqual([false, true, true]);
   });
 
-  it("keeps the last verified values when they change and revert during an incremental checkpoint", () => {
-    const texts = new ConfidentialTexts(contract);
-    const name = (round: number) => `${round % 2 === 0 ? "Amara Okafor" : "Benedikt Moretti"}`;
-    const tell = (to: ConfidentialTexts, round: number) => {
-      to.stored(change({ id: `round ${round}`, writes: { "account/20000": holder(name(round)) } }));
-      if (round > 0) to.decided([verified(`round ${round - 1}`)]);
-    };
-    for (let index = 0; index < 20_001; index++) {
-      texts.stored(change({ id: `id ${index}`, writes: { [`account/${index}`]: holder(`Customer number ${index}`) } }));
-      texts.decided([verified(`id ${index}`)]);
-    }
-    tell(texts, 0);
-    const parts: Uint8Array[] = [];
-    let round = 1;
-    for (const part of texts.save()) {
-      parts.push(part);
-      tell(texts, round++);
-    }
-    expect(round).toBeGreaterThan(3);
-    const copy = new ConfidentialTexts(contract);
-    copy.restore(parts);
-    for (let again = 1; again < round; again++) tell(copy, again);
-    copy.started();
-    for (const of of [texts, copy]) {
-      of.decided([verified(`round ${round - 1}`)]);
-      expect([finds(of, name(round - 1)), finds(of, name(round))]).toEqual([true, false]);
-    }
-  });
-
-  it("evicts the oldest pending changes first, so that an attacker's changes use bounded memory", () => {
-    const texts = new ConfidentialTexts(contract);
+  it("evicts the oldest pending changes first, so that an attacker's changes use bounded space", () => {
+    const rows = new MemoryRows();
+    const texts = inStore(rows);
     for (let index = 0; index < 40_000; index++)
       texts.stored(change({ id: `id ${index}`, writes: { "account/1": holder(`Invented name ${index}`) } }));
     const size = [...texts.save()].reduce((sum, part) => sum + part.length, 0);
     expect(size).toBeLessThan(8_000_000);
+    expect(rows.rows.size).toBeLessThan(40_000);
     texts.decided([verified("id 0"), verified("id 39999")]);
     expect([finds(texts, "Invented name 0"), finds(texts, "Invented name 39999")]).toEqual([false, true]);
   });

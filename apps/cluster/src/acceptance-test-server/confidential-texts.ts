@@ -2,37 +2,45 @@
  * The index of confidential values for the leak check. It covers verified versions only: an attacker could plant values
  * in a pending change to make honest replies look like leaks.
  *
- * The index is derived from the server's journal, so it is rebuilt by replay, or from its own checkpoint and the later
- * records. For a bounded number of pending changes it keeps just the confidential values.
+ * A replica derives it from its journal and keeps it in its store, which is committed with each checkpoint. For a bounded
+ * number of pending changes it keeps just the confidential values, in the rows `lp<change>`. An acceptance test server has
+ * no disk, and keeps in memory what it has seen since its start.
  */
+import { crc32 } from "node:zlib";
 import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
-import { type Batch, type Decision, LIMITS, parseStored } from "@redoubt/shared";
+import { MemoryRows, type RowStore } from "@redoubt/protocol";
+import { assert, type Batch, type Decision, fromUtf8, LIMITS, parseStored, utf8 } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
+import { jsonRow, readJson, StoredIndex } from "./stored-index.ts";
 
 /** The most pending changes that are kept. The oldest are evicted first: they were aborted or decided long ago. */
 const UNVERIFIED_MAX = 2 * LIMITS.unlabelledChangesMax;
-/** Objects in one part of a checkpoint. */
-const PART_OBJECTS = 8_192;
+const COUNTERS = 65_536;
 
 type Texts = readonly string[];
 /** An object's confidential values after a change; null removes the object from the index. */
 type Update = readonly [object: string, texts: Texts | null];
-type Part =
-  | { readonly objects: readonly (readonly [string, Texts])[] }
-  | { readonly unverified: readonly (readonly [string, readonly Update[]])[] };
+
+export interface ConfidentialStorage {
+  readonly rows: RowStore;
+  readonly memoryBytes: number;
+}
+
+const counterOf = (object: string): number => crc32(object) % COUNTERS;
 
 export class ConfidentialTexts {
-  readonly #index: ConfidentialIndex;
-  /** Keyed by the first request id and attempt, as decisions name them. Batches that touch no confidential value are omitted. */
-  readonly #unverified = new Map<string, readonly Update[]>();
-  /** How many changes in {@link #unverified} would change an object's texts. */
-  readonly #changing = new Map<string, number>();
+  readonly #index: StoredIndex | ConfidentialIndex;
+  readonly #rows: RowStore;
+  /** Named by the first request id and attempt, as in decisions. Batches that touch no confidential value are omitted. */
+  readonly #unverified = new Set<string>();
+  /** How many updates are pending, by a hash of the object's name. A collision only keeps a needless update. */
+  readonly #changing = new Uint32Array(COUNTERS);
 
-  /** The restored index may include records that are yet to be replayed, so it is unusable for comparisons. */
-  #isAhead = false;
-
-  constructor(contract: ContractJson) {
-    this.#index = new ConfidentialIndex(contract);
+  constructor(contract: ContractJson, storage?: ConfidentialStorage) {
+    this.#rows = storage?.rows ?? new MemoryRows();
+    this.#index = storage
+      ? new StoredIndex(contract, storage.rows, storage.memoryBytes)
+      : new ConfidentialIndex(contract);
   }
 
   get find(): ConfidentialIndex["find"] {
@@ -53,7 +61,10 @@ export class ConfidentialTexts {
     if (updates.size === 0) return;
     const { requestId, attempt } = batch[0].ticket.body;
     if (this.#unverified.size >= UNVERIFIED_MAX) this.#forget(this.#unverified.keys().next().value as string);
-    this.#keep(`${requestId}/${attempt}`, [...updates]);
+    const name = `${requestId}/${attempt}`;
+    this.#forget(name);
+    this.#rows.set(`lp${name}`, jsonRow([...updates]));
+    this.#count(name, updates);
   }
 
   /** Call with verified versions that come from a snapshot. */
@@ -65,32 +76,30 @@ export class ConfidentialTexts {
     }
   }
 
-  /** Called once every record after the restored checkpoint has been replayed. */
-  started(): void {
-    this.#isAhead = false;
-  }
-
   /** Most changes touch no confidential value. That is undecidable while the object has another pending change. */
   #isUnchanged(object: string, texts: Texts | null): boolean {
-    if (this.#isAhead || this.#changing.has(object)) return false;
+    if (this.#changing[counterOf(object)] !== 0) return false;
     const current = this.#index.current(object);
     if (texts === null || current === undefined) return texts === null && current === undefined;
     return current.length === texts.length && current.every((text, index) => text === texts[index]);
   }
 
-  #keep(name: string, updates: readonly Update[]): void {
-    this.#forget(name);
-    this.#unverified.set(name, updates);
-    for (const [object] of updates) this.#changing.set(object, (this.#changing.get(object) ?? 0) + 1);
+  #updatesOf(name: string): readonly Update[] {
+    return readJson<Update[]>(this.#rows, `lp${name}`) ?? [];
   }
 
-  #forget(name: string): void {
-    for (const [object] of this.#unverified.get(name) ?? []) {
-      const rest = (this.#changing.get(object) ?? 1) - 1;
-      if (rest > 0) this.#changing.set(object, rest);
-      else this.#changing.delete(object);
-    }
-    this.#unverified.delete(name);
+  #count(name: string, updates: Iterable<Update>): void {
+    this.#unverified.add(name);
+    for (const [object] of updates) (this.#changing[counterOf(object)] as number)++;
+  }
+
+  /** Returns the change's updates. */
+  #forget(name: string): readonly Update[] {
+    if (!this.#unverified.delete(name)) return [];
+    const updates = this.#updatesOf(name);
+    for (const [object] of updates) (this.#changing[counterOf(object)] as number)--;
+    this.#rows.delete(`lp${name}`);
+    return updates;
   }
 
   /** Call with the masters' decisions. */
@@ -99,45 +108,22 @@ export class ConfidentialTexts {
     for (const decision of decisions) {
       if (decision.kind !== "verified") continue;
       const name = `${decision.change.requestId}/${decision.change.attempt}`;
-      for (const [object, texts] of this.#unverified.get(name) ?? []) this.#index.take(object, texts ?? undefined);
-      this.#forget(name);
+      for (const [object, texts] of this.#forget(name)) this.#index.take(object, texts ?? undefined);
     }
   }
 
-  /**
-   * The input of {@link restore}: JSON, a few thousand objects per part, generated lazily so that a million objects do
-   * not block the server. An object that changes meanwhile may appear in either state, since its record is replayed.
-   */
-  save(): Iterable<Uint8Array> {
-    const unverified: Part = { unverified: [...this.#unverified] };
-    const index = this.#index;
-    const { size } = index;
-    return (function* () {
-      yield bytesOf(unverified);
-      let objects: (readonly [string, Texts])[] = [];
-      let left = size;
-      for (const entry of index.entries()) {
-        if (left-- === 0) break;
-        objects.push(entry);
-        if (objects.length < PART_OBJECTS) continue;
-        yield bytesOf({ objects });
-        objects = [];
-      }
-      yield bytesOf({ objects });
-    })();
+  /** The input of {@link restore}, which also needs the rows as they are now. */
+  save(): Uint8Array[] {
+    assert(this.#index instanceof StoredIndex, "an index without a store is not saved");
+    return [this.#index.save(), utf8(JSON.stringify([...this.#unverified]))];
   }
 
-  restore(parts: readonly Uint8Array[]): void {
-    this.#isAhead = true;
-    for (const bytes of parts) {
-      const part = JSON.parse(Buffer.from(bytes).toString()) as Part;
-      if ("objects" in part) for (const [object, texts] of part.objects) this.#index.take(object, texts);
-      else for (const [name, updates] of part.unverified) this.#keep(name, updates);
-    }
+  restore([index, unverified]: readonly Uint8Array[]): void {
+    assert(this.#index instanceof StoredIndex && !!index && !!unverified, "not the checkpoint of a stored index");
+    this.#index.restore(index);
+    for (const name of JSON.parse(fromUtf8(unverified)) as string[]) this.#count(name, this.#updatesOf(name));
   }
 }
-
-const bytesOf = (part: Part): Uint8Array => Buffer.from(JSON.stringify(part));
 
 /** Undefined if the input is not JSON. */
 function parse(bytes: string | null): unknown {

@@ -24,8 +24,10 @@ import {
 import { openEvidenceSigner } from "../adapters/certificates/index.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
+import { PARSED_OBJECTS } from "../applications/parsing/parsed-objects.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
+import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import { firstRegulator, openComponent, secureRandom } from "../server-base/component.ts";
@@ -84,7 +86,11 @@ export async function runExecutionServer(
   });
   const core = createExecutionServer(
     { hasher, ...applicationPorts(applications, hasher), random: secureRandom, sign },
-    { self: environment.server, trafficRegulator: firstRegulator(settings) },
+    {
+      self: environment.server,
+      trafficRegulator: firstRegulator(settings),
+      cacheBytes: divideMemory(server.environment),
+    },
   );
   const running = new Map<string, ExecuteEffect>();
   const attempts = new AttemptReports(() => server.healthChanged());
@@ -168,6 +174,13 @@ export async function runExecutionServer(
     limitWarnings: limits.take(),
     processes: workerProcesses(environment.server, pools),
   }));
+}
+
+/** Gives a quarter of the budget to the parsed objects, and returns the rest. */
+function divideMemory({ settings }: ServerEnvironment): number {
+  const budget = memoryBudgetOf(settings, "executionMemoryMiB");
+  PARSED_OBJECTS.resize(budget / 4);
+  return (3 * budget) / 4;
 }
 
 const workerProcesses = (server: ServerName, pools: ExecutionPools): { name: string; pid: number }[] =>

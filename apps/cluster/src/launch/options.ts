@@ -30,6 +30,8 @@ const SETTINGS = [
   "idempotencyWindowMs",
   "replicaMemoryMiB",
   "masterMemoryMiB",
+  "executionMemoryMiB",
+  "leakCheckMemoryMiB",
 ] as const;
 
 const oneOf = (names: readonly string[]): string => `one of ${names.join(", ")} expected`;

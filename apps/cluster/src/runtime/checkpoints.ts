@@ -40,8 +40,6 @@ export interface Companion {
    */
   save(): Iterable<Uint8Array>;
   restore(parts: readonly Uint8Array[]): void;
-  /** Called once all records that follow a restore have been replayed. */
-  started?(): void;
 }
 
 export interface CheckpointOptions {
@@ -133,7 +131,6 @@ export class Checkpoints {
   begin(): void {
     this.#dueAt = this.#dueAfter(this.#last);
     this.#dueAtBytes = this.#everyBytes;
-    this.#options.companion?.started?.();
   }
 
   /** To be called between steps. */

@@ -48,7 +48,7 @@ import { StoreUpkeep } from "./store-upkeep.ts";
 import { watchTransfer } from "./transfer-log.ts";
 
 /** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
-const CHECKPOINT_OWNER = "state-replica 4";
+const CHECKPOINT_OWNER = "state-replica 5";
 /** A checkpoint writes only the rows that have changed, so its interval does not grow with the journal. */
 const CHECKPOINT_RECORDS = 4_000;
 const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
@@ -121,7 +121,6 @@ const checkpointOptions = (
     recorded: (record) => noteStored(testing, record as StateReplicaDurable),
     save: () => testing.confidential.save(),
     restore: (parts) => testing.confidential.restore(parts),
-    started: () => testing.confidential.started(),
   },
   onSaved: (saved) => log.debug(saved, "checkpoint"),
   onFailure: (error) => log.warn({ error: error.message }, "a checkpoint could not be written"),
@@ -193,6 +192,7 @@ export async function runStateReplica(
     applications,
     (input) => driver.input(input),
     (tested, leak) => server.send(core.regulator, leakReport(tested, leak)),
+    { rows: store, memoryBytes: memoryBudgetOf(server.environment.settings, "leakCheckMemoryMiB") },
   );
   const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
   const derive = deriving(testing, limits, (input) => driver.input(input));
@@ -217,7 +217,7 @@ export async function runStateReplica(
       if (effect.kind === "sweep" && effect.order.kind === "begin") void upkeep.check(effect.order.plan);
     },
     onStepped: () => history.stepped(core),
-    isInternal: (effect) => effect.kind === "test" || effect.kind === "derive",
+    isInternal: ({ kind }) => kind === "test" || kind === "derive" || kind === "snapshotLoaded",
     checkpoints: {
       ...checkpointOptions(confidentialDigests(applications.all), testing, server.log),
       store,

@@ -21,14 +21,9 @@ function meshOf(text: string, from: number): number {
   return hash >>> (32 - SIEVE_BITS);
 }
 
-export class ConfidentialIndex {
+/** What a contract declares confidential. */
+export class ConfidentialFields {
   readonly #contract: ContractJson;
-  readonly #owners = new Map<string, Owners>();
-  /** Prefix → length → number of strings with that prefix and length. */
-  readonly #lengths = new Map<string, Map<number, number>>();
-  /** 1 for each hash that a prefix has ever had, so that most positions in a reply are skipped without a lookup. */
-  readonly #sieve = new Uint8Array(2 ** SIEVE_BITS);
-  readonly #textsOf = new Map<string, readonly string[]>();
 
   constructor(contract: ContractJson) {
     this.#contract = contract;
@@ -44,6 +39,21 @@ export class ConfidentialIndex {
   isWatched(object: string): boolean {
     return (objectContractOf(this.#contract, object)?.confidential ?? []).length > 0;
   }
+
+  /** The field at this position in the result of {@link textsOf}. */
+  fieldAt(object: string, index: number): string {
+    return objectContractOf(this.#contract, object)?.confidential[index]?.field ?? "";
+  }
+}
+
+/** Wholly in memory, for the test kit and for servers without a disk. */
+export class ConfidentialIndex extends ConfidentialFields {
+  readonly #owners = new Map<string, Owners>();
+  /** Prefix → length → number of strings with that prefix and length. */
+  readonly #lengths = new Map<string, Map<number, number>>();
+  /** 1 for each hash that a prefix has ever had, so that most positions in a reply are skipped without a lookup. */
+  readonly #sieve = new Uint8Array(2 ** SIEVE_BITS);
+  readonly #textsOf = new Map<string, readonly string[]>();
 
   /** The strings indexed for an object. */
   current(object: string): readonly string[] | undefined {
@@ -68,7 +78,6 @@ export class ConfidentialIndex {
 
   /** Indexes the result of {@link textsOf} for an object's latest value; undefined removes the object. */
   take(object: string, texts: readonly string[] | undefined): void {
-    const fields = objectContractOf(this.#contract, object)?.confidential ?? [];
     const previous = this.#textsOf.get(object);
     if (texts && previous?.every((text, index) => text === texts[index])) return;
     for (const text of previous ?? []) this.#remove(text, object);
@@ -77,7 +86,7 @@ export class ConfidentialIndex {
       return;
     }
     this.#textsOf.set(object, texts);
-    for (const [index, text] of texts.entries()) this.#add(text, object, fields[index]?.field ?? "");
+    for (const [index, text] of texts.entries()) this.#add(text, object, this.fieldAt(object, index));
   }
 
   /** The first confidential string in `normalised` for which `isLeak` is true; see {@link FindConfidential}. */

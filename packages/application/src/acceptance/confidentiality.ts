@@ -15,8 +15,10 @@ import { changedFields, collectText } from "./json-values.ts";
 import { normalise } from "./normalise.ts";
 import type { AcceptanceRecord } from "./record.ts";
 
-/** Maps each object that contains a string to the field that contains it. */
-export type ConfidentialOwners = ReadonlyMap<string, string>;
+/** Each object that contains a string, with the field that contains it. There may be too many to list. */
+export interface ConfidentialOwners extends Iterable<[object: string, field: string]> {
+  has(object: string): boolean;
+}
 
 /** A confidential string that was found, with every object that contains it. */
 export interface ConfidentialHit {

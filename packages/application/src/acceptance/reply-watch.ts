@@ -102,8 +102,7 @@ export class ReplyWatch {
     const joined = fragments.map(({ text }) => text).join("");
     for (const form of decodedForms([joined], []))
       this.#find(form, ({ text, owners }) => {
-        const isNamed = [...owners.keys()].some((object) => named.has(object));
-        if (isNamed) return false;
+        for (const object of named) if (owners.has(object)) return false;
         alone ??= fragments.map((fragment) => decodedForms([fragment.text], []));
         if (alone.some((forms) => forms.some((each) => each.includes(text)))) return false;
         const [owner] = owners;

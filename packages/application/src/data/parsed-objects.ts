@@ -14,7 +14,7 @@ export interface ParsedObject {
 /** Throws a SyntaxError if the bytes are not JSON. */
 export type ParseObject = (object: string, bytes: string) => ParsedObject;
 
-/** Estimated heap of the parsed objects that one process or test thread keeps. @limit Execution */
+/** Estimated heap of the parsed objects that one process or test thread keeps. An execution server keeps a quarter of `executionMemoryMiB`. @limit Execution */
 const PARSED_BYTES_MAX = 32 * 1024 * 1024;
 /** A larger object is parsed on every use, so that it does not evict many small ones. */
 const LENGTH_MAX = 64 * 1024;
@@ -26,9 +26,14 @@ export const parseObject: ParseObject = (_object, bytes) => {
 };
 
 export class ParsedObjects {
-  readonly #kept: RecentlyUsed<string, ParsedObject>;
+  #kept: RecentlyUsed<string, ParsedObject>;
 
   constructor(bytesMax: number = PARSED_BYTES_MAX) {
+    this.#kept = new RecentlyUsed(bytesMax);
+  }
+
+  /** Empties the cache, and gives it another limit. */
+  resize(bytesMax: number): void {
     this.#kept = new RecentlyUsed(bytesMax);
   }
 

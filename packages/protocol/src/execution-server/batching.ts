@@ -87,7 +87,6 @@ export function closeBatches(engine: Engine, step: Step): void {
   const { writes } = engine.open;
   engine.open.writes = undefined;
   if (writes) multicast(engine, step, writes);
-  engine.cache.shrink(() => engine.outgoing.writtenObjects());
 }
 
 function multicast(engine: Engine, step: Step, { terms, entries }: OpenBatch): void {

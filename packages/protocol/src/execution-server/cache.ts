@@ -5,13 +5,15 @@
  */
 import type { Digest, Epoch, StoredVersion } from "@redoubt/shared";
 
-/** Characters kept; beyond that, the older half of the objects is evicted. */
-const CHARACTERS_MAX = 128 * 1024 * 1024;
-/** Overhead per object: name, checksums and map entry. An object known to be absent counts too. */
-const ENTRY_CHARACTERS = 256;
+const BYTES_DEFAULT = 96 * 1024 * 1024;
+/** The heap of a map entry, and of a version without its value: three checksums and two records. */
+const [ENTRY_BYTES, VERSION_BYTES] = [96, 416];
+/** The share of the limit that one eviction frees. */
+const EVICTED_SHARE = 1 / 4;
 
-const weightOf = (version: StoredVersion | null | undefined): number =>
-  version === undefined ? 0 : ENTRY_CHARACTERS + (version?.bytes.length ?? 0);
+/** A character counts as one byte. A value with characters beyond Latin-1 takes two for each. */
+const weightOf = (object: string, version: StoredVersion | null | undefined): number =>
+  version === undefined ? 0 : ENTRY_BYTES + object.length + (version ? VERSION_BYTES + version.bytes.length : 0);
 
 export class DomainCache {
   epoch: Epoch = 0;
@@ -21,7 +23,14 @@ export class DomainCache {
   lastSerial = 0;
   /** Newest version of each object known; null: it does not exist. */
   readonly #objects = new Map<string, StoredVersion | null>();
-  #characters = 0;
+  readonly #bytesMax: number;
+  #bytes = 0;
+  /** What the last eviction had to leave. */
+  #bytesLeft = 0;
+
+  constructor(bytesMax: number = BYTES_DEFAULT) {
+    this.#bytesMax = bytesMax;
+  }
 
   enter(epoch: Epoch): void {
     this.epoch = epoch;
@@ -35,27 +44,29 @@ export class DomainCache {
   }
 
   put(object: string, version: StoredVersion | null): void {
-    this.#characters += weightOf(version) - weightOf(this.#objects.get(object));
+    this.#bytes += weightOf(object, version) - weightOf(object, this.#objects.get(object));
     this.#objects.set(object, version);
   }
 
   /** Forgets objects and tip after members refused a batch. The serial is kept, because it was consumed. */
   doubt(): void {
     this.#objects.clear();
-    this.#characters = 0;
+    this.#bytes = 0;
+    this.#bytesLeft = 0;
     this.tip = undefined;
   }
 
-  /** Keeps within the limit by evicting the objects that were fetched longest ago, except `unacknowledged` ones. */
-  shrink(unacknowledged: () => ReadonlySet<string>): void {
-    if (this.#characters <= CHARACTERS_MAX) return;
-    const kept = unacknowledged();
-    let left = Math.ceil(this.#objects.size / 2);
+  /** Keeps within the limit by evicting the objects that were fetched longest ago, except those `inUse`. */
+  shrink(inUse: () => ReadonlySet<string>): void {
+    const margin = this.#bytesMax * EVICTED_SHARE;
+    if (this.#bytes <= Math.max(this.#bytesMax, this.#bytesLeft + margin)) return;
+    const kept = inUse();
     for (const [object, version] of this.#objects) {
-      if (left-- === 0) break;
+      if (this.#bytes <= this.#bytesMax - margin) break;
       if (kept.has(object)) continue;
-      this.#characters -= weightOf(version);
+      this.#bytes -= weightOf(object, version);
       this.#objects.delete(object);
     }
+    this.#bytesLeft = this.#bytes;
   }
 }

@@ -47,6 +47,7 @@ export function createExecutionServer(
       retryFetches(engine, step);
       closeDueBatches(engine, step, input.kind === "tick");
       engine.outgoing.runTimers(engine, step);
+      engine.cache.shrink(() => objectsInUse(engine));
       return step.effects;
     },
     get wakeAt() {
@@ -62,7 +63,7 @@ const compose = (dependencies: ExecutionServerDependencies, configuration: Execu
   dependencies,
   applications: new Applications(dependencies.application, dependencies.otherVersions),
   configuration,
-  cache: new DomainCache(),
+  cache: new DomainCache(configuration.cacheBytes),
   open: { reads: undefined, writes: undefined },
   outgoing: new Outgoing(),
   lines: new ObjectLines(),
@@ -76,6 +77,14 @@ const compose = (dependencies: ExecutionServerDependencies, configuration: Execu
 
   names: 1,
 });
+
+/** The replicas may lack these objects' newest versions, or a request would have to run again without them. */
+function objectsInUse({ outgoing, open, active }: Engine): Set<string> {
+  const inUse = outgoing.writtenObjects();
+  for (const object of open.writes?.written ?? []) inUse.add(object);
+  for (const { objects } of active) for (const object of objects) inUse.add(object);
+  return inUse;
+}
 
 function receive(engine: Engine, step: Step, from: ServerName, message: ToExecutionServer): void {
   switch (message.kind) {

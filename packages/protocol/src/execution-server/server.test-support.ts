@@ -30,10 +30,10 @@ export class Server {
   /** What members answer to fetches. */
   readonly objects = new Map<string, StoredVersion>();
 
-  constructor(application = toyApplication) {
+  constructor(application = toyApplication, settings: { readonly cacheBytes?: number } = {}) {
     this.core = createExecutionServer(
       { hasher: nodeHasher, application, random: () => 0.5, sign: (digest) => `signed ${digest}` },
-      { self: EXECUTION_SERVER, trafficRegulator: REGULATOR },
+      { self: EXECUTION_SERVER, trafficRegulator: REGULATOR, ...settings },
     );
     this.step({ kind: "start", durable: [], now: 0, wall: 0 });
   }

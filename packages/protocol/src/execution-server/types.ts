@@ -17,6 +17,8 @@ export interface ExecutionServerConfiguration {
   readonly self: ServerName;
   /** Regulator to report to before anybody has dispatched. */
   readonly trafficRegulator: ServerName;
+  /** The estimated heap of the cached versions. */
+  readonly cacheBytes?: number;
 }
 
 /** An object's value given to a worker: canonical JSON text, null when it does not exist. */

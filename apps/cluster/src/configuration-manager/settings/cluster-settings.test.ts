@@ -52,6 +52,8 @@ const EXAMPLES: SettingValues = {
   metadataRetentionMs: ["0"],
   replicaMemoryMiB: ["512"],
   masterMemoryMiB: ["64"],
+  executionMemoryMiB: ["64"],
+  leakCheckMemoryMiB: ["64"],
 };
 
 test("every setting can be set, read back and restored to its default", () => {

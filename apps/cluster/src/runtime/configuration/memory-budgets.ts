@@ -6,6 +6,8 @@ import { UsageError } from "../command-errors.ts";
 export const MEMORY_BUDGETS = {
   replicaMemoryMiB: 96,
   masterMemoryMiB: 32,
+  executionMemoryMiB: 128,
+  leakCheckMemoryMiB: 32,
 } as const;
 
 export type MemoryBudget = keyof typeof MEMORY_BUDGETS;
@@ -25,6 +27,8 @@ export const BUDGET_USES: Readonly<
 > = {
   replicaMemoryMiB: { purpose: "each replica's cached objects and store", components: ["state-replica"] },
   masterMemoryMiB: { purpose: "each master's cached metadata and store", components: ["state-master"] },
+  executionMemoryMiB: { purpose: "each execution server's cached objects", components: ["execution-server"] },
+  leakCheckMemoryMiB: { purpose: "each replica's index of confidential values", components: ["state-replica"] },
 };
 
 /** None for a setting that is no budget. */
