@@ -86,11 +86,7 @@ export async function runExecutionServer(
   });
   const core = createExecutionServer(
     { hasher, ...applicationPorts(applications, hasher), random: secureRandom, sign },
-    {
-      self: environment.server,
-      trafficRegulator: firstRegulator(settings),
-      cacheBytes: divideMemory(server.environment),
-    },
+    { self: environment.server, trafficRegulator: firstRegulator(settings), cacheBytes: divideMemory(server) },
   );
   const running = new Map<string, ExecuteEffect>();
   const attempts = new AttemptReports(() => server.healthChanged());
@@ -177,8 +173,8 @@ export async function runExecutionServer(
 }
 
 /** Gives a quarter of the budget to the parsed objects, and returns the rest. */
-function divideMemory({ settings }: ServerEnvironment): number {
-  const budget = memoryBudgetOf(settings, "executionMemoryMiB");
+function divideMemory({ environment }: { readonly environment: ServerEnvironment }): number {
+  const budget = memoryBudgetOf(environment.settings, "executionMemoryMiB");
   PARSED_OBJECTS.resize(budget / 4);
   return (3 * budget) / 4;
 }
