@@ -44,6 +44,21 @@ test("restores a database exactly as it was at the snapshot", async () => {
   expect(await query(copy, `SELECT roles FROM "Client"`)).toEqual([{ roles: [ODD, "", "NULL"] }]);
 });
 
+test.each(["master", "manager"] as const)(
+  "deferred indexes of the %s schema come back as they were",
+  async (schema) => {
+    const [source, copy] = [await postgres.database(schema), await postgres.emptyDatabase()];
+    const moment = await DatabaseMoment.open(source);
+    const loader = await DatabaseLoader.open(copy, migrationsDirectory(schema), await moment.migrations());
+    await loader.deferIndexes();
+    await loader.commit();
+    await Promise.all([loader.close(), moment.close()]);
+    const definitions = `SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' UNION ALL
+    SELECT conname || pg_get_constraintdef(oid) FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1`;
+    expect(await query(copy, definitions)).toEqual(await query(source, definitions));
+  },
+);
+
 test("migrations of a newer version are refused by name, before anything is made", async () => {
   const url = await postgres.emptyDatabase();
   const opening = DatabaseLoader.open(url, migrationsDirectory("auth"), ["29990101000000_later"]);

@@ -10,6 +10,9 @@ import { longTransaction } from "./session.ts";
 import { TimedClient } from "./timed-client.ts";
 
 const ROWS_AT_ONCE = 200;
+const SAMPLE_ROWS = 200;
+/** An index build gets one more millisecond for each so many characters that were loaded. */
+const INDEXED_PER_MS = 1_000;
 const MIGRATIONS_TABLE = "_prisma_migrations";
 const OWN_TABLES = "SELECT tablename AS name FROM pg_tables WHERE schemaname = current_schema()";
 /** Fixes the text format of values, in addition to the settings of every connection. */
@@ -97,6 +100,17 @@ export class DatabaseMoment {
     return Number(rows[0]?.count);
   }
 
+  /** About how much {@link rows} yields, from a sample. */
+  async estimateBytes(table: string, count: number): Promise<number> {
+    if (count === 0) return 0;
+    const [sample] = await this.#client.query<{ mean: string | null }>(
+      this.#timeouts.tableMs,
+      `SELECT avg(octet_length(to_json(t::text)::text) + 1) AS mean FROM ${quoted(table)} t TABLESAMPLE BERNOULLI ($1)`,
+      [Math.min(100, (100 * SAMPLE_ROWS) / count)],
+    );
+    return Math.round(count * Number(sample?.mean ?? 0));
+  }
+
   /** Each row as a JSON string; batches of a few hundred. */
   async *rows(table: string): AsyncGenerator<string[], void> {
     const name = quoted(table);
@@ -105,9 +119,13 @@ export class DatabaseMoment {
       batchMs,
       `DECLARE rows NO SCROLL CURSOR FOR SELECT to_json(t::text)::text AS row FROM ${name} t`,
     );
-    for (;;) {
-      const rows = await this.#client.query<{ row: string }>(batchMs, `FETCH ${ROWS_AT_ONCE} FROM rows`);
+    const fetch = () => this.#client.query<{ row: string }>(batchMs, `FETCH ${ROWS_AT_ONCE} FROM rows`);
+    for (let next = fetch(); ; ) {
+      const rows = await next;
       if (rows.length === 0) break;
+      // The server prepares the next batch while the caller handles this one.
+      next = fetch();
+      next.catch(() => undefined);
       yield rows.map(({ row }) => row);
     }
     await this.#client.query(batchMs, "CLOSE rows");
@@ -132,6 +150,8 @@ export function inOrder(tables: readonly { readonly name: string; readonly paren
 /** Loads a database with the rows that {@link DatabaseMoment} read from another. */
 export class DatabaseLoader {
   readonly #client: TimedClient;
+  readonly #deferred: string[] = [];
+  #characters = 0;
 
   private constructor([client]: [TimedClient, string]) {
     this.#client = client;
@@ -159,20 +179,48 @@ export class DatabaseLoader {
     }
   }
 
+  /**
+   * Drops the indexes until the commit. Sorting a table once is much faster than inserting random keys into an index that
+   * exceeds the cache. Those that a foreign key needs stay.
+   */
+  async deferIndexes(): Promise<void> {
+    const indexes = await this.#client.query<{ remove: string; build: string }>(
+      TIMEOUTS.batchMs,
+      `SELECT CASE WHEN k.oid IS NULL THEN format('DROP INDEX %s', i.indexrelid::regclass)
+                ELSE format('ALTER TABLE %I DROP CONSTRAINT %I', c.relname, k.conname) END AS remove,
+              CASE WHEN k.oid IS NULL THEN pg_get_indexdef(i.indexrelid)
+                ELSE format('ALTER TABLE %I ADD CONSTRAINT %I %s', c.relname, k.conname, pg_get_constraintdef(k.oid)) END AS build
+       FROM pg_index i JOIN pg_class c ON c.oid = i.indrelid JOIN pg_class own ON own.oid = i.indexrelid
+         LEFT JOIN pg_constraint k ON k.conindid = i.indexrelid
+       WHERE c.relnamespace = quote_ident(current_schema())::regnamespace AND c.relkind = 'r' AND c.relname <> $1
+         AND pg_has_role(c.relowner, 'USAGE') AND (k.oid IS NULL OR own.reloptions IS NULL)
+         AND NOT EXISTS (SELECT FROM pg_constraint f WHERE f.conindid = i.indexrelid AND f.contype = 'f')`,
+      [MIGRATIONS_TABLE],
+    );
+    for (const { remove, build } of indexes) {
+      await this.#client.query(TIMEOUTS.batchMs, remove);
+      this.#deferred.push(build);
+    }
+  }
+
   /** @param rows JSON strings, as they were read */
   async add(table: string, rows: readonly string[]): Promise<void> {
     const name = quoted(table);
+    const list = `[${rows.join(",")}]`;
+    this.#characters += list.length;
     // OFFSET 0: each row is read once, not once for every column.
     await this.#client.query(
       TIMEOUTS.tableMs,
       `INSERT INTO ${name} SELECT (row).* FROM
          (SELECT line::${name} AS row FROM json_array_elements_text($1::json) line OFFSET 0) read`,
-      [`[${rows.join(",")}]`],
+      [list],
     );
   }
 
   /** Commits all rows atomically. */
   async commit(): Promise<void> {
+    const buildMs = TIMEOUTS.tableMs + Math.round(this.#characters / INDEXED_PER_MS);
+    for (const build of this.#deferred) await this.#client.query(buildMs, build);
     const rows = await this.#client.query<{ name: string }>(TIMEOUTS.batchMs, OWN_TABLES);
     for (const { name } of rows) await this.#client.query(TIMEOUTS.tableMs, `ANALYZE ${quoted(name)}`);
     await this.#client.query(TIMEOUTS.tableMs, "COMMIT");

@@ -13,7 +13,7 @@ import { BLOCK_BYTES, decodeTarHeader, paddingOf } from "./tar.ts";
 const TEXT_BYTES_MAX = 256 * 1024 * 1024;
 /** Two empty blocks end an archive; `tar` pads them to a record of 20. */
 const END_BYTES = { min: 2 * BLOCK_BYTES, max: 22 * BLOCK_BYTES };
-const PIECE_BYTES = 256 * 1024;
+const PIECE_BYTES = 1024 * 1024;
 
 export interface ArchiveVisitor {
   /** Called first. */

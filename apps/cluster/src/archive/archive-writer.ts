@@ -13,14 +13,14 @@ import {
 } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
-import { addAbortSignal, pipeline as connect } from "node:stream";
+import { addAbortSignal, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { constants, createGzip } from "node:zlib";
 import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type BackupKey, encrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
 import { SUMS_FILE } from "./format.ts";
+import { gzip } from "./gzip.ts";
 import { BLOCK_BYTES, encodeTarHeader, paddingOf } from "./tar.ts";
 
 /** An entry of known size that is read lazily. */
@@ -67,8 +67,7 @@ export async function* archiveOf(
   key: BackupKey | undefined,
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
-  // An error destroys the last stream, and so reaches its reader.
-  const packed = connect(tarOf(contents), createGzip({ level: constants.Z_BEST_SPEED }), () => undefined);
+  const packed = Readable.from(gzip(tarOf(contents)), { highWaterMark: 2 });
   if (signal) addAbortSignal(signal, packed);
   try {
     yield* key ? encrypt(packed, key) : packed;

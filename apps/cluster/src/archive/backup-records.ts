@@ -80,8 +80,17 @@ const runSchema = z.object({
   requestedBy: z.object({ name: z.string(), via: z.enum(["console", "local", "token"]) }).optional(),
 });
 
+/** Of the current step. */
+const progressSchema = z.object({
+  step: z.string(),
+  doneBytes: z.number(),
+  totalBytes: z.number(),
+  secondsLeft: z.number().nullable(),
+});
+
 export const runRecordSchema = runSchema.extend({
   process: z.object({ pid: z.int(), startTicks: z.number(), bootId: z.string() }),
+  progress: progressSchema.optional(),
   result: resultSchema.optional(),
   /** Earlier scheduled backups that this run deleted, or found to be gone. */
   forgotten: z.array(z.string()).optional(),
@@ -109,6 +118,7 @@ const stateSchema = z.object({
 
 export type BackupSchedule = z.infer<typeof scheduleSchema>;
 export type RunResult = z.infer<typeof resultSchema>;
+export type RunProgress = z.infer<typeof progressSchema>;
 export type RunRecord = z.infer<typeof runRecordSchema>;
 export type FinishedRun = z.infer<typeof finishedSchema>;
 export type BackupState = z.infer<typeof stateSchema>;

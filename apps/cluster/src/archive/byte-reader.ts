@@ -25,6 +25,10 @@ export class ByteReader {
   read(size: number): Promise<Buffer> {
     return collect(this.take(size));
   }
+
+  async close(): Promise<void> {
+    await this.#source.return?.();
+  }
 }
 
 export async function collect(pieces: AsyncIterable<Uint8Array>): Promise<Buffer> {

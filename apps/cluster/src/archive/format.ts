@@ -11,6 +11,8 @@ export const ABOUT_FILE = "redoubt-backup.json";
 export const SUMS_FILE = "SHA256SUMS";
 export const ROWS_FOLDER = "databases";
 
+const masterName = z.string().regex(/^master-\d{1,2}$/);
+
 /** Backups of earlier versions lack the optional fields. */
 const aboutSchema = z.object({
   kind: z.literal("redoubt-backup"),
@@ -27,6 +29,8 @@ const aboutSchema = z.object({
       rows: z.record(z.string(), z.number()).optional(),
     }),
   ),
+  /** For each master's database that is not saved, the saved one that is restored in its place. */
+  copies: z.record(masterName, masterName).optional(),
   /** Every entry except rows, the manifest and the checksums. */
   files: z.array(z.string()).optional(),
   /** The servers' journals and the databases that were left out with `--allow-degraded`. */
@@ -36,6 +40,10 @@ const aboutSchema = z.object({
 });
 
 export type About = z.infer<typeof aboutSchema>;
+
+/** The other databases that get this one's rows. */
+export const copiesOf = ({ copies = {} }: About, name: string): string[] =>
+  Object.keys(copies).filter((copy) => copies[copy] === name);
 
 export const foreignFile = (file: string): RefusedError =>
   new RefusedError(`${file} is not a Redoubt backup, or its start is damaged`);

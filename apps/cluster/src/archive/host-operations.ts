@@ -62,7 +62,7 @@ export const describeDatabase = define(
   z.object({
     migrations: z.array(z.string().regex(/^\w{1,200}$/)).max(MIGRATIONS_MAX),
     tables: z
-      .array(z.object({ name: tableName, rows: count }))
+      .array(z.object({ name: tableName, rows: count, bytes: count.optional() }))
       .max(TABLES_MAX)
       .refine((tables) => new Set(tables.map(({ name }) => name)).size === tables.length, "a table occurs twice"),
   }),

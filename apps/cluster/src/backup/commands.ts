@@ -118,7 +118,12 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     record.site = siteOf(data, access);
     const order = { id: record.id, data, file, storage, keyFile, allowsDegraded };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
-    const take = (signal: AbortSignal) => withProgress(print, (progress) => takeBackup(order, progress, signal));
+    const take = (signal: AbortSignal) =>
+      withProgress(print, (progress) => {
+        // The manager shows it. The backup goes on if it cannot be written.
+        progress.onReport = (now) => tryOr(() => writeRunRecord(data, { ...record, progress: now }), undefined);
+        return takeBackup(order, progress, signal);
+      });
     const saved = await (requested ? keepingReserve(spaceCheck(data, file), interrupted, take) : take(interrupted));
     const pruned = await prune(earlier, file, scheduled?.keep ?? 0, storage && bucketStore(storage));
     const warnings = [...saved.warnings, ...pruned.warnings];

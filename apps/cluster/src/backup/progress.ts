@@ -1,4 +1,6 @@
 /** Prints each step of a long command, and every few seconds how far the current step has got. */
+import { formatDuration } from "@redoubt/shared";
+import type { RunProgress } from "../archive/backup-records.ts";
 
 const PERIOD_MS = 3_000;
 
@@ -7,6 +9,8 @@ export const megabytes = (bytes: number): string => (bytes / 1_000_000).toFixed(
 export class Progress {
   /** Prints a line at once. */
   readonly print: (line: string) => void;
+  /** Called at the start of a step whose size is known, and with each of its reports. */
+  onReport: ((progress: RunProgress) => void) | undefined;
   readonly #timer: NodeJS.Timeout;
   #step: string;
   #startedAt = performance.now();
@@ -27,6 +31,17 @@ export class Progress {
     this.#totalBytes = totalBytes;
     this.#timer.refresh();
     this.print(text);
+    this.#publish();
+  }
+
+  /**
+   * Names the next part of a step, whose bytes go on counting.
+   * @param remainingBytes corrects an estimated total
+   */
+  continueWith(text: string, remainingBytes?: number): void {
+    this.#step = text;
+    if (remainingBytes !== undefined) this.#totalBytes = this.#doneBytes + remainingBytes;
+    this.print(text);
   }
 
   add(bytes: number): void {
@@ -37,10 +52,23 @@ export class Progress {
     clearInterval(this.#timer);
   }
 
+  #publish(): RunProgress | undefined {
+    if (this.#totalBytes === undefined) return undefined;
+    const doneBytes = this.#doneBytes;
+    const leftBytes = Math.max(0, this.#totalBytes - doneBytes);
+    const seconds = (performance.now() - this.#startedAt) / 1_000;
+    const secondsLeft = doneBytes === 0 || leftBytes === 0 ? null : Math.ceil((seconds * leftBytes) / doneBytes);
+    const progress = { step: this.#step, doneBytes, totalBytes: doneBytes + leftBytes, secondsLeft };
+    this.onReport?.(progress);
+    return progress;
+  }
+
   #report(): void {
-    const total = this.#totalBytes === undefined ? "" : ` of ${megabytes(this.#totalBytes)}`;
+    const { totalBytes, secondsLeft } = this.#publish() ?? {};
+    const total = totalBytes === undefined ? "" : ` of ${megabytes(totalBytes)}`;
+    const left = secondsLeft ? `, about ${formatDuration(secondsLeft * 1_000)} left` : "";
     const amount = this.#doneBytes === 0 ? "" : `${megabytes(this.#doneBytes)}${total} MB, `;
-    this.print(`${this.#step}: ${amount}${Math.round((performance.now() - this.#startedAt) / 1_000)} s`);
+    this.print(`${this.#step}: ${amount}${Math.round((performance.now() - this.#startedAt) / 1_000)} s${left}`);
   }
 }
 

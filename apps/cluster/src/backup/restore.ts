@@ -80,7 +80,7 @@ async function restoreInto(
   const { data } = place;
   const { about, inventory, gaps, bytes } = inspection;
   const { progress, interrupted } = reading;
-  const databases = new RestoredDatabases(data, about.databases, place.databases, progress.print);
+  const databases = new RestoredDatabases(data, about, place.databases, progress.print);
   try {
     const portBase = place.portBase ?? inventory.cluster.portBase;
     const { host, nodes: savedNodes } = inventory.cluster;

@@ -1,4 +1,4 @@
-/** Creates and fills the databases of a restored cluster, one after the other. */
+/** Creates and fills the databases of a restored cluster, one after the other. Copies are filled together with their source. */
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, copyFileSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,7 +6,7 @@ import { DatabaseLoader } from "@redoubt/database/dump";
 import { migrationsDirectory } from "@redoubt/database/migrate";
 import { type RunningPostgres, startPostgres } from "../adapters/postgres/index.ts";
 import { messageOf } from "../archive/file-errors.ts";
-import type { About } from "../archive/format.ts";
+import { type About, copiesOf } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { ExternalDatabases } from "../runtime/databases.ts";
@@ -19,15 +19,16 @@ interface Current {
 
 export class RestoredDatabases {
   readonly #data: string;
-  readonly #saved: About["databases"];
+  readonly #about: About;
   readonly #external: ExternalDatabases;
   readonly #print: (line: string) => void;
   readonly #begun = new Set<string>();
-  #current: Current | undefined;
+  /** The saved database, and then its copies. */
+  #current: Current[] = [];
 
-  constructor(data: string, saved: About["databases"], external: ExternalDatabases, print: (line: string) => void) {
+  constructor(data: string, about: About, external: ExternalDatabases, print: (line: string) => void) {
     this.#data = data;
-    this.#saved = saved;
+    this.#about = about;
     this.#external = external;
     this.#print = print;
   }
@@ -37,49 +38,50 @@ export class RestoredDatabases {
     return [...this.#begun].filter((name) => !(name in this.#external)).map(dataLayout(this.#data).postgres);
   }
 
-  add(name: string, table: string, lines: readonly string[]): Promise<void> {
-    return this.#explaining(async () => {
-      if (this.#current?.name !== name) await this.#open(name);
-      await this.#current?.loader?.add(table, lines);
-    });
+  async add(name: string, table: string, lines: readonly string[]): Promise<void> {
+    if (this.#current[0]?.name !== name) await this.#open(name);
+    await this.#withEach(async ({ loader }) => loader?.add(table, lines));
   }
 
-  /** Commits the current database, and creates those that have no rows. */
-  finish(): Promise<void> {
-    return this.#explaining(async () => {
-      for (const name of Object.keys(this.#saved)) if (!this.#begun.has(name)) await this.#open(name);
-      await this.#commit();
-    });
+  /** Commits the current databases, and creates those that have no rows. */
+  async finish(): Promise<void> {
+    for (const name of Object.keys(this.#about.databases)) if (!this.#begun.has(name)) await this.#open(name);
+    await this.#commit();
   }
 
-  /** Stops the embedded instance, and empties the external databases again. */
+  /** Stops the embedded instances, and empties the external databases again. */
   async undo(): Promise<void> {
-    await this.#stop();
+    await this.#withEach(stop);
     for (const name of this.#begun) {
       const url = this.#external[name];
       if (url !== undefined) await DatabaseLoader.empty(url);
     }
   }
 
-  async #explaining(work: () => Promise<void>): Promise<void> {
-    try {
-      await work();
-    } catch (error) {
-      const name = this.#current?.name;
-      if (name === undefined) throw error;
+  /** Waits for all of them even if one fails, so that nothing is still running during an undo. */
+  async #withEach(work: (current: Current) => Promise<void>, all = this.#current): Promise<void> {
+    const results = await Promise.allSettled(all.map(work));
+    for (const [at, { name }] of all.entries()) {
+      const result = results[at];
+      if (result?.status !== "rejected") continue;
       const place = name in this.#external ? "" : ` in ${dataLayout(this.#data).postgres(name)}`;
-      throw new RefusedError(`cannot restore the database ${name}${place}: ${messageOf(error)}`);
+      throw new RefusedError(`cannot restore the database ${name}${place}: ${messageOf(result.reason)}`);
     }
   }
 
   async #open(name: string): Promise<void> {
     await this.#commit();
-    const saved = this.#saved[name];
+    const saved = this.#about.databases[name];
     if (!saved || this.#begun.has(name)) throw new RefusedError(`the rows of the database ${name} are out of order`);
+    this.#current = [name, ...copiesOf(this.#about, name)].map((each) => ({ name: each }));
+    // In turn, because each new instance chooses a free port.
+    for (const current of this.#current) await this.#withEach(() => this.#create(current, saved), [current]);
+  }
+
+  async #create(current: Current, saved: About["databases"][string]): Promise<void> {
+    const { name } = current;
     this.#begun.add(name);
     this.#print(`restoring the database ${name}`);
-    const current: Current = { name };
-    this.#current = current;
     let url = this.#external[name];
     if (url === undefined) {
       const database = saved.schema === "auth" ? "auth" : "redoubt";
@@ -97,19 +99,22 @@ export class RestoredDatabases {
       url = postgres.url(database);
     }
     current.loader = await DatabaseLoader.open(url, migrationsDirectory(saved.schema), saved.migrations);
+    if (saved.schema === "master") await current.loader.deferIndexes();
   }
 
   async #commit(): Promise<void> {
-    await this.#current?.loader?.commit();
-    await this.#stop();
-    if (this.#current?.embedded) moveUp(this.#current.embedded.staging);
-    this.#current = undefined;
+    await this.#withEach(async (current) => {
+      await current.loader?.commit();
+      await stop(current);
+      if (current.embedded) moveUp(current.embedded.staging);
+    });
+    this.#current = [];
   }
+}
 
-  async #stop(): Promise<void> {
-    await this.#current?.loader?.close();
-    await this.#current?.embedded?.postgres.stop();
-  }
+async function stop({ loader, embedded }: Current): Promise<void> {
+  await loader?.close();
+  await embedded?.postgres.stop();
 }
 
 /** Moves the contents, because the parent may be a mount point or a link. */

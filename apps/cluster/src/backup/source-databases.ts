@@ -12,6 +12,7 @@ import { dataLayout } from "../runtime/data-layout.ts";
 import { type ClusterDatabase, databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { databaseProblem } from "../runtime/identity/database-record.ts";
 import type { Inventory } from "./inventory.ts";
+import { APPLIED_TABLE, type MasterRows, masterCopies } from "./master-copies.ts";
 import type { Progress } from "./progress.ts";
 import { lackingDatabase } from "./verify.ts";
 
@@ -108,23 +109,28 @@ export class SourceDatabases {
       throw new RefusedError(`a majority of the masters' databases is needed: ${this.#failures.join("; ")}`);
   }
 
-  async describe(): Promise<About["databases"]> {
-    const described: About["databases"] = {};
-    for (const { name, schema, moment } of this.#open) {
-      try {
-        const rows: Record<string, number> = {};
-        for (const table of await moment.tables()) rows[table] = await moment.count(table);
-        described[name] = { schema, migrations: await moment.migrations(), rows };
-      } catch (error) {
-        throw failure(name, error);
+  /** Closes the masters' databases that another one stands for. `bytes` is an estimate of the rows that remain. */
+  async describe(): Promise<Pick<About, "databases" | "copies"> & { bytes: number }> {
+    const described = await Promise.all(this.#open.map(describeDatabase));
+    const copies = masterCopies(described);
+    const databases: About["databases"] = {};
+    let bytes = 0;
+    for (const { name, schema, moment, migrations, rows } of described) {
+      if (name in copies) {
+        await moment.close();
+        continue;
       }
+      databases[name] = { schema, migrations, rows };
+      for (const [table, count] of Object.entries(rows))
+        bytes += await moment.estimateBytes(table, count).catch((error) => Promise.reject(failure(name, error)));
     }
-    return described;
+    this.#open = this.#open.filter(({ name }) => name in databases);
+    return { databases, copies, bytes };
   }
 
   async *contents(progress: Progress): AsyncGenerator<Content, void> {
     for (const database of this.#open) {
-      progress.step(`saving the database ${database.name}`);
+      progress.continueWith(`saving the database ${database.name}`);
       try {
         for (const table of await database.moment.tables()) yield* rowsOf(database, table, progress);
       } catch (error) {
@@ -149,6 +155,20 @@ export class SourceDatabases {
     const postgres = await startPostgres({ dataDirectory, port, databases: [database], name, dieWithParent: true });
     this.#closers.push(() => postgres.stop());
     return postgres.url(database);
+  }
+}
+
+async function describeDatabase(database: OpenDatabase) {
+  const { name, schema, moment } = database;
+  try {
+    const rows: Record<string, number> = {};
+    for (const table of await moment.tables()) rows[table] = await moment.count(table);
+    let applied: MasterRows["applied"];
+    if (schema === "master" && rows[APPLIED_TABLE] === 1)
+      for await (const batch of moment.rows(APPLIED_TABLE)) [applied] = batch;
+    return { ...database, migrations: await moment.migrations(), rows, applied };
+  } catch (error) {
+    throw failure(name, error);
   }
 }
 

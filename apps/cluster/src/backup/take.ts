@@ -55,19 +55,21 @@ export async function takeBackup(
     const { held, databases, moment, stillMs } = snapshot;
     const { omitted, warnings } = checkSnapshot(order, held, key);
     const cluster = held.inventory.cluster.name;
+    progress.step("counting the rows");
+    const { bytes: rowBytes, ...described } = await databases.describe();
     const about: About = {
       kind: "redoubt-backup",
       format: BACKUP_FORMAT,
       cluster,
       moment,
-      databases: await databases.describe(),
+      ...described,
       files: [...held.files.keys()].sort(),
       omitted: [...omitted, ...databases.omitted.keys()],
       ...(held.inventory.hasOtherHosts && {
         externalAccess: Object.values(externalDatabases(data)).map((url) => accessDigest(cluster, url)),
       }),
     };
-    const bytes = await save(order, contents(about, snapshot, progress), { key, progress, interrupted });
+    const bytes = await save(order, contents(about, rowBytes, snapshot, progress), { key, progress, interrupted });
     warnings.push(...databases.warnings, ...(placeWarning === undefined ? [] : [placeWarning]));
     return { file, bytes, cluster, moment, stillMs, isEncrypted: key !== undefined, warnings };
   } finally {
@@ -131,22 +133,22 @@ function checkSnapshot(
 
 async function* contents(
   about: About,
+  rowBytes: number,
   { databases, held, checkSpace }: Snapshot,
   progress: Progress,
 ): AsyncGenerator<Content, void> {
   yield { name: ABOUT_FILE, text: `${JSON.stringify(about, undefined, 2)}\n` };
-  for await (const rows of databases.contents(progress)) {
-    checkSpace?.();
-    yield rows;
-  }
   const files = held.contents((bytes) => {
     checkSpace?.();
     progress.add(bytes);
   });
-  progress.step(
-    "saving journals, keys and applications",
-    files.reduce((sum, { size }) => sum + size, 0),
-  );
+  const fileBytes = files.reduce((sum, { size }) => sum + size, 0);
+  progress.step("saving", rowBytes + fileBytes);
+  for await (const rows of databases.contents(progress)) {
+    checkSpace?.();
+    yield rows;
+  }
+  progress.continueWith("saving journals, keys and applications", fileBytes);
   yield* files;
   held.release();
 }

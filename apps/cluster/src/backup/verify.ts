@@ -9,7 +9,7 @@ import { readArchive } from "../archive/archive-reader.ts";
 import { collect } from "../archive/byte-reader.ts";
 import type { BackupKey } from "../archive/encryption.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
-import { type About, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
+import { type About, copiesOf, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
 import { SEGMENT_BYTES_MAX } from "../archive/held-journal.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { checkCompleteness, describeGap, type Gap, type SavedFile } from "./completeness.ts";
@@ -123,6 +123,9 @@ function manifestProblems(about: About, { files, rows }: Contents): string[] {
       const found = rows.get(`${database}/${table}`) ?? 0;
       if (found !== expected) problems.push(`table ${table} of database ${database} has ${found} of ${expected} rows`);
     }
+  for (const [copy, source] of Object.entries(about.copies ?? {}))
+    if (!(source in about.databases) || copy in about.databases)
+      problems.push(`the database ${copy} cannot be restored from ${source}`);
   return problems;
 }
 
@@ -185,7 +188,7 @@ export async function verifyBackup(file: string, reading: Reading): Promise<Veri
     journals: inventory.journals
       .filter((each) => !gaps.some((gap) => gap.journal === each))
       .map(({ server }) => server),
-    databases: Object.keys(about.databases),
+    databases: Object.keys(about.databases).flatMap((name) => [name, ...copiesOf(about, name)]),
     warnings: [...warnings, ...gaps.map(rebuiltAfterRestore)],
   };
 }

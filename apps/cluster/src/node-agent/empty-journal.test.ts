@@ -40,6 +40,14 @@ it("removes only journal files behind a link to another disk", async () => {
   expect([await empty("first"), readdirSync(journal)]).toEqual([true, ["notes.txt"]]);
 });
 
+it("removes only the store's files behind such a link", async () => {
+  symlinkSync(fill(join(root.path, "disk")), journal);
+  const store = join(journal, "store");
+  mkdirSync(store);
+  for (const name of ["CURRENT", "000005.ldb", "000006.log", "notes.txt"]) writeFileSync(join(store, name), "x");
+  expect([await empty("first"), readdirSync(store)]).toEqual([true, ["notes.txt"]]);
+});
+
 it("refuses a link to another replica's journal", async () => {
   const other = fill(dataLayout(data).journal("node-2", "state-replica-2"));
   symlinkSync(other, journal);

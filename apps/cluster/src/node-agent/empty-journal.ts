@@ -9,6 +9,7 @@ import { dataLayout } from "../runtime/data-layout.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 
 const JOURNAL_FILE = /^(\d{10,16}\.(segment|archive|checkpoint|snapshot)|(horizon|stamp)\.json)$/;
+const STORE_FILE = /^(CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|\d{6,}\.(ldb|log|dbtmp))$/;
 
 interface Agent {
   readonly environment: Pick<ServerProcess["environment"], "data" | "node">;
@@ -40,6 +41,10 @@ async function removeContents(journal: string, data: string): Promise<void> {
   if (isLink && folder.startsWith(realpathSync(data) + sep))
     throw new Error(`${journal} is a link to another place in the data folder`);
   if (lockHolder(join(folder, "writer.lock")) !== undefined) throw new Error(`a running process uses ${folder}`);
+  const store = join(folder, STORE_FOLDER);
+  if (isLink && lstatSync(store, { throwIfNoEntry: false })?.isDirectory()) {
+    for (const name of await readdir(store)) if (STORE_FILE.test(name)) await rm(join(store, name), { force: true });
+  } else await rm(store, { recursive: true, force: true });
   for (const name of (await readdir(folder)).sort())
     if (isLink ? JOURNAL_FILE.test(name) : name !== "lost+found")
       await rm(join(folder, name), { recursive: !isLink, force: true });

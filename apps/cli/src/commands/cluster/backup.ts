@@ -206,8 +206,8 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
     printJson(status);
     return;
   }
-  // The manager of an earlier version does not report missing files.
-  const { schedule, history, missing = [] } = status;
+  // The manager of an earlier version does not report missing files or progress.
+  const { schedule, history, missing = [], progress } = status;
   if (schedule !== null) {
     const { intervalSeconds, dailyAt, folder, keep, keyFile } = schedule;
     const when =
@@ -217,6 +217,11 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
     );
   }
   print(describeBackups(status));
+  if (progress) {
+    const { step, doneBytes, totalBytes, secondsLeft } = progress;
+    const left = secondsLeft === null ? "" : `, about ${formatDuration(secondsLeft * 1_000)} left`;
+    print(`${step}: ${megabytes(doneBytes)} of ${megabytes(totalBytes)}${left}`);
+  }
   if (history.length === 0) return;
   print("");
   printTable(

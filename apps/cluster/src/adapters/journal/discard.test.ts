@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../testing/temporary-directory.ts";
@@ -17,6 +17,8 @@ async function filledJournal(): Promise<{ directory: string; identity: string }>
 test("a discarded journal keeps its folder and foreign files", async () => {
   const { directory } = await filledJournal();
   writeFileSync(join(directory, "notes"), "");
+  mkdirSync(join(directory, "store"));
+  writeFileSync(join(directory, "store", "CURRENT"), "");
   discardJournal(directory);
   expect(readdirSync(directory)).toEqual(["notes"]);
 });

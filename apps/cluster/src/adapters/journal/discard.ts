@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { removeStore, STORE_FOLDER } from "../store/store-folder.ts";
 
 const MARKER = "discarded";
 const JOURNAL_FILE = /^\d+\.(segment|archive|checkpoint)/;
@@ -17,6 +18,7 @@ export function discardJournal(directory: string): void {
 
 export function finishDiscard(directory: string): void {
   if (!existsSync(join(directory, MARKER))) return;
+  removeStore(join(directory, STORE_FOLDER));
   for (const name of readdirSync(directory)) if (JOURNAL_FILE.test(name)) rmSync(join(directory, name));
   rmSync(join(directory, MARKER));
 }

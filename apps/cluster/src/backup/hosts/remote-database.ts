@@ -63,6 +63,11 @@ export class RemoteDatabase implements DatabaseSource {
     return (await this.#describe()).tables.find(({ name }) => name === table)?.rows ?? 0;
   }
 
+  /** The agent of an earlier version gives no estimate. */
+  async estimateBytes(table: string): Promise<number> {
+    return (await this.#describe()).tables.find(({ name }) => name === table)?.bytes ?? 0;
+  }
+
   async *rows(table: string): AsyncGenerator<string[], void> {
     const wrong = (what: string): Error => new Error(`${this.#node.name}: the table ${table} has ${what}`);
     const decoder = new StringDecoder();

@@ -30,12 +30,13 @@ export type Part = StampedDatabase | "keys";
 
 interface Backup {
   readonly about: About;
+  readonly bytes: number;
   /** Reads the backup once more, and passes on the wanted entries. */
   read(isWanted: (name: string) => boolean, take: (name: string, bytes: Buffer) => Promise<void>): Promise<void>;
 }
 
 async function openBackup(file: string, reading: Reading): Promise<Backup> {
-  const { about } = await inspectBackup(file, reading);
+  const { about, bytes } = await inspectBackup(file, reading);
   const checkSame = async ({ moment }: About): Promise<void> => {
     if (moment !== about.moment) throw new RefusedError(`${file} was replaced after it had been verified`);
   };
@@ -44,10 +45,11 @@ async function openBackup(file: string, reading: Reading): Promise<Backup> {
       if (isWanted(name)) return take(name, await collect(pieces));
       for await (const _piece of pieces);
     };
-    const options = { key: reading.key, pieces: reading.source?.read(), signal: reading.interrupted };
+    const onBytes = (count: number): void => reading.progress.add(count);
+    const options = { key: reading.key, pieces: reading.source?.read(), signal: reading.interrupted, onBytes };
     await readArchive(file, { about: checkSame, file: entry }, options);
   };
-  return { about, read };
+  return { about, bytes, read };
 }
 
 /** Everything is checked before anything is changed. */
@@ -65,9 +67,12 @@ export async function restoreParts(
   const absent = targets.find(({ name }) => !(name in about.databases));
   if (absent) throw new RefusedError(`${file} was taken without the database ${absent.name}; use an earlier backup`);
   const warnings: string[] = [];
-  if (parts.includes("keys")) await restoreKeys(data, cluster, backup);
+  if (parts.includes("keys")) {
+    reading.progress.step("restoring the keys", backup.bytes);
+    await restoreKeys(data, cluster, backup);
+  }
   for (const target of targets) {
-    reading.progress.step(`restoring the database ${target.name}`);
+    reading.progress.step(`restoring the database ${target.name}`, backup.bytes);
     warnings.push(...(await restoreDatabase(target, backup)));
   }
   return { moment: about.moment, warnings };

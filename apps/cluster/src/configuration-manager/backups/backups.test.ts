@@ -111,6 +111,16 @@ test("a killed backup is audited as failed, and a running one is waited for", as
   expect([backups.summary().lastGoodAt, started.length]).toEqual([null, 0]);
 });
 
+test("the progress of a backup is shown until it ends", async () => {
+  const run = { id: randomUUID(), progress: { step: "saving", doneBytes: 1, totalBytes: 4, secondsLeft: 9 } };
+  writeRun(run);
+  await pollAt(0);
+  expect(backups.show().progress).toEqual(run.progress);
+  writeRun(run, null);
+  await pollAt(0);
+  expect(backups.show().progress).toBeNull();
+});
+
 test("a run stays recorded while the audit log is unavailable", async () => {
   writeRun({}, null);
   await backups.poll({ append: () => Promise.reject(new Error("database is down")) });

@@ -75,7 +75,7 @@ export class Backups {
   #stateProblem: string | null = null;
   /** The run that this manager has started, until its outcome is recorded. */
   #started: { readonly run: Run; exit?: string } | undefined;
-  #hasLiveRun = false;
+  #liveRun: RunRecord | undefined;
   #verifying: string | null = null;
   #isPolling = false;
   /** The last problem reported for each kind of incident; null when it was closed. */
@@ -105,7 +105,7 @@ export class Backups {
   }
 
   get isRunning(): boolean {
-    return this.#hasLiveRun || this.#started !== undefined;
+    return this.#liveRun !== undefined || this.#started !== undefined;
   }
 
   /** Newest first, whether or not their files still exist. */
@@ -150,7 +150,8 @@ export class Backups {
     const pruned = history.filter((run) => this.#isPruned(run)).map(({ id }) => id);
     const target = { folder: this.#folder, isDefault: schedule === null, isEncrypted: Boolean(schedule?.keyFile) };
     const files = { lastGood: this.#lastGood, pruned, missing: [...this.#missing.ids] };
-    return { ...this.summary(), schedule, history, ...files, verifying: this.#verifying, target };
+    const progress = this.#liveRun?.progress ?? null;
+    return { ...this.summary(), progress, schedule, history, ...files, verifying: this.#verifying, target };
   }
 
   get #folder(): string {
@@ -253,7 +254,7 @@ export class Backups {
     const { data } = this.#parts;
     const exit = this.#started?.exit;
     const records = readRunRecords(data);
-    this.#hasLiveRun = records.some(({ result }) => result === undefined);
+    this.#liveRun = records.find(({ result }) => result === undefined);
     for (const record of records) {
       if (record.result === undefined) continue;
       // Still there if the state could not be written last time.

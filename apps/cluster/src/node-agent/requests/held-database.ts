@@ -43,10 +43,13 @@ export class HeldDatabase {
     await (await this.opened).hold();
   }
 
-  async describe(): Promise<{ migrations: string[]; tables: { name: string; rows: number }[] }> {
+  async describe(): Promise<{ migrations: string[]; tables: { name: string; rows: number; bytes: number }[] }> {
     const moment = await this.opened;
     const tables = [];
-    for (const name of await moment.tables()) tables.push({ name, rows: await moment.count(name) });
+    for (const name of await moment.tables()) {
+      const rows = await moment.count(name);
+      tables.push({ name, rows, bytes: await moment.estimateBytes(name, rows) });
+    }
     return { migrations: await moment.migrations(), tables };
   }
 

@@ -5,13 +5,14 @@ import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
-import { formatDuration, plural } from "@/text/format";
+import { formatBytes, formatDuration, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { type Fact, Facts } from "@/ui/facts";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader, Section } from "@/ui/page";
+import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
@@ -50,6 +51,7 @@ export function BackupsPanel() {
           )}
           {data.isOverdue && <Banner tone="bad" title="The scheduled backup is overdue" className="mb-4" />}
           {data.isRunning && <Banner tone="accent" title="A backup is running" className="mb-4" />}
+          {data.progress && <BackupProgress {...data.progress} />}
           {isAsking && <BackUpDialog target={data.target} onClose={() => setAsking(false)} />}
           <Facts facts={[["Last good backup", lastGood(data)], ...scheduleFacts(data)]} />
           <Section id="recent" title="Recent backups" className="mt-6">
@@ -65,6 +67,18 @@ export function BackupsPanel() {
         <CommandLine command="npx redoubt backup schedule --at 02:30 --folder /mnt/backups/redoubt" />
       </div>
     </>
+  );
+}
+
+function BackupProgress({ step, doneBytes, totalBytes, secondsLeft }: NonNullable<Backups["progress"]>) {
+  return (
+    <div className="mb-4 space-y-2">
+      <p className="break-words first-letter:uppercase">
+        {inert(step)}: {formatBytes(doneBytes)} of {formatBytes(totalBytes)}
+        {secondsLeft !== null && `, about ${formatDuration(secondsLeft * 1000)} left`}
+      </p>
+      <ProgressBar label="Current step of the backup" done={doneBytes} total={totalBytes} />
+    </div>
   );
 }
 
