@@ -9,7 +9,8 @@ import { migrateDeploy } from "./migrate.ts";
 import { longTransaction } from "./session.ts";
 import { TimedClient } from "./timed-client.ts";
 
-const ROWS_AT_ONCE = 200;
+const ROWS_AT_ONCE = { first: 16, max: 500 };
+const BATCH_CHARACTERS = 1024 * 1024;
 const SAMPLE_ROWS = 200;
 /** An index build gets one more millisecond for each so many characters that were loaded. */
 const INDEXED_PER_MS = 1_000;
@@ -111,7 +112,7 @@ export class DatabaseMoment {
     return Math.round(count * Number(sample?.mean ?? 0));
   }
 
-  /** Each row as a JSON string; batches of a few hundred. */
+  /** Each row as a JSON string; batches of a few hundred, or fewer if they are large. */
   async *rows(table: string): AsyncGenerator<string[], void> {
     const name = quoted(table);
     const { batchMs } = this.#timeouts;
@@ -119,12 +120,13 @@ export class DatabaseMoment {
       batchMs,
       `DECLARE rows NO SCROLL CURSOR FOR SELECT to_json(t::text)::text AS row FROM ${name} t`,
     );
-    const fetch = () => this.#client.query<{ row: string }>(batchMs, `FETCH ${ROWS_AT_ONCE} FROM rows`);
-    for (let next = fetch(); ; ) {
+    const fetch = (count: number) => this.#client.query<{ row: string }>(batchMs, `FETCH ${count} FROM rows`);
+    for (let next = fetch(ROWS_AT_ONCE.first); ; ) {
       const rows = await next;
       if (rows.length === 0) break;
+      const mean = rows.reduce((sum, { row }) => sum + row.length, 0) / rows.length;
       // The server prepares the next batch while the caller handles this one.
-      next = fetch();
+      next = fetch(Math.min(ROWS_AT_ONCE.max, Math.ceil(BATCH_CHARACTERS / mean)));
       next.catch(() => undefined);
       yield rows.map(({ row }) => row);
     }

@@ -26,6 +26,13 @@ export class ByteReader {
     return collect(this.take(size));
   }
 
+  /** @returns the part of the buffer that was filled */
+  async readInto(buffer: Buffer): Promise<Buffer> {
+    let filled = 0;
+    for await (const piece of this.take(buffer.length)) filled += piece.copy(buffer, filled);
+    return buffer.subarray(0, filled);
+  }
+
   async close(): Promise<void> {
     await this.#source.return?.();
   }

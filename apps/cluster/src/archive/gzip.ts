@@ -34,10 +34,13 @@ function methodFor(block: Buffer): ZlibOptions {
 export async function* gzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
   const reader = new ByteReader(source);
   const running: Promise<Buffer>[] = [];
+  const buffers = Array.from({ length: BLOCKS_AT_ONCE }, () => Buffer.alloc(BLOCK_BYTES));
   let [checksum, size] = [0, 0];
   try {
     yield HEADER;
-    for (let block = await reader.read(BLOCK_BYTES); block.length > 0; block = await reader.read(BLOCK_BYTES)) {
+    for (let number = 0; ; number++) {
+      const block = await reader.readInto(buffers[number % BLOCKS_AT_ONCE] as Buffer);
+      if (block.length === 0) break;
       // A sync flush ends on a byte boundary without ending the stream. The output fits into one chunk.
       const options = { ...methodFor(block), finishFlush: constants.Z_SYNC_FLUSH, chunkSize: BLOCK_BYTES + 1_024 };
       const packed = deflate(block, options);

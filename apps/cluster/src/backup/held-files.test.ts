@@ -75,13 +75,14 @@ test.each([
   expect(await entriesOf(data)).toEqual(before);
 });
 
-test("spare servers, drafts, server certificates and the URLs of external databases are left out", async () => {
+test("spare servers, stores, drafts, server certificates and the URLs of external databases are left out", async () => {
   const before = await entriesOf(data);
   await writeJournal(at("nodes/node-2/state-replica-4/journal"));
   for (const name of [
     "secrets/smtp.json.tmp",
     "secrets/databases.json",
     `${REPLICA}/tls/private-key.pem`,
+    `${JOURNAL}/store/000005.ldb`,
     "backups.json",
   ])
     put(data, name, "x");

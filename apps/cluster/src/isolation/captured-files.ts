@@ -5,6 +5,7 @@
 import { constants, type Dirent, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { tryOr } from "../adapters/try-or.ts";
 import type { ReadContent } from "../archive/archive-writer.ts";
 
@@ -45,7 +46,7 @@ export function safeName(folder: string, path: string, taken: ReadonlySet<string
 }
 
 /**
- * Every file below these folders, smallest first.
+ * Every file below these folders, smallest first. A store comes last: its many small files would displace the journal that it is derived from.
  * @param folders keyed by their names in the archive
  */
 export function capturedFiles(
@@ -64,7 +65,9 @@ export function capturedFiles(
   const contents: ReadContent[] = [];
   let bytes = 0;
   let leftOut = 0;
-  for (const { folder, root, path, stats } of found.sort((one, other) => one.stats.size - other.stats.size)) {
+  const rankOf = (path: string): number => Number(path.startsWith(`journal/${STORE_FOLDER}/`));
+  found.sort((one, other) => rankOf(one.path) - rankOf(other.path) || one.stats.size - other.stats.size);
+  for (const { folder, root, path, stats } of found) {
     const { size } = stats;
     const whole = join(root, path);
     const file = {

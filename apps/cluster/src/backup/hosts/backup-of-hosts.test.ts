@@ -14,6 +14,8 @@ import { PIECE_BYTES } from "../../runtime/calls/file-operations.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { readInventory } from "../inventory.ts";
 import { restoreBackup } from "../restore.ts";
+import { RestoredDatabases } from "../restored-databases.ts";
+import { SourceDatabases } from "../source-databases.ts";
 import { MEMORY, put, silently, writeJournal, writeStoredCluster } from "../stored-cluster.test-support.ts";
 import { takeBackup } from "../take.ts";
 import { verifyBackup } from "../verify.ts";
@@ -58,10 +60,12 @@ beforeAll(async () => {
   const databases = ["source", "target", "single"].flatMap((use) =>
     Object.keys(SCHEMAS).map((name) => nameOf(name, use)),
   );
+  databases.push("first", "second");
   postgres = await startPostgres({ dataDirectory: join(shared.path, "postgres"), port: 0, databases });
   for (const [name, schema] of Object.entries(SCHEMAS))
     await migrateDeploy(postgres.url(nameOf(name, "source")), migrationsDirectory(schema));
   await addRow("manager", "ManagerState", "(memory,1,1,sealed)");
+  await addRow("master-1", "AppliedState", "(1,7,digest,2026-01-02)");
   await addRow("master-1", "PrimaryLease", `(component,"${NOTE}",1,1)`);
 });
 afterAll(async () => {
@@ -140,6 +144,30 @@ test("a cluster on one machine keeps its nodes and secrets, and also gets a new 
   const isSame = (name: string): boolean => readFileSync(join(data, name)).equals(readFileSync(join(restored, name)));
   const names = [MEMORY, "nodes/node-3/state-replica-3/journal/0000000003.segment", "ca/membership-key.pem"];
   expect([...names, "ca/key.pem"].map(isSame)).toEqual([true, true, true, false]);
+});
+
+test("equal databases of masters are saved once, and restored for each", async () => {
+  const targets = { "master-1": postgres.url("first"), "master-2": postgres.url("second") };
+  const source = new SourceDatabases(scratch.path);
+  await source.add(
+    Object.keys(targets).map((name) => ({ name, schema: "master", port: 0, database: "redoubt" })),
+    () => DatabaseMoment.open(postgres.url("source_master")),
+  );
+  const described = await source.describe();
+  expect([Object.keys(described.databases), described.copies]).toEqual([["master-1"], { "master-2": "master-1" }]);
+  const about = { kind: "redoubt-backup", format: 1, cluster: "", moment: "", ...described } as const;
+  const restored = new RestoredDatabases(scratch.path, about, targets, () => undefined);
+  let bytes = 0;
+  for await (const entry of source.contents(silently().progress)) {
+    const [, name = "", table = ""] = entry.name.split("/");
+    const text = "text" in entry ? entry.text : "";
+    bytes += Buffer.byteLength(text);
+    await restored.add(name, table, text.trimEnd().split("\n"));
+  }
+  await restored.finish();
+  expect(described.bytes).toBe(bytes);
+  const leases = await rowsOf(postgres.url("source_master"), "PrimaryLease");
+  for (const url of Object.values(targets)) expect(await rowsOf(url, "PrimaryLease")).toEqual(leases);
 });
 
 describe("the snapshot is repeated", () => {
