@@ -30,3 +30,10 @@ export function readFlags(name, usage, options) {
     return refuse(error instanceof Error ? error.message : String(error));
   }
 }
+
+/** @param {string} flag @param {string} text @param {(message: string) => never} refuse @returns {number[]} */
+export function ascendingCounts(flag, text, refuse) {
+  const counts = text.split(",").map((item) => (/^\d{1,9}$/.test(item) ? Number(item) : 0));
+  if (counts.every((count, at) => count > (counts[at - 1] ?? 0))) return counts;
+  return refuse(`--${flag}: whole numbers from 1 to 999999999 in ascending order expected, not "${text}"`);
+}

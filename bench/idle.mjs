@@ -25,7 +25,11 @@ const mapped = (/** @type {Record<string, number>} */ parts, /** @type {(value: 
 function bytesBelow(folder) {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
-    .reduce((total, entry) => total + 512 * statSync(join(entry.parentPath, entry.name)).blocks, 0);
+    .reduce(
+      (total, entry) =>
+        total + 512 * (statSync(join(entry.parentPath, entry.name), { throwIfNoEntry: false })?.blocks ?? 0),
+      0,
+    );
 }
 
 /** Of one state replica. @param {string} data folder of the cluster */

@@ -26,6 +26,7 @@ import { workloads } from "./workloads.mjs";
  * @property {Record<string, number>} statuses
  * @property {number} refusalMs the longest wait for a 503 `overloaded`, after which a caller pauses as Retry-After asks
  * @property {string[]} wrong the first answers that were not right
+ * @property {number} failed requests that were refused or answered wrongly
  * @property {number} elapsedMs
  * @property {{ p50: number, p90: number, p99: number, max: number }} latencyMs
  * @property {number} cpuMicroseconds of this process
@@ -52,6 +53,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
   /** @type {string[]} */
   const wrong = [];
   let refusalMs = 0;
+  let failed = 0;
   const cpuBefore = process.cpuUsage();
   const startedAt = performance.now();
   const endAt = seconds === 0 ? Number.POSITIVE_INFINITY : startedAt + seconds * 1_000;
@@ -71,11 +73,13 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
       if (!retries || answer.status !== "503" || performance.now() - sentAt >= RETRY_LIMIT_MS) break;
     }
     if (answer.status === "503" && answer.body.includes("overloaded") && seconds > 0) {
+      failed++;
       refusalMs = Math.max(refusalMs, performance.now() - sentAt);
       return pause(Math.max(0, Math.min(RETRY_MS, endAt - performance.now() + 1)));
     }
     latencies.push(performance.now() - sentAt);
     const isRight = answer.status.startsWith("2") && workload.isRight(asked, answer.body);
+    if (!isRight) failed++;
     if (!isRight && wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
   });
   const elapsedMs = performance.now() - startedAt;
@@ -86,6 +90,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
     requests: latencies.length,
     statuses,
     wrong,
+    failed,
     refusalMs,
     elapsedMs,
     latencyMs: { p50: quantile(0.5), p90: quantile(0.9), p99: quantile(0.99), max: quantile(1) },

@@ -14,6 +14,7 @@ const GENERATOR = fileURLToPath(new URL("load-generator.mjs", import.meta.url));
  * @property {number} requestsPerSecond
  * @property {import("./load-generator.mjs").Result["latencyMs"]} latencyMs
  * @property {Record<string, number>} statuses
+ * @property {number} [failed] requests that were refused or answered wrongly
  * @property {number} [refusalMs] the longest wait for a 503 `overloaded`
  * @property {Record<string, number>} cpuMicrosecondsPerRequest by component, and their total
  * @property {number} loadCpuMicrosecondsPerRequest of the load generator
@@ -69,6 +70,7 @@ export async function measurePoint(generator, systems, name, load) {
     requestsPerSecond: answered / (result.elapsedMs / 1_000),
     latencyMs: result.latencyMs,
     statuses: result.statuses,
+    failed: result.failed,
     refusalMs: result.refusalMs,
     cpuMicrosecondsPerRequest: { total: sum(own) / answered, ...Object.fromEntries(each) },
     loadCpuMicrosecondsPerRequest: result.cpuMicroseconds / result.requests,

@@ -1,13 +1,15 @@
 /** The flags of `npm run bench`, read and checked before anything starts. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { readFlags } from "./flags.mjs";
+import { ascendingCounts, readFlags } from "./flags.mjs";
 import { readCosts } from "./kept-costs.mjs";
+import { ROW_CALLERS } from "./rows/table.mjs";
 import { programOf } from "./systems.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
        npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 90] [--json]
+       npm run bench -- --rows 20000,200000 [--only redoubt] [--callers 20] [--seconds 5] [--rounds 3] [--warm-up 25] [--json]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -17,6 +19,8 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
                bare: the unchecked baseline, the same five processes and three disks without any checks
   --conduit    measure Conduit instead of the bank: a list, one article, comment, favorite, publish and a mix. Unless --only is given,
                also on Express with PostgreSQL. Express is downloaded from npm into a cache folder
+  --rows       measure a table with each of these numbers of rows instead: load, get, list and change, memory, disk, and a start
+               after kill -9. Unless --only is given, also on Express with PostgreSQL
   --peers      also measure the same transfer on three etcd nodes, and Conduit. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
@@ -50,6 +54,7 @@ const FLAGS = {
   quick: { type: "boolean", default: false },
   only: { type: "string", default: "" },
   conduit: { type: "boolean", default: false },
+  rows: { type: "string", default: "" },
   "warm-up": { type: "string", default: "" },
   peers: { type: "boolean", default: false },
   restate: { type: "boolean", default: false },
@@ -94,12 +99,8 @@ export function readOptions() {
   for (const name of only) if (!SYSTEMS.includes(name)) refuse(`--only: ${SYSTEMS.join(", ")} expected, not "${name}"`);
   if ((flags.keep || flags.compare) && !only.includes("redoubt"))
     refuse("--keep and --compare need the cluster's costs, so --only must include redoubt");
-  const callers = numbers(
-    "callers",
-    flags.callers || (flags.conduit ? CONDUIT_CALLERS.join() : "1,10,100"),
-    INTEGER,
-    1_000,
-  ).sort((left, right) => left - right);
+  const usualCallers = flags.conduit ? CONDUIT_CALLERS.join() : flags.rows ? String(ROW_CALLERS) : "1,10,100";
+  const callers = numbers("callers", flags.callers || usualCallers, INTEGER, 1_000).sort((left, right) => left - right);
   const kept = flags.compare === "" ? undefined : readKept(flags.compare, refuse);
   if (kept !== undefined && (kept.callers !== callers.at(-1) || kept.profile !== flags.profile))
     refuse(
@@ -125,6 +126,7 @@ export function readOptions() {
   if (!/^\d{1,8}$/.test(requests)) refuse(`--requests: a whole number expected, not "${requests}"`);
   return {
     conduit: flags.conduit,
+    rows: rowsOf(flags, refuse),
     idle: flags.idle,
     growth: flags.growth,
     paper: flags.paper,
@@ -162,9 +164,21 @@ export function readOptions() {
   };
 }
 
-/** @param {{ peers: boolean, restate: boolean, conduit: boolean, only: string }} flags @returns {string[]} what is downloaded */
-function peersOf({ peers, restate, conduit, only }) {
-  if (conduit) return only === "" ? ["express"] : [];
+/** @param {Record<string, string | boolean>} flags @param {(message: string) => never} refuse */
+function rowsOf(flags, refuse) {
+  if (flags.rows === "") return [];
+  const other = ["conduit", "paper", "idle", "growth", "peers", "against", "keep", "compare", "reads", "requests"].find(
+    (name) => flags[name],
+  );
+  if (other) refuse(`--rows cannot be combined with --${other}`);
+  if (flags.only && flags.only !== "redoubt") refuse("--only: with --rows, redoubt expected");
+  if (String(flags.callers).includes(",")) refuse("--callers: with --rows, one number expected");
+  return ascendingCounts("rows", String(flags.rows), refuse);
+}
+
+/** @param {{ peers: boolean, restate: boolean, conduit: boolean, rows: string, only: string }} flags @returns {string[]} what is downloaded */
+function peersOf({ peers, restate, conduit, rows, only }) {
+  if (conduit || rows) return only === "" ? ["express"] : [];
   return peers ? ["express", "etcd", ...(restate ? ["restate"] : [])] : [];
 }
 

@@ -4,11 +4,13 @@
  */
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 const PROGRAM = fileURLToPath(new URL("../apps/cli/bin/redoubt.mjs", import.meta.url));
 const TICKS_PER_SECOND = 100;
+const EXIT_WAIT_MS = 10_000;
 
 /**
  * @param {string} data folder of the cluster
@@ -96,20 +98,38 @@ function numbersIn(path, pattern) {
 
 /**
  * Memory in bytes, by component: `proportional` counts pages that processes share once in all (PSS), `resident` once for each of them (RSS).
+ * `anonymous` is the part of the PSS that no file backs.
  * @param {Components} components
  */
 export function memoryOf(components) {
-  /** @type {Record<"proportional" | "resident", Record<string, number>>} */
-  const memory = { proportional: {}, resident: {} };
+  /** @type {Record<"proportional" | "resident" | "anonymous", Record<string, number>>} */
+  const memory = { proportional: {}, resident: {}, anonymous: {} };
   for (const [pid, { component }] of cpuOf(components)) {
     const path = `/proc/${pid}/smaps_rollup`;
     const add = (/** @type {Record<string, number>} */ to, /** @type {RegExp} */ pattern) => {
       to[component] = (to[component] ?? 0) + 1_024 * numbersIn(path, pattern);
     };
     add(memory.proportional, /^Pss: +(\d+) kB/gm);
+    add(memory.anonymous, /^Pss_Anon: +(\d+) kB/gm);
     add(memory.resident, /^Rss: +(\d+) kB/gm);
   }
   return memory;
+}
+
+/** As a crash would. All are stopped first, so that none reacts to the death of another. @param {Components} components */
+export async function killAll(components) {
+  const pids = new Set();
+  for (const signal of ["SIGSTOP", "SIGKILL"])
+    for (const pid of cpuOf(components).keys())
+      try {
+        process.kill(pid, signal);
+        pids.add(pid);
+      } catch (error) {
+        if (/** @type {NodeJS.ErrnoException} */ (error).code !== "ESRCH") throw error;
+      }
+  // In a container without an init process, they remain as zombies.
+  const deadline = performance.now() + EXIT_WAIT_MS;
+  while ([...pids].some(statOf) && performance.now() < deadline) await pause(50);
 }
 
 /** How often all their threads have gone to sleep so far, and been woken. @param {Components} components */

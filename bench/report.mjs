@@ -81,14 +81,14 @@ const RATIO_TEXTS = {
   bareOfPlainWith10MsOfWork: "unchecked: of the unprotected server, 10 ms of computation",
 };
 /** @param {string[][]} rows the first is the heading; columns after the first are right-aligned @returns {string} */
-function table(rows) {
+export function table(rows) {
   const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0))) ?? [];
   const line = (/** @type {string[]} */ row) =>
     row.map((cell, column) => (column === 0 ? cell.padEnd(widths[0] ?? 0) : cell.padStart(widths[column] ?? 0)));
   return `${rows.map((row) => line(row).join("  ")).join("\n")}\n`;
 }
 
-const short = (/** @type {number | undefined} */ value) =>
+export const short = (/** @type {number | undefined} */ value) =>
   value === undefined ? "–" : value >= 100 ? String(Math.round(value)) : String(Number(value.toPrecision(3)));
 
 /** @param {string} label @param {Points} points */

@@ -17,6 +17,7 @@ import { measureIdle } from "./idle.mjs";
 import { currentCommit, grownComponents, keepCosts } from "./kept-costs.mjs";
 import { CONDUIT_CALLERS, readOptions } from "./options.mjs";
 import { conduitRatiosOf, conduitText, growthText, idleText, printReport, ratiosOf } from "./report.mjs";
+import { measureRows, rowsText } from "./rows/measure.mjs";
 import { mediansOf, Session } from "./session.mjs";
 import {
   startBare,
@@ -234,6 +235,18 @@ async function reportConduit() {
   if (options.json) process.stdout.write(`${JSON.stringify({ ...report, seconds, rounds, machine })}\n`);
 }
 
+async function reportRows() {
+  const peers = await fetchWantedPeers();
+  /** @type {Record<number, object>} */
+  const rows = {};
+  for await (const [count, figures] of measureRows(session, options, peers.found.express)) {
+    rows[count] = figures;
+    process.stdout.write(`\n${rowsText(count, figures)}`);
+  }
+  const report = { rows, callers: mostCallers, peers: reportOfPeers(peers), commit: currentCommit() };
+  if (options.json) process.stdout.write(`${JSON.stringify({ ...report, seconds, rounds, machine })}\n`);
+}
+
 async function main() {
   const peers = await fetchWantedPeers();
   const { runs: transferRuns, reads: readRuns } = await measureTransfers(peers);
@@ -269,16 +282,12 @@ async function main() {
 }
 
 try {
-  const { conduit, idle, paper, growth } = options;
-  await (conduit
-    ? reportConduit()
-    : idle
-      ? reportIdle()
-      : paper
-        ? reportEvaluation()
-        : growth
-          ? reportGrowth()
-          : main());
+  if (options.rows.length > 0) await reportRows();
+  else if (options.conduit) await reportConduit();
+  else if (options.idle) await reportIdle();
+  else if (options.paper) await reportEvaluation();
+  else if (options.growth) await reportGrowth();
+  else await main();
 } catch (error) {
   const message = error instanceof Error ? error.message : String(error);
   process.stderr.write(`bench: ${message}\n`);

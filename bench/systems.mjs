@@ -179,11 +179,11 @@ export const startRestate =
     return { ...system, settle: () => untilIdle(`http://127.0.0.1:${ports[1]}`) };
   };
 
-/** @param {import("./fetch-peers.mjs").Peer} peer @returns {import("./session.mjs").Start} */
+/** @param {import("./fetch-peers.mjs").Peer} peer @param {string} program @returns {import("./session.mjs").Start} */
 export const startExpress =
-  ({ folder }) =>
+  ({ folder }, program = "express-conduit") =>
   (_, place) =>
-    startPeer("express-conduit", [
+    startPeer(program, [
       ...[folder, join(place.folder, "postgres")],
       ...[40, 41].map((offset) => String(place.peerPortBase + offset)),
     ]);

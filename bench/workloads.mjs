@@ -3,6 +3,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { conduitWorkload } from "./conduit-workload.mjs";
+import { rowWorkloads } from "./rows/workloads.mjs";
 
 /**
  * @typedef {{ operation: string, input: any, route?: { method: string, path: string, token: string } }} Request
@@ -72,6 +73,7 @@ export const workloads = {
   },
 
   conduit: conduitWorkload,
+  ...rowWorkloads,
 
   /** Conduit: articles of equal size with two tags each, numbered from `from`; so many in all. The outcome is their slugs. */
   publish({ from, articles }) {

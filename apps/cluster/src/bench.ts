@@ -1,12 +1,9 @@
 /** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
-export { ConfidentialTexts } from "./acceptance-test-server/confidential-texts.ts";
-export { type Journal, locateRecord, openJournal } from "./adapters/journal/index.ts";
+export { locateRecord, openJournal } from "./adapters/journal/index.ts";
 export { decodeSegmentHeader } from "./adapters/journal/segments/segment-format.ts";
 export { type PostgresSettings, startPostgres } from "./adapters/postgres/index.ts";
-export { createApplicationPort } from "./applications/application-port.ts";
 export { bundleApplication, bundleProblemText } from "./applications/bundle-application.ts";
-export { type LoadedApplication, loadApplication } from "./applications/load-application.ts";
-export { Driver } from "./runtime/driver.ts";
+export type { LoadedApplication } from "./applications/load-application.ts";
 export { createHasher } from "./runtime/hasher.ts";
 export { recordCodec } from "./runtime/record-codec.ts";
 export { findVersions, objectHeads, objectHistory, requestHistory } from "./state-master/database/metadata-explorer.ts";

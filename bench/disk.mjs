@@ -6,6 +6,8 @@ const BLOCK_BYTES = 512;
 
 /** The first match names a file's item. @type {[RegExp, string][]} */
 const ITEMS = [
+  [/state-replica-\d+\/journal\/store\b/, "replicas' stores"],
+  [/state-master-\d+\/journal\/store\b/, "masters' stores"],
   [/state-replica-\d+\/journal\/.*\.(segment|archive|tmp)/, "replicas' journals"],
   [/state-replica-\d+\/journal\//, "replicas' checkpoints, snapshots"],
   [/state-master-\d+\/journal\//, "masters' journals"],
@@ -16,8 +18,12 @@ const ITEMS = [
   [/^\/logs\//, "process logs"],
 ];
 
-/** @param {string} data the data folder @returns {Record<string, number>} allocated bytes by item */
-export function diskOf(data) {
+/**
+ * @param {string} data the data folder, or a part of one
+ * @param {string} part the path of that part in a data folder
+ * @returns {Record<string, number>} allocated bytes by item
+ */
+export function diskOf(data, part = "") {
   /** @type {Record<string, number>} */
   const sizes = {};
   /** @param {string} path @param {string} name */
@@ -33,6 +39,6 @@ export function diskOf(data) {
       if (!location.startsWith(`${data}/`)) add(location, name.replace(/location$/, "data"));
     }
   };
-  add(data, "");
+  add(data, part);
   return sizes;
 }

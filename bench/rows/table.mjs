@@ -1,0 +1,87 @@
+/** One system that serves the table of shipments: it can be filled, weighed, and started again after `kill -9`. */
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { diskOf } from "../disk.mjs";
+import { killAll, memoryOf, redoubtOn } from "../processes.mjs";
+
+const APPLICATION = { folder: fileURLToPath(new URL("application", import.meta.url)), computes: false };
+const PART = "rows";
+const LOADERS = 3;
+const PRINT_EVERY = 20_000;
+export const ROW_CALLERS = 20;
+
+export class Table {
+  #session;
+  #start;
+  #folder;
+  rows = 0;
+
+  /**
+   * @param {import("../session.mjs").Session} session
+   * @param {string} folder of the session
+   * @param {"redoubt" | "express"} name
+   * @param {import("../session.mjs").Start} start
+   */
+  constructor(session, folder, name, start) {
+    this.#session = session;
+    this.#folder = join(folder, PART, name === "redoubt" ? "cluster" : "postgres");
+    this.#start = start;
+    this.name = name;
+  }
+
+  start() {
+    return this.#session.start(PART, APPLICATION, { [this.name]: this.#start });
+  }
+
+  /** Sends all of a workload's requests. A 503 is retried. @param {string} kind @param {number} callers @param {object} more */
+  async send(kind, callers, more) {
+    const load = {
+      workload: `rows-${kind}`,
+      options: { rows: this.rows, ...more },
+      callers,
+      seconds: 0,
+      retries: true,
+    };
+    const { wrong, elapsedMs } = await this.#session.load(this.name, load);
+    if (wrong.length > 0) throw new Error(`${this.name}: ${kind} failed: ${wrong[0]}`);
+    return elapsedMs;
+  }
+
+  /** @param {number} total @returns {Promise<number>} rows added per second */
+  async growTo(total) {
+    const added = total - this.rows;
+    let totalMs = 0;
+    while (this.rows < total) {
+      const from = this.rows;
+      this.rows = Math.min(total, from + PRINT_EVERY);
+      const ms = await this.send("load", LOADERS, { from });
+      totalMs += ms;
+      this.#session.print(`rows: ${this.name} has ${this.rows}, ${Math.round((1_000 * (this.rows - from)) / ms)}/s`);
+    }
+    return (1_000 * added) / totalMs;
+  }
+
+  /** Each server and database under its own name. @returns {Promise<import("../processes.mjs").Components>} */
+  async servers() {
+    if (this.name === "express") return this.#session.system(this.name).components();
+    const { processes, nodes } = await redoubtOn(this.#folder)("status");
+    const all = [...processes, ...nodes.flatMap((/** @type {any} */ node) => node.servers)];
+    return new Map(all.filter(({ pid }) => pid).map(({ pid, name }) => [pid, name]));
+  }
+
+  async weigh() {
+    return {
+      anonymousBytes: memoryOf(await this.servers()).anonymous,
+      diskBytes: diskOf(this.#folder, this.name === "express" ? "/postgres/express" : ""),
+    };
+  }
+
+  /** Kills every process. @returns {Promise<number>} the seconds from the next start until a row has been read and one changed */
+  async restartAfterKill() {
+    await killAll(await this.servers());
+    const startedAt = performance.now();
+    await this.start();
+    for (const kind of ["get", "change"]) await this.send(kind, 1, { requests: 1 });
+    return (performance.now() - startedAt) / 1_000;
+  }
+}
