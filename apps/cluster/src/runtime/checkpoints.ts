@@ -42,6 +42,16 @@ export interface Companion {
   restore(parts: readonly Uint8Array[]): void;
 }
 
+/** What a store is rebuilt from if the journal's beginning is truncated. */
+export interface StoreBase {
+  /** Called at the start. Fills an empty store, and returns the core's checkpoint for those rows. */
+  load(isStoreEmpty: boolean): Promise<Checkpoint | undefined>;
+  /** True while it waits for a commit. */
+  readonly isDue: boolean;
+  /** Called with the core's checkpoint after each commit, before the next one begins. */
+  committed(checkpoint: Checkpoint): void;
+}
+
 export interface CheckpointOptions {
   /** Identifies the state and its format; checkpoints of other owners are ignored. */
   readonly owner: string;
@@ -58,6 +68,7 @@ export interface CheckpointOptions {
   readonly companion?: Companion;
   /** Holds the rows of the core and its companion. */
   readonly store?: DiskStore;
+  readonly storeBase?: StoreBase;
   /** When this count changes, the core has dropped data: the segment ends and a checkpoint is taken at once. */
   readonly erasures?: () => number;
   /** Called once that checkpoint has been written. */
@@ -88,13 +99,16 @@ export class Checkpoints {
 
   /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
   async load(after = -1): Promise<Checkpoint | undefined> {
-    const { companion, store } = this.#options;
+    const { companion, store, storeBase } = this.#options;
     const found = await this.#find();
     const [head, ...parts] = found?.parts ?? [];
     if (found === undefined || head === undefined || found.through <= after) {
       await store?.clear();
-      return undefined;
+      const rebuilt = await storeBase?.load(true);
+      this.#hasSpilled = rebuilt !== undefined;
+      return rebuilt;
     }
+    await storeBase?.load(false);
     const coreParts = Buffer.from(head).readUInt32LE(0);
     companion?.restore(parts.slice(coreParts));
     this.#last = found.through;
@@ -140,14 +154,15 @@ export class Checkpoints {
     const { records, appendedBytes } = this.#journal;
     const erasures = this.#options.erasures?.() ?? 0;
     const hasErased = erasures !== this.#erasures;
-    const isStoreDue = store !== undefined && (store.load >= 1 || this.#hasSpilled);
+    const isStoreDue = store !== undefined && (store.load >= 1 || this.#hasSpilled || this.#options.storeBase?.isDue);
     if (!hasErased && !isStoreDue && records < this.#dueAt && appendedBytes < this.#dueAtBytes) return;
     if (hasErased && !store) this.#journal.endSegment();
     this.#dueAtBytes = appendedBytes + this.#everyBytes;
     const made = this.#make(hasErased ? () => onErased?.(erasures) : undefined);
     if (made || !store) this.#erasures = erasures;
     this.#dueAt = made ? this.#dueAfter(records) : records + AGAIN_RECORDS;
-    const saving = made ?? (store && store.load >= SPILL_LOAD ? this.#spill(store) : undefined);
+    const saving =
+      made ?? (store && store.load >= (this.#hasSpilled ? 1 : SPILL_LOAD) ? this.#spill(store) : undefined);
     this.#saving = saving?.finally(() => {
       this.#saving = undefined;
     });
@@ -198,6 +213,7 @@ export class Checkpoints {
         this.#last = through;
         this.#lastBytes = bytes;
         if (this.#dueAt !== Number.POSITIVE_INFINITY) this.#dueAt = this.#dueAfter(through);
+        this.#options.storeBase?.committed(checkpoint);
         onWritten?.();
         onSaved?.({ through, bytes, ms: performance.now() - startedAt });
       },
@@ -207,7 +223,7 @@ export class Checkpoints {
 }
 
 /** Saves a checkpoint that was created elsewhere, for the next start. */
-export const keepCheckpoint = (journal: Journal, owner: string, checkpoint: Checkpoint): Promise<void> =>
+export const keepCheckpoint = (journal: Journal, owner: string, checkpoint: Checkpoint): Promise<unknown> =>
   journal.saveCheckpoint(owner, { through: checkpoint.through, parts: partsOf(checkpoint, []) });
 
 /** The layout: the number of the core's parts, those parts, and then the companion's. */

@@ -1,5 +1,5 @@
 /**
- * Truncates a master's journal up to the point where both conditions hold: its votes no longer need the records (the
+ * Truncates a journal up to the point where both conditions hold: its core no longer needs the records (the
  * core reports this once it is durable), and the older of the two retained checkpoints covers them. Both checkpoints
  * must be from the current run, so that the one a restart falls back to is known.
  */
@@ -29,6 +29,12 @@ export class JournalCutter {
     this.#older = this.#newer;
     this.#newer = through;
     this.#cut();
+  }
+
+  /** The only checkpoint file now reaches this record. The store is its second copy. */
+  replaced(through: number): void {
+    this.#newer = through;
+    this.saved(through);
   }
 
   #cut(): void {

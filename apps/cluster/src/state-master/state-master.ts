@@ -23,6 +23,7 @@ import { applicationPorts, createApplicationPort } from "../applications/applica
 import type { ServerEnvironment } from "../env.ts";
 import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
+import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -35,6 +36,7 @@ import {
   secureRandom,
 } from "../server-base/component.ts";
 import { reportReplay } from "../server-base/replay-progress.ts";
+import { openServerStore } from "../server-base/server-store.ts";
 import { keepMasterDatabase } from "./database/master-database.ts";
 import { MasterMetadata } from "./database/master-metadata.ts";
 import { answerMasterQuery } from "./database/master-queries.ts";
@@ -42,11 +44,12 @@ import { OpeningTimes } from "./database/metadata-explorer.ts";
 import { MetadataRetention, RETENTION_DEFAULT_MS } from "./database/metadata-retention.ts";
 import { decisionsAfter, rowsAfter } from "./database/row-fetcher.ts";
 import { Rebuild } from "./rebuild.ts";
+import { CHECKPOINT_OWNER, StateFile } from "./state-file.ts";
 
-/** Identifies a master's checkpoint state and the core's format. Increment the number when the format changes. */
-const CHECKPOINT_OWNER = "state-master 1";
-/** Records between checkpoints: few enough that a restart replays them within a second. */
-const CHECKPOINT_RECORDS = 50_000;
+/** Records between commits of the store, unless many rows change. */
+const CHECKPOINT_RECORDS = 2_000;
+/** The share of the memory budget that caches heads. The store gets the rest. */
+const CACHE_SHARE = 1 / 4;
 const HAND_OVER_MS = 300;
 
 type MasterDriver = Driver<StateMasterInput, StateMasterEffect>;
@@ -85,9 +88,9 @@ async function run(basis: ComponentBasis): Promise<void> {
   const { application, otherVersions } = applicationPorts(applications, hasher);
   const versions = new Applications(application, otherVersions);
   applications.onLoaded((loaded) => void versions.add(createApplicationPort(loaded, hasher)));
-  const journal = await openServerJournal(server, { mayBeCut: true });
+  const { journal, storage, cutter, checkpoints } = await openStorage(basis);
   const core = createStateMaster(
-    { hasher, random: secureRandom },
+    { hasher, random: secureRandom, storage },
     {
       self,
       masters: settings.masters,
@@ -108,7 +111,6 @@ async function run(basis: ComponentBasis): Promise<void> {
     askForRows: (peer, after) => server.send(peer, { kind: "fetchRows", after }),
   });
   const retention = keepRetention(basis, database.store, metadata, core);
-  const cutter = new JournalCutter(journal, server.log);
   const driver: MasterDriver = new Driver<StateMasterInput, StateMasterEffect>({
     core,
     journal,
@@ -124,7 +126,7 @@ async function run(basis: ComponentBasis): Promise<void> {
       else if (effect.kind === "lookupSlots") void lookUp(effect);
       if (effect.kind === "apply" && effect.decisions.some(({ kind }) => kind === "horizon")) retention.wake();
     },
-    checkpoints: checkpointsOf(basis, cutter),
+    checkpoints,
   });
   const lookUp = async ({ to, after }: Extract<StateMasterEffect, { kind: "lookupSlots" }>): Promise<void> => {
     driver.input({ kind: "slotsFound", to, after, found: await decisionsAfter(database.store(), after) });
@@ -188,16 +190,25 @@ function livenessHandlers(
   };
 }
 
-function checkpointsOf({ server }: ComponentBasis, cutter: JournalCutter): CheckpointOptions {
-  return {
+async function openStorage({ server }: ComponentBasis) {
+  const { log } = server;
+  const memoryBytes = memoryBudgetOf(server.environment.settings, "masterMemoryMiB");
+  const journal = await openServerJournal(server, { mayBeCut: true });
+  const store = await openServerStore(server, memoryBytes * (1 - CACHE_SHARE));
+  const cutter = new JournalCutter(journal, log);
+  const file = new StateFile(journal, store, log, (through) => cutter.replaced(through));
+  server.onStop(() => file.close());
+  const checkpoints: CheckpointOptions = {
     owner: CHECKPOINT_OWNER,
     everyRecords: CHECKPOINT_RECORDS,
-    onSaved: (saved) => {
-      server.log.info(saved, "checkpoint");
-      cutter.saved(saved.through);
-    },
-    onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
+    fewestRecords: CHECKPOINT_RECORDS,
+    store,
+    storeBase: file,
+    onSaved: (saved) => log.debug(saved, "checkpoint"),
+    onFailure: (error) => log.warn({ error: error.message }, "a checkpoint could not be written"),
   };
+  const storage = { rows: store, cacheBytes: memoryBytes * CACHE_SHARE, snapshot: () => file.snapshot() };
+  return { journal, storage, cutter, checkpoints };
 }
 
 /** Compacts and deletes old rows in the background. */

@@ -5,6 +5,7 @@ import { MasterContext } from "../state-master/context.ts";
 import { packMetadata, unpackMetadata } from "../state-master/metadata/metadata-checkpoint.ts";
 import { MetadataRun, opening } from "../state-master/metadata/metadata.test-support.ts";
 import { digestMetadata } from "../state-master/metadata/metadata.ts";
+import { memorySpace } from "../state-master/metadata/table-space.ts";
 import { acceptedBy, ReportCollector } from "../state-master/primary/report-collector.ts";
 import { checkList } from "../state-master/settlement/settlement-list.ts";
 import { Member } from "../state-replica/member.test-support.ts";
@@ -50,7 +51,8 @@ describe("from before batches", () => {
 
   it("the masters' metadata with survivors is restored, saved again, and continues as it did", () => {
     const run = new MetadataRun();
-    run.state = unpackMetadata(nodeHasher, packMetadata(unpackMetadata(nodeHasher, metadata.blocks)));
+    const space = memorySpace();
+    run.state = unpackMetadata(nodeHasher, packMetadata(unpackMetadata(nodeHasher, metadata.blocks, space)), space);
     run.slot = metadata.slot;
     expect([...run.state.survivors.keys()]).toEqual(pending.map(({ digest }) => digest));
     expectOldEffects(run);

@@ -9,6 +9,10 @@
  * identical at every master.
  */
 export * from "./commands.ts";
+export { outlineOf } from "./core-checkpoint.ts";
 export { DamagedVotesError } from "./damaged-votes.ts";
+export { hasAllBlocks } from "./metadata/checkpoint-blocks.ts";
+export type { SnapshotParts } from "./paxos/paxos-types.ts";
+export { importRows, memoryStorage, RowExport } from "./state-export.ts";
 export { createStateMaster } from "./state-master.ts";
 export * from "./types.ts";

@@ -4,6 +4,7 @@
  * applies backpressure long before a majority of databases lags that far (`state-master.ts`).
  */
 import type { Slot } from "@redoubt/shared";
+import { type PackedVersions, packVersions, unpackVersions } from "./packed-versions.ts";
 import type { ApplyEffect } from "./types.ts";
 
 /** Versions and decisions in rows not yet confirmed. */
@@ -12,7 +13,8 @@ const WEIGHT_MAX = 50_000;
 export interface PackedRows {
   readonly after: Slot;
   readonly last: Slot;
-  readonly rows: readonly ApplyEffect[];
+  /** Release 0.2.0 and older left the versions in `rows`. */
+  readonly rows: readonly (ApplyEffect & { readonly packed?: PackedVersions })[];
 }
 
 const weightOf = ({ decisions, rows }: ApplyEffect): number => decisions.length + rows.versions.length;
@@ -42,6 +44,12 @@ export class RowBacklog {
     return this.#rows.length;
   }
 
+  /** True if the database is up, but so slow that the rows after this slot fill half of the buffer. */
+  isFilling(slot: Slot): boolean {
+    if (this.confirmed === undefined || this.#weight < WEIGHT_MAX / 2) return false;
+    return this.#rows.reduce((weight, row) => weight + (row.slot > slot ? weightOf(row) : 0), 0) >= WEIGHT_MAX / 2;
+  }
+
   add(row: ApplyEffect): void {
     this.last = row.slot;
     if (!this.#isKept) {
@@ -65,16 +73,23 @@ export class RowBacklog {
   }
 
   pack(): PackedRows {
-    return { after: this.after, last: this.last, rows: this.#rows };
+    const rows = this.#rows.map((row) => ({
+      ...row,
+      rows: { ...row.rows, versions: [] },
+      packed: packVersions(row.rows.versions),
+    }));
+    return { after: this.after, last: this.last, rows };
   }
 
   /** Returns the rows to emit again. */
   load({ after, last, rows }: PackedRows): readonly ApplyEffect[] {
     this.after = after;
     this.last = last;
-    this.#rows = [...rows];
-    this.#weight = rows.reduce((weight, row) => weight + weightOf(row), 0);
-    return rows;
+    this.#rows = rows.map(({ packed, ...row }) =>
+      packed ? { ...row, rows: { ...row.rows, versions: unpackVersions(packed) } } : row,
+    );
+    this.#weight = this.#rows.reduce((weight, row) => weight + weightOf(row), 0);
+    return this.#rows;
   }
 
   /** Skips to `last` after a snapshot from a peer. The skipped rows must come from a peer too. */

@@ -1,5 +1,6 @@
 import type { Digest, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
+import { MemoryRows, StoreDamagedError } from "../row-store.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { makeChain, type TestChange } from "./changes.test-support.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";
@@ -8,6 +9,7 @@ import { HeadTable } from "./metadata/head-table.ts";
 import { MASTERS, MasterCluster } from "./master-cluster.test-support.ts";
 import { createMetadataState } from "./metadata/metadata-state.ts";
 import { OutcomeTable } from "./metadata/outcome-table.ts";
+import { memorySpace } from "./metadata/table-space.ts";
 
 const digest = (number: number): Digest & RequestId =>
   number.toString(16).padStart(8, "0").repeat(8) as string as Digest & RequestId;
@@ -20,11 +22,12 @@ const verified = (number: number) =>
 
 describe("outcomes of request ids", () => {
   test("are the same through growth and through a checkpoint", () => {
-    const table = new OutcomeTable();
+    const space = memorySpace();
+    const table = new OutcomeTable(space);
     const expected = (number: number) =>
       number % 3 === 0 ? ({ kind: "closed", admittedAt: 7 } as const) : { ...verified(number), admittedAt: number };
     for (let number = 0; number < 3000; number++) table.set(digest(number), expected(number));
-    const other = new OutcomeTable();
+    const other = new OutcomeTable(space);
     other.load(structuredClone(table.pack()));
     for (let number = 0; number < 3000; number++) {
       expect(table.get(digest(number))).toEqual(expected(number));
@@ -36,7 +39,7 @@ describe("outcomes of request ids", () => {
   });
 
   test("closed before anything was verified do not expire early", () => {
-    const table = new OutcomeTable();
+    const table = new OutcomeTable(memorySpace());
     table.set(digest(1), { kind: "closed", admittedAt: 0 });
     table.set(digest(2), { ...verified(2), admittedAt: 1_700_000_000_000 });
     table.forget(1_600_000_000_000);
@@ -44,14 +47,28 @@ describe("outcomes of request ids", () => {
   });
 
   test("are bounded in number", () => {
-    const table = new OutcomeTable({ generationMs: 10_000, generationMax: 10, generationsMax: 3 });
+    const table = new OutcomeTable(memorySpace(), { generationMs: 10_000, generationMax: 10, generationsMax: 3 });
     for (let number = 0; number < 200; number++) table.set(digest(number), { kind: "closed", admittedAt: 5 });
     expect(table.size).toBeLessThanOrEqual(30);
     expect(table.has(digest(199))).toBe(true);
   });
 
+  test("leave the store when they are dropped, and continue within a page after a restart", () => {
+    const space = { ...memorySpace(), rows: new MemoryRows() };
+    const table = new OutcomeTable(space, { generationMs: 10_000, generationMax: 1_000, generationsMax: 9 });
+    for (let number = 0; number < 2_500; number++) table.set(digest(number), verified(number));
+    table.keepNewest(2);
+    expect(space.rows.rows.size).toBe(2);
+    const other = new OutcomeTable(space);
+    other.load(table.pack());
+    other.set(digest(2_500), verified(2_500));
+    expect([2_497, 2_498, 2_500].map((number) => other.has(digest(number)))).toEqual([false, true, true]);
+    space.rows.rows.clear();
+    expect(() => other.has(digest(2_498))).toThrow(StoreDamagedError);
+  });
+
   test("are unknown for invalid ids", () => {
-    const table = new OutcomeTable();
+    const table = new OutcomeTable(memorySpace());
     table.set(digest(1), { kind: "closed" });
     expect(table.get("" as RequestId)).toBeUndefined();
     expect(table.get("zz" as RequestId)).toBeUndefined();
@@ -80,7 +97,8 @@ test("a pass that began before the state was restored cannot confirm the number 
 });
 
 test("heads are the same through growth and through a checkpoint", () => {
-  const table = new HeadTable();
+  const space = memorySpace();
+  const table = new HeadTable(space);
   const head = (number: number) => ({
     number,
     epoch: 7,
@@ -90,7 +108,7 @@ test("heads are the same through growth and through a checkpoint", () => {
   });
   for (let number = 0; number < 500; number++) table.set(`account/${number}`, head(number));
   table.set("account/3", head(99));
-  const other = new HeadTable();
+  const other = new HeadTable(space);
   other.load(structuredClone(table.pack()));
   expect(other.get("account/3")).toEqual(head(99));
   expect(other.get("account/499")).toEqual(head(499));

@@ -5,8 +5,8 @@
  *     │                                        │
  *     └──▶ primary's duties ──proposals──▶ Paxos (only while this master is the primary)
  *
- * Every master applies every command and serves the stream; only the primary proposes and pushes. Memory is bounded by
- * objects and work in progress: old decisions are in Postgres, a lagging peer gets a snapshot instead of old entries,
+ * Every master applies every command and serves the stream; only the primary proposes and pushes. Heads and outcomes
+ * are in the store, old decisions are in Postgres, a lagging peer gets a snapshot instead of old entries,
  * and the journal is truncated behind checkpoints (docs/internals/protocol.md §8, ADR 0011).
  */
 import {
@@ -21,18 +21,21 @@ import { nextBeat } from "../beat.ts";
 import { type Checkpoint, type Instant, send, type Sender } from "../core.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
+import { type CoreCheckpoint, packCore, unpackCore } from "./core-checkpoint.ts";
 import { DamagedVotesError } from "./damaged-votes.ts";
-import { DecisionStream, Followers, PACKED_BYTES_MAX, type PackedStream } from "./decision-stream.ts";
-import { packBlocks, packJson, PART_BYTES_MAX, unpackBlocks, unpackJson } from "./metadata/checkpoint-blocks.ts";
+import { DecisionStream, Followers, PACKED_BYTES_MAX } from "./decision-stream.ts";
+import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
 import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
-import { createPaxos, type Paxos, type PaxosCheckpoint, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
+import { createPaxos, type Paxos, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";
 import { EpochRequests } from "./primary/epoch-requests.ts";
 import { MembershipKeeper } from "./primary/membership-keeper.ts";
 import { Primary } from "./primary/primary.ts";
-import { type PackedRows, RowBacklog } from "./row-backlog.ts";
+import { RowBacklog } from "./row-backlog.ts";
+import { Spaces } from "./spaces.ts";
+import { memoryStorage } from "./state-export.ts";
 import type {
   ApplyEffect,
   StateMaster,
@@ -49,15 +52,6 @@ export const createStateMaster = (
   configuration: StateMasterConfiguration,
 ): StateMaster => new StateMasterCore(dependencies, configuration);
 
-/** First block of checkpoints and snapshots; the metadata's blocks follow. */
-interface PackedCore {
-  readonly applied: Slot;
-  readonly stream: PackedStream;
-  readonly rows: PackedRows;
-  /** Omitted from snapshots for peers, because consensus state is local. */
-  readonly paxos?: PaxosCheckpoint<MasterCommand>;
-}
-
 class StateMasterCore implements StateMaster {
   readonly #context: MasterContext;
   readonly #paxos: Paxos<MasterCommand>;
@@ -68,6 +62,7 @@ class StateMasterCore implements StateMaster {
   readonly #audit: ChecksumAudit;
   readonly #primary: Primary;
   readonly #rows: RowBacklog;
+  readonly #spaces: Spaces;
   readonly #hasDatabase: boolean;
   #isStarted = false;
   #isPrimary = false;
@@ -75,15 +70,17 @@ class StateMasterCore implements StateMaster {
   #lastMaintenance: Instant = { now: 0, wall: 0 };
   #effects: StateMasterEffect[] = [];
 
-  constructor({ hasher, random }: StateMasterDependencies, configuration: StateMasterConfiguration) {
+  constructor({ hasher, random, storage }: StateMasterDependencies, configuration: StateMasterConfiguration) {
     const { self, masters, journalIdentity, hasDatabase, window } = configuration;
-    this.#context = new MasterContext(createMetadataState(hasher), () => this.#confirm());
+    this.#spaces = new Spaces(storage ?? memoryStorage());
+    this.#context = new MasterContext(createMetadataState(hasher, this.#spaces.current), () => this.#confirm());
     this.#paxos = createPaxos({
       self,
       members: masters,
       random,
       sizeOf: commandBytes,
-      snapshot: () => this.#pack(),
+      snapshot: () => this.#spaces.serve(() => this.#pack().parts),
+      absorb: (received, bytes) => this.#spaces.absorb(received, bytes),
       ...(journalIdentity === undefined ? {} : { identity: journalIdentity }),
       ...(window ? { window } : {}),
     });
@@ -120,7 +117,7 @@ class StateMasterCore implements StateMaster {
   #take(input: StateMasterInput): void {
     switch (input.kind) {
       case "restore":
-        this.#restore(input.checkpoint);
+        this.#restore(unpackCore(input.checkpoint));
         break;
       case "replay":
         this.#replay(input);
@@ -217,36 +214,32 @@ class StateMasterCore implements StateMaster {
 
   // ---- checkpoints and snapshots ----
 
+  /** None while a snapshot arrives, so that a replay always sees all of its parts. */
   checkpoint(): Checkpoint | undefined {
-    if (!this.#isStarted) return undefined;
+    return this.#isStarted && !this.#paxos.snapshotProgress ? this.#pack() : undefined;
+  }
+
+  #pack() {
     const paxos = this.#paxos.checkpoint();
-    return { through: paxos.records, parts: this.#pack(paxos) };
+    const { masters, mastersSlot } = paxos;
+    const { applied, state } = this.#context;
+    const { checksum } = state.heads.pack();
+    const outline = { through: applied, masters, mastersSlot, checksum, ...this.#spaces.pack() };
+    const stream = this.#stream.pack(this.#hasDatabase ? PACKED_BYTES_MAX : undefined);
+    const parts = packCore({ outline, applied, stream, rows: this.#rows.pack(), paxos, metadata: packMetadata(state) });
+    return { through: paxos.records, parts };
   }
 
-  #pack(paxos?: PaxosCheckpoint<MasterCommand>): Uint8Array[] {
-    const { last } = this.#rows;
-    const rows = paxos ? this.#rows.pack() : { after: last, last, rows: [] };
-    const core: PackedCore = {
-      applied: this.#context.applied,
-      stream: this.#stream.pack(this.#hasDatabase ? PACKED_BYTES_MAX : undefined),
-      rows,
-      ...(paxos ? { paxos } : {}),
-    };
-    return packBlocks([packJson(core), ...packMetadata(this.#context.state)]);
-  }
-
-  #restore(parts: readonly Uint8Array[]): void {
-    const { paxos, rows } = this.#unpack(parts);
+  #restore(core: CoreCheckpoint): void {
+    if (core.outline) this.#spaces.load(core.outline);
+    const { paxos, rows } = this.#load(core);
     assert(paxos, "a checkpoint holds the state of the consensus");
     this.#paxos.restore(paxos);
     this.#effects.push(...this.#rows.load(rows));
   }
 
-  #unpack(parts: readonly Uint8Array[]): PackedCore {
-    const [first, ...metadata] = unpackBlocks(parts);
-    assert(first, "a checkpoint begins with the core's own block");
-    const core = unpackJson(first) as PackedCore;
-    this.#context.state = unpackMetadata(this.#context.state.hasher, metadata);
+  #load(core: CoreCheckpoint): CoreCheckpoint {
+    this.#context.state = unpackMetadata(this.#context.state.hasher, core.metadata, this.#spaces.current);
     this.#context.applied = core.applied;
     this.#stream.load(core.stream);
     this.#audit.restored(core.applied);
@@ -320,7 +313,9 @@ class StateMasterCore implements StateMaster {
     const { confirmed, last, isBehind } = this.#rows;
     this.#paxos.databaseApplied(confirmed === undefined || confirmed < last ? (confirmed ?? 0) : this.#context.applied);
     this.#consensus(this.#paxos.abstain(isBehind, instant));
-    this.#context.isHeldBack = this.#paxos.lag > MASTER_TIMES.lagSlotsMax;
+    const { lag, decidedThrough } = this.#paxos;
+    this.#context.isHeldBack =
+      lag > MASTER_TIMES.lagSlotsMax || (lag > 0 && this.#rows.isFilling(decidedThrough - lag));
   }
 
   /** Applies decisions and acts on them until no more follow (a single master decides immediately). */
@@ -339,7 +334,8 @@ class StateMasterCore implements StateMaster {
   #applyDecided(): MasterCommand[] {
     const installed = this.#paxos.takeInstalled();
     if (installed) {
-      const { rows, applied } = this.#unpack(installed.parts);
+      this.#spaces.install(installed);
+      const { rows, applied } = this.#load(unpackCore(installed.parts));
       assert(applied === installed.through, "a snapshot is of the slot that it was offered for");
       this.#rows.jump(rows.last);
     }

@@ -25,8 +25,9 @@ import type {
   RecordNumber,
   Sender,
 } from "../core.ts";
+import type { RowStore } from "../row-store.ts";
 import type { MasterCommand } from "./commands.ts";
-import type { PaxosRecord, PaxosWindow } from "./paxos/paxos-types.ts";
+import type { PaxosRecord, PaxosWindow, SnapshotParts } from "./paxos/paxos-types.ts";
 import type { DecisionStream } from "./decision-stream.ts";
 
 export type StateMasterRecord = PaxosRecord<MasterCommand>;
@@ -105,9 +106,23 @@ export type StateMasterEffect =
   /** A follower needs decisions that are no longer in memory. */
   | { readonly kind: "lookupSlots"; readonly to: Sender; readonly after: Slot; readonly limit: number };
 
+/** Holds the heads and outcomes. */
+export interface MasterStorage {
+  readonly rows: RowStore;
+  /** For recently used heads. */
+  readonly cacheBytes: number;
+  /**
+   * A recent checkpoint with its rows (`state-export.ts`), for a peer. Undefined while one is being prepared; the peer
+   * keeps asking. `checkpoint` gives the present one, and is valid only during this call.
+   */
+  snapshot(checkpoint: () => Uint8Array[]): SnapshotParts | undefined;
+}
+
 export interface StateMasterDependencies {
   readonly hasher: Hasher;
   readonly random: Random;
+  /** In memory by default. */
+  readonly storage?: MasterStorage;
 }
 
 export interface StateMasterConfiguration {
@@ -193,7 +208,7 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   outcome(requestId: RequestId): RequestOutcome;
   primaryLease(component: "traffic-regulator" | "configuration-manager"): PrimaryLease | undefined;
   /**
-   * Digest of heads, outcomes and clusters, equal on masters at the same slot. Reads everything; for comparisons only.
+   * Digest of heads, outcomes and clusters, equal on masters at the same slot. For tests: it needs rows in memory.
    */
   metadataDigest(): Digest;
 }

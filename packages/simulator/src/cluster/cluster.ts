@@ -17,9 +17,10 @@ import {
   type Hasher,
   isSameRegulatorState,
   isSameState,
+  type MemoryRows,
+  memoryStorage,
   type RegulatedApplication,
   type ReplicaMemory,
-  type RowStore,
   summarize,
 } from "@redoubt/protocol";
 import {
@@ -173,39 +174,41 @@ export function buildCluster(
   const credentialOf = (client: string): Digest => digestText(hasher, "credential", client);
   let [keys, journals] = [0, 0];
   const { journalLost, identify } = masterJournals();
-  const creators: Readonly<Partial<Record<Component, (self: ServerName, process: string, rows: RowStore) => unknown>>> =
-    {
-      "traffic-regulator": (self) =>
-        createTrafficRegulator(
-          {
-            hasher,
-            random,
-            verifySignature: (publicKey, digest, signature) => signatureOf(publicKey, digest) === signature,
-            makeKey: () => digestText(hasher, "key", `${keys++}/${random()}`),
-          },
-          {
-            self,
-            masters,
-            application: regulate(application, shape),
-            otherVersions: otherVersions.map((each) => regulate(each, shape)),
-            clientDeadlineMs: 1_200,
-            overload: OVERLOAD,
-          },
-        ),
-      "execution-server": (self, process) =>
-        createExecutionServer(
-          { hasher, application, otherVersions, random, sign: (digest) => signatureOf(process, digest) },
-          { self, trafficRegulator },
-        ),
-      "state-replica": (self, _process, rows) =>
-        createStateReplica(
-          { hasher, rows, application, otherVersions },
-          { ...replicaSettings(shape, hasher, random, `${self}/${journals++}`), self, masters, trafficRegulator },
-        ),
-      "state-master": (self) => createStateMaster({ hasher, random }, { ...identify(self), self, masters }),
-      "acceptance-test-server": (self) =>
-        createAcceptanceTestServer({ hasher, application, otherVersions }, { self, masters, trafficRegulator }),
-    };
+  const creators: Readonly<
+    Partial<Record<Component, (self: ServerName, process: string, rows: MemoryRows) => unknown>>
+  > = {
+    "traffic-regulator": (self) =>
+      createTrafficRegulator(
+        {
+          hasher,
+          random,
+          verifySignature: (publicKey, digest, signature) => signatureOf(publicKey, digest) === signature,
+          makeKey: () => digestText(hasher, "key", `${keys++}/${random()}`),
+        },
+        {
+          self,
+          masters,
+          application: regulate(application, shape),
+          otherVersions: otherVersions.map((each) => regulate(each, shape)),
+          clientDeadlineMs: 1_200,
+          overload: OVERLOAD,
+        },
+      ),
+    "execution-server": (self, process) =>
+      createExecutionServer(
+        { hasher, application, otherVersions, random, sign: (digest) => signatureOf(process, digest) },
+        { self, trafficRegulator },
+      ),
+    "state-replica": (self, _process, rows) =>
+      createStateReplica(
+        { hasher, rows, application, otherVersions },
+        { ...replicaSettings(shape, hasher, random, `${self}/${journals++}`), self, masters, trafficRegulator },
+      ),
+    "state-master": (self, _process, rows) =>
+      createStateMaster({ hasher, random, storage: memoryStorage(rows) }, { ...identify(self), self, masters }),
+    "acceptance-test-server": (self) =>
+      createAcceptanceTestServer({ hasher, application, otherVersions }, { self, masters, trafficRegulator }),
+  };
   const plan = (component: Component, servers: readonly ServerName[]): HostPlan[] =>
     servers.map((server) => ({
       server,

@@ -1,4 +1,5 @@
 /** A server's append-only journal. journal.ts states its guarantees, and segment-format.ts describes the files. */
+export { CheckpointDamagedError } from "./checkpoint-files.ts";
 export { type JournalDisk, realDisk } from "./disk.ts";
 export { Journal, openJournal } from "./journal.ts";
 export type { JournalOptions } from "./options.ts";

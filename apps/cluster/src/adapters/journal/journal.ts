@@ -21,9 +21,12 @@
 import {
   type CheckpointFile,
   type CheckpointSource,
+  findCheckpoints,
+  type FoundCheckpoint,
   readCheckpoint,
   removeCheckpoints,
   writeCheckpoint,
+  type WrittenCheckpoint,
 } from "./checkpoint-files.ts";
 import { lockDirectory } from "./directory-lock.ts";
 import { finishDiscard } from "./discard.ts";
@@ -291,9 +294,9 @@ export class Journal {
    * format. Parts are consumed one at a time as the file is written. Two checkpoints are kept.
    * Rejects with system errors, leaving the older checkpoints in place.
    */
-  async saveCheckpoint(owner: string, { through, parts }: CheckpointSource): Promise<void> {
+  async saveCheckpoint(owner: string, { through, parts }: CheckpointSource): Promise<WrittenCheckpoint> {
     const { disk, directory } = this.#options;
-    await writeCheckpoint(disk, directory, owner, { through, parts, chain: await this.durableChainAt(through) });
+    return writeCheckpoint(disk, directory, owner, { through, parts, chain: await this.durableChainAt(through) });
   }
 
   /** The chain value that binds a checkpoint to the records below `through`. Resolves once those are durable. */
@@ -307,8 +310,13 @@ export class Journal {
 
   /** The newest checkpoint of this owner whose bytes are intact and that belongs to this journal. */
   loadCheckpoint(owner: string): Promise<Checkpoint | undefined> {
+    return readCheckpoint(this.checkpoints(owner));
+  }
+
+  /** This owner's checkpoints of this journal, newest first, to be read part by part. */
+  checkpoints(owner: string): AsyncIterable<FoundCheckpoint> {
     const { disk, directory } = this.#options;
-    return readCheckpoint(disk, directory, owner, (through) => this.chainAt(through));
+    return findCheckpoints(disk, directory, owner, (through) => this.chainAt(through));
   }
 
   /** The chain value before a record; undefined if it cannot be determined. */

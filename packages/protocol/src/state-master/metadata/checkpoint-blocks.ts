@@ -2,7 +2,7 @@
  * Serialises plain data, including maps and sets, for checkpoints and snapshots. Blocks of any length are split into
  * parts that fit a message or a record. Integrity is checked by the underlying file or link.
  */
-import { fromBase64, fromUtf8, toBase64, utf8 } from "@redoubt/shared";
+import { ByteWriter, fromBase64, fromUtf8, toBase64, utf8 } from "@redoubt/shared";
 
 export const PART_BYTES_MAX = 256 * 1024;
 const FORMAT = 1;
@@ -33,32 +33,56 @@ export function unpackBlocks(parts: readonly Uint8Array[]): Uint8Array[] {
   });
 }
 
+/** True if `parts` has all the parts that {@link packBlocks} made. */
+export function hasAllBlocks(parts: readonly Uint8Array[]): boolean {
+  if (!parts[0]) return false;
+  const [, ...lengths] = JSON.parse(fromUtf8(parts[0])) as number[];
+  return parts.length >= lengths.reduce((count, length) => count + Math.ceil(length / PART_BYTES_MAX), 1);
+}
+
 /** Serialises objects, arrays, strings, numbers, Maps, Sets and byte arrays. */
-export const packJson = (value: unknown): Uint8Array =>
+export const packJson = (value: unknown, packBytes: (bytes: Uint8Array) => unknown = toBase64): Uint8Array =>
   utf8(
-    JSON.stringify(value, function (this: Record<string, unknown>, key, item: unknown) {
-      if (typeof item !== "object") return item;
-      // A Buffer has been through its own `toJSON` by now.
-      const original = this[key];
-      if (original instanceof Uint8Array) return { $bytes: toBase64(original) };
+    JSON.stringify(value, (_key, item: unknown) => {
+      if (typeof item !== "object" || item === null) return item;
+      if (item instanceof Uint8Array) return { $bytes: packBytes(item) };
       if (item instanceof Map) return { $map: [...item] };
-      return item instanceof Set ? { $set: [...item] } : item;
+      return item instanceof Set ? { $set: [...item] } : withoutBuffers(item as Record<string, unknown>);
     }),
   );
 
-/** Like {@link packJson} for plain JSON, and several times faster. A master checkpoints in one step. */
-export const packPlainJson = (value: unknown): Uint8Array => utf8(JSON.stringify(value));
+/** Replaces Buffers with plain views, because `toJSON` would first turn each into an array of numbers. */
+function withoutBuffers(item: Record<string, unknown>): object {
+  let copy: Record<string, unknown> | undefined;
+  for (const key of Object.keys(item)) {
+    const field = item[key];
+    if (!(field instanceof Uint8Array)) continue;
+    copy ??= Object.assign(Array.isArray(item) ? [] : {}, item);
+    copy[key] = new Uint8Array(field.buffer, field.byteOffset, field.length);
+  }
+  return copy ?? item;
+}
 
-export const unpackJson = (block: Uint8Array): unknown =>
+/** Like {@link packJson}, with the byte arrays in a second block instead of in Base64. */
+export function packWithBytes(value: unknown): [json: Uint8Array, bytes: Uint8Array] {
+  const writer = new ByteWriter();
+  let end = 0;
+  const json = packJson(value, (bytes) => {
+    writer.raw(bytes);
+    end += bytes.length;
+    return [end - bytes.length, end];
+  });
+  return [json, writer.finish()];
+}
+
+export const unpackJson = (block: Uint8Array, bytes?: Uint8Array): unknown =>
   JSON.parse(fromUtf8(block), (_key, item: unknown) => {
     if (typeof item !== "object" || item === null) return item;
-    if ("$bytes" in item) return fromBase64(item.$bytes as string);
+    if ("$bytes" in item)
+      return bytes ? bytes.slice(...(item.$bytes as [number, number])) : fromBase64(item.$bytes as string);
     if ("$map" in item) return new Map(item.$map as [unknown, unknown][]);
     return "$set" in item ? new Set(item.$set as unknown[]) : item;
   });
 
-export const bytesOf = (numbers: Float64Array): Uint8Array =>
-  new Uint8Array(numbers.buffer, numbers.byteOffset, numbers.byteLength);
-
-/** The inverse of {@link bytesOf}, on a machine with the same byte order. */
+/** Doubles in this machine's byte order. */
 export const numbersOf = (bytes: Uint8Array): Float64Array => new Float64Array(bytes.slice().buffer);

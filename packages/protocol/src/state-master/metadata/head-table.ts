@@ -1,114 +1,117 @@
 /**
- * A packed table of every object's newest verified version: about 200 bytes per object instead of 700, with numbers
- * stored as exact doubles. It holds only what is needed to validate the next version; the rest is in Postgres.
+ * Every object's newest verified version, as one row of about 70 bytes. It holds only what is needed to validate the
+ * next version; the rest is in Postgres.
  */
-import { DIGEST_BYTES, type Digest, putDigest } from "@redoubt/shared";
+import { assert, ByteReader, ByteWriter, type Digest } from "@redoubt/shared";
+import { type LazyRow, MemoryRows, type RowStore } from "../../row-store.ts";
 import { StateChecksum } from "../../state-checksum.ts";
-import { grown, readDigest } from "./packed-digests.ts";
 import type { ObjectHead } from "../types.ts";
+import { readDigest } from "./packed-digests.ts";
+import { TABLES, type TableSpace } from "./table-space.ts";
+import { readVarint, writeVarint } from "./varint.ts";
 
-const NUMBERS = 3;
-const BYTES = 2 * DIGEST_BYTES;
+/** The memory of a decoded head, and of a cache entry besides its head and name. */
+const HEAD_BYTES = 224;
+const ENTRY_BYTES = 64;
 
-/** All heads as a few arrays, for checkpoints. */
 export interface PackedHeads {
-  readonly objects: readonly string[];
-  readonly numbers: Float64Array;
-  readonly digests: Uint8Array;
+  readonly size: number;
+  readonly checksum: Digest;
+}
+
+class HeadRow implements LazyRow {
+  readonly length = HEAD_BYTES;
+  readonly #head: ObjectHead;
+
+  constructor(head: ObjectHead) {
+    this.#head = head;
+  }
+
+  encode(): Uint8Array {
+    const { number, epoch, slot, c1, c2 } = this.#head;
+    const writer = new ByteWriter(88).digest(c2).digest(c1);
+    writeVarint(writer, number);
+    writeVarint(writer, epoch);
+    writeVarint(writer, slot);
+    return writer.finish();
+  }
+}
+
+export const c2OfRow = (row: Uint8Array): Digest => readDigest(row, 0);
+
+function decode(row: Uint8Array): ObjectHead {
+  const reader = new ByteReader(row);
+  const c2 = reader.digest() as Digest;
+  const c1 = reader.digest() as Digest;
+  return { number: readVarint(reader), epoch: readVarint(reader), c1, c2, slot: readVarint(reader) };
 }
 
 export class HeadTable {
-  readonly #rows = new Map<string, number>();
-  #numbers = new Float64Array(NUMBERS * 64);
-  #digests: Uint8Array = new Uint8Array(BYTES * 64);
+  readonly #rows: RowStore;
+  readonly #prefix: string;
+  readonly #cacheBytes: number;
+  /** The cache's two halves. When the newer one is full, it replaces the older. Null: the object has no version. */
+  #newer = new Map<string, ObjectHead | null>();
+  #older = new Map<string, ObjectHead | null>();
+  #newerBytes = 0;
+  #size = 0;
   #checksum = new StateChecksum();
 
-  get checksum(): Digest {
-    return this.#checksum.digest;
+  constructor({ rows, prefix, cacheBytes }: TableSpace) {
+    this.#rows = rows;
+    this.#prefix = prefix + TABLES.heads;
+    this.#cacheBytes = cacheBytes;
   }
 
   get size(): number {
-    return this.#rows.size;
+    return this.#size;
   }
 
   get(object: string): ObjectHead | undefined {
-    const row = this.#rows.get(object);
-    return row === undefined ? undefined : this.#read(row);
-  }
-
-  /** The object's row number, which is unique and permanent. */
-  rowOf(object: string): number | undefined {
-    return this.#rows.get(object);
+    let head = this.#newer.get(object);
+    if (head !== undefined) return head ?? undefined;
+    head = this.#older.get(object);
+    if (head === undefined) {
+      const row = this.#rows.get(this.#prefix + object);
+      head = row ? decode(row) : null;
+    }
+    if (this.#newerBytes >= this.#cacheBytes / 2) {
+      this.#older = this.#newer;
+      this.#newer = new Map();
+      this.#newerBytes = 0;
+    }
+    this.#newer.set(object, head);
+    this.#newerBytes += HEAD_BYTES + ENTRY_BYTES + object.length;
+    return head ?? undefined;
   }
 
   /** 0 for an object without a version. */
   numberOf(object: string): number {
-    const row = this.#rows.get(object);
-    return row === undefined ? 0 : (this.#numbers[row * NUMBERS] as number);
-  }
-
-  #read(row: number): ObjectHead {
-    const at = row * NUMBERS;
-    return {
-      number: this.#numbers[at] as number,
-      epoch: this.#numbers[at + 1] as number,
-      slot: this.#numbers[at + 2] as number,
-      c1: readDigest(this.#digests, row * BYTES),
-      c2: readDigest(this.#digests, row * BYTES + DIGEST_BYTES),
-    };
+    return this.get(object)?.number ?? 0;
   }
 
   set(object: string, head: ObjectHead): void {
-    this.#checksum.replace(this.get(object)?.c2, head.c2);
-    let row = this.#rows.get(object);
-    if (row === undefined) {
-      row = this.#rows.size;
-      this.#rows.set(object, row);
-      if ((row + 1) * BYTES > this.#digests.length) this.#grow();
-    }
-    const at = row * NUMBERS;
-    this.#numbers[at] = head.number;
-    this.#numbers[at + 1] = head.epoch;
-    this.#numbers[at + 2] = head.slot;
-    putDigest(this.#digests, row * BYTES, head.c1);
-    putDigest(this.#digests, row * BYTES + DIGEST_BYTES, head.c2);
+    const before = this.get(object);
+    if (!before) this.#size += 1;
+    this.#checksum.replace(before?.c2, head.c2);
+    this.#newer.set(object, head);
+    this.#rows.set(this.#prefix + object, new HeadRow(head));
   }
 
-  #grow(): void {
-    const numbers = new Float64Array(this.#numbers.length * 2);
-    numbers.set(this.#numbers);
-    this.#numbers = numbers;
-    this.#digests = grown(this.#digests);
-  }
-
-  *entries(): IterableIterator<[string, ObjectHead]> {
-    for (const [object, row] of this.#rows) yield [object, this.#read(row)];
-  }
-
-  [Symbol.iterator](): IterableIterator<[string, ObjectHead]> {
-    return this.entries();
-  }
-
-  objects(): IterableIterator<string> {
-    return this.#rows.keys();
+  *[Symbol.iterator](): IterableIterator<[string, ObjectHead]> {
+    const store = this.#rows;
+    assert(store instanceof MemoryRows, "only rows in memory can be listed");
+    for (const key of store.rows.keys())
+      if (key.startsWith(this.#prefix)) yield [key.slice(this.#prefix.length), decode(store.get(key) as Uint8Array)];
   }
 
   pack(): PackedHeads {
-    const { size } = this.#rows;
-    return {
-      objects: [...this.#rows.keys()],
-      numbers: this.#numbers.slice(0, size * NUMBERS),
-      digests: this.#digests.slice(0, size * BYTES),
-    };
+    return { size: this.#size, checksum: this.#checksum.digest };
   }
 
-  load({ objects, numbers, digests }: PackedHeads): void {
-    this.#rows.clear();
-    for (const [row, object] of objects.entries()) this.#rows.set(object, row);
-    while (this.#numbers.length < numbers.length || this.#digests.length < digests.length) this.#grow();
-    this.#numbers.set(numbers);
-    this.#digests.set(digests);
-    this.#checksum = new StateChecksum();
-    for (const [, { c2 }] of this) this.#checksum.replace(undefined, c2);
+  /** Call on a new table whose space holds the rows. */
+  load({ size, checksum }: PackedHeads): void {
+    this.#size = size;
+    this.#checksum = new StateChecksum(checksum);
   }
 }

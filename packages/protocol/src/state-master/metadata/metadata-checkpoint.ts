@@ -1,11 +1,12 @@
 /**
- * Serialises and restores the replicated state. Small fields are written generically, heads and outcomes as packed
- * arrays, and clusters as references to the few epoch terms that they share. The terms of one epoch are restored as a
- * single object, because the state compares them by identity.
+ * Serialises and restores the replicated state, except the rows of heads and outcomes. Small fields are written
+ * generically, and clusters as references to the few epoch terms that they share. The terms of one epoch are
+ * restored as a single object, because the state compares them by identity.
  */
-import { assert, type Digest, type Epoch } from "@redoubt/shared";
+import { assert, DIGEST_BYTES, type Digest, type Epoch } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import { bytesOf, numbersOf, packJson, packPlainJson, unpackJson } from "./checkpoint-blocks.ts";
+import { numbersOf, packJson, unpackJson } from "./checkpoint-blocks.ts";
+import type { PackedHeads } from "./head-table.ts";
 import {
   type ClusterRecord,
   createMetadataState,
@@ -13,10 +14,14 @@ import {
   type MetadataState,
   type OpenEpoch,
 } from "./metadata-state.ts";
+import type { GenerationTimes, PackedOutcomes } from "./outcome-table.ts";
+import { readDigest } from "./packed-digests.ts";
+import type { TableSpace } from "./table-space.ts";
 
-interface Sizes {
-  readonly generations: readonly { readonly startedAt: number; readonly newestAt: number }[];
-}
+type Tables =
+  | { readonly heads: PackedHeads; readonly outcomes: PackedOutcomes }
+  /** Release 0.2.0 and older: the tables' contents follow in further blocks. */
+  | { readonly generations: readonly GenerationTimes[] };
 
 type Small = Omit<MetadataState, "hasher" | "heads" | "outcomes" | "clusters"> & { readonly clusters: PackedClusters };
 
@@ -28,24 +33,12 @@ interface PackedClusters {
 
 export function packMetadata({ hasher: _, heads, outcomes, clusters, ...others }: MetadataState): Uint8Array[] {
   const small: Small = { ...others, clusters: packClusters(clusters) };
-  const { objects, numbers, digests } = heads.pack();
-  const generations = outcomes.pack();
-  const sizes: Sizes = {
-    generations: generations.map(({ startedAt, newestAt }) => ({ startedAt, newestAt })),
-  };
-  return [
-    packJson(small),
-    packJson(sizes),
-    packPlainJson(objects),
-    bytesOf(numbers),
-    digests,
-    ...generations.map(({ rows }) => rows),
-  ];
+  return [packJson(small), packJson({ heads: heads.pack(), outcomes: outcomes.pack() } satisfies Tables)];
 }
 
-export function unpackMetadata(hasher: Hasher, blocks: readonly Uint8Array[]): MetadataState {
-  const [small, sizes, objects, numbers, digests, ...rows] = blocks;
-  assert(small && sizes && objects && numbers && digests, "a checkpoint holds all blocks of the metadata");
+export function unpackMetadata(hasher: Hasher, blocks: readonly Uint8Array[], space?: TableSpace): MetadataState {
+  const [small, second, ...contents] = blocks;
+  assert(small && second, "a checkpoint holds all blocks of the metadata");
   // Checkpoints from before batches also hold the keys of the masters' HMAC, which nothing uses any more.
   const {
     clusters: packed,
@@ -54,13 +47,32 @@ export function unpackMetadata(hasher: Hasher, blocks: readonly Uint8Array[]): M
   } = unpackJson(small) as Small & { readonly mastersKeys?: unknown };
   // Checkpoints of earlier versions hold each cluster's terms beside it.
   const clusters = unpackClusters(Array.isArray(packed) ? packClusters(packed) : packed);
-  const state: MetadataState = { ...createMetadataState(hasher), ...others, clusters };
+  const state: MetadataState = { ...createMetadataState(hasher, space), ...others, clusters };
   shareTerms(state);
-  state.heads.load({ objects: unpackJson(objects) as string[], numbers: numbersOf(numbers), digests });
-  const { generations } = unpackJson(sizes) as Sizes;
-  assert(generations.length === rows.length, "a checkpoint holds all generations of outcomes");
-  state.outcomes.load(generations.map((generation, index) => ({ ...generation, rows: rows[index] as Uint8Array })));
+  const tables = unpackJson(second) as Tables;
+  if ("generations" in tables) fillTables(state, tables.generations, contents);
+  else {
+    state.heads.load(tables.heads);
+    state.outcomes.load(tables.outcomes);
+  }
   return state;
+}
+
+function fillTables(state: MetadataState, generations: readonly GenerationTimes[], blocks: Uint8Array[]): void {
+  const [objects, packedNumbers, digests, ...rows] = blocks;
+  assert(objects && packedNumbers && digests, "a checkpoint holds all blocks of the heads");
+  assert(generations.length === rows.length, "a checkpoint holds all generations of outcomes");
+  const numbers = numbersOf(packedNumbers);
+  for (const [row, object] of (unpackJson(objects) as string[]).entries()) {
+    state.heads.set(object, {
+      number: numbers[3 * row] as number,
+      epoch: numbers[3 * row + 1] as number,
+      c1: readDigest(digests, 2 * row * DIGEST_BYTES),
+      c2: readDigest(digests, (2 * row + 1) * DIGEST_BYTES),
+      slot: numbers[3 * row + 2] as number,
+    });
+  }
+  for (const [index, times] of generations.entries()) state.outcomes.addGeneration(times, rows[index] as Uint8Array);
 }
 
 function packClusters(clusters: readonly ClusterRecord[]): PackedClusters {

@@ -26,6 +26,7 @@ import type { DeadChangeRow, PrimaryLease, VersionRow } from "../types.ts";
 import { HeadTable } from "./head-table.ts";
 import type { MemberStatus, WantedMembers } from "./membership.ts";
 import { OutcomeTable } from "./outcome-table.ts";
+import { memorySpace, type TableSpace } from "./table-space.ts";
 
 /** Holder and members fixed with one epoch. Epoch 0 is "never opened": no holder, no members. */
 export interface EpochTerms {
@@ -101,7 +102,7 @@ export interface Applied {
   readonly dead: DeadChangeRow[];
 }
 
-export function createMetadataState(hasher: Hasher): MetadataState {
+export function createMetadataState(hasher: Hasher, space: TableSpace = memorySpace()): MetadataState {
   return {
     hasher,
     clusters: Array.from({ length: OBJECT_CLUSTERS }, () => ({
@@ -111,8 +112,8 @@ export function createMetadataState(hasher: Hasher): MetadataState {
     })),
     openEpochs: new Map(),
     survivors: new Map(),
-    heads: new HeadTable(),
-    outcomes: new OutcomeTable(),
+    heads: new HeadTable(space),
+    outcomes: new OutcomeTable(space),
     newestAdmission: 0,
     leases: new Map(),
     standings: new Map(),

@@ -1,16 +1,21 @@
 /**
- * A packed table of the outcome of every request ID within the window (docs/internals/protocol.md §7), about 120 bytes each. IDs
- * are grouped in generations. The oldest generation is dropped when all of it has expired or there are too many. The
+ * The outcome of every request ID within the window (docs/internals/protocol.md §7), as a log in the store. Memory
+ * holds only an index of about 8 bytes for each, so that a new ID is recognised without a read.
+ *
+ * IDs are grouped in generations. The oldest generation is dropped when all of it has expired or there are too many. The
  * content depends only on the applied commands, so all masters drop the same IDs.
  */
 import { DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
-import { grown, isDigestAt, readDigest } from "./packed-digests.ts";
+import { isDigestAt, readDigest } from "./packed-digests.ts";
+import { PagedLog } from "./paged-log.ts";
+import { TABLES, type TableSpace } from "./table-space.ts";
 
 export type DecidedOutcome = Exclude<RequestOutcome, { readonly kind: "unknown" }>;
 
 export interface OutcomeLimits {
   /** Ids admitted within this time share a generation. */
   readonly generationMs: number;
+  /** Below 2^21, to fit the index. */
   readonly generationMax: number;
   readonly generationsMax: number;
 }
@@ -26,97 +31,48 @@ const ADMITTED_AT = 3 * DIGEST_BYTES;
 const ATTEMPT_AT = ADMITTED_AT + 8;
 const ROW_BYTES = ATTEMPT_AT + 4;
 const CLOSED = 0xffff_ffff;
-const FIRST_ROWS = 64;
+/** IDs are SHA-256, so their first bytes serve as a hash. A second log holds these, to rebuild the index from. */
+const HASH_BYTES = 4;
+/** The low bits of an index entry are a position in the generation, counted from 1. The others are those of the hash. */
+const POSITION = 2 ** 21 - 1;
 
-export interface PackedGeneration {
-  readonly startedAt: number;
-  readonly newestAt: number;
-  readonly rows: Uint8Array;
-}
-
-/** Open addressing over the first bytes of ids, which are SHA-256 and so spread evenly. */
-class Generation {
+export interface GenerationTimes {
   startedAt: number;
   newestAt: number;
-  count = 0;
-  #rows: Uint8Array = new Uint8Array(ROW_BYTES * FIRST_ROWS);
-  #view = new DataView(this.#rows.buffer);
-  #index = new Int32Array(FIRST_ROWS * 2).fill(-1);
+}
 
-  constructor(startedAt: number) {
-    this.startedAt = startedAt;
-    this.newestAt = startedAt;
-  }
+interface Extent extends GenerationTimes {
+  /** The number of its first outcome in the log. */
+  first: number;
+  count: number;
+}
 
-  /** Row of the id in `key`, or -1. */
-  find(key: Uint8Array): number {
-    const mask = this.#index.length - 1;
-    for (let at = hashOf(key, 0) & mask; ; at = (at + 1) & mask) {
-      const row = this.#index[at] as number;
-      if (row < 0 || isDigestAt(this.#rows, row * ROW_BYTES, key, 0)) return row;
-    }
-  }
+interface Generation extends Extent {
+  /** Open addressing, at most half full. */
+  index: Int32Array;
+}
 
-  add(key: Uint8Array, outcome: DecidedOutcome): void {
-    if ((this.count + 1) * ROW_BYTES > this.#rows.length) this.#grow();
-    const row = this.count++;
-    const at = row * ROW_BYTES;
-    this.#rows.set(key, at);
-    let attempt = CLOSED;
-    if (outcome.kind === "verified") {
-      putDigest(this.#rows, at + DIGEST_BYTES, outcome.change.digest);
-      putDigest(this.#rows, at + 2 * DIGEST_BYTES, outcome.replyDigest);
-      attempt = outcome.change.attempt;
-    }
-    const view = this.#view;
-    view.setFloat64(at + ADMITTED_AT, outcome.admittedAt ?? 0);
-    view.setUint32(at + ATTEMPT_AT, attempt);
-    this.#place(row);
-  }
+export interface PackedOutcomes {
+  readonly added: number;
+  readonly generations: readonly Extent[];
+}
 
-  #place(row: number): void {
-    const mask = this.#index.length - 1;
-    let at = hashOf(this.#rows, row * ROW_BYTES) & mask;
-    while ((this.#index[at] as number) >= 0) at = (at + 1) & mask;
-    this.#index[at] = row;
-  }
+function place(index: Int32Array, hash: number, position: number): void {
+  const mask = index.length - 1;
+  let at = hash & mask;
+  while (index[at] !== 0) at = (at + 1) & mask;
+  index[at] = (hash & ~POSITION) | position;
+}
 
-  #grow(): void {
-    this.#rows = grown(this.#rows);
-    this.#view = new DataView(this.#rows.buffer);
-    this.#index = new Int32Array(this.#index.length * 2).fill(-1);
-    for (let row = 0; row < this.count; row++) this.#place(row);
-  }
+const idOf = (row: Uint8Array): RequestId => readDigest(row, 0) as string as RequestId;
 
-  read(row: number): DecidedOutcome {
-    const at = row * ROW_BYTES;
-    const view = this.#view;
-    const admittedAt = view.getFloat64(at + ADMITTED_AT);
-    const attempt = view.getUint32(at + ATTEMPT_AT);
-    if (attempt === CLOSED) return { kind: "closed", admittedAt };
-    const requestId = readDigest(this.#rows, at) as string as RequestId;
-    const digest = readDigest(this.#rows, at + DIGEST_BYTES);
-    const replyDigest = readDigest(this.#rows, at + 2 * DIGEST_BYTES);
-    return { kind: "verified", change: { digest, requestId, attempt }, replyDigest, admittedAt };
-  }
-
-  idOf(row: number): RequestId {
-    return readDigest(this.#rows, row * ROW_BYTES) as string as RequestId;
-  }
-
-  /** No copy: a row never changes. */
-  pack(): PackedGeneration {
-    const { startedAt, newestAt } = this;
-    return { startedAt, newestAt, rows: this.#rows.subarray(0, this.count * ROW_BYTES) };
-  }
-
-  load({ newestAt, rows }: PackedGeneration): void {
-    this.newestAt = newestAt;
-    while (this.#rows.length < rows.length) this.#grow();
-    this.#rows.set(rows);
-    this.count = rows.length / ROW_BYTES;
-    for (let row = 0; row < this.count; row++) this.#place(row);
-  }
+function decode(row: Uint8Array): DecidedOutcome {
+  const view = new DataView(row.buffer, row.byteOffset, ROW_BYTES);
+  const admittedAt = view.getFloat64(ADMITTED_AT);
+  const attempt = view.getUint32(ATTEMPT_AT);
+  if (attempt === CLOSED) return { kind: "closed", admittedAt };
+  const change = { digest: readDigest(row, DIGEST_BYTES), requestId: idOf(row), attempt };
+  return { kind: "verified", change, replyDigest: readDigest(row, 2 * DIGEST_BYTES), admittedAt };
 }
 
 const hashOf = (bytes: Uint8Array, at: number): number =>
@@ -127,33 +83,50 @@ const hashOf = (bytes: Uint8Array, at: number): number =>
 
 export class OutcomeTable {
   readonly #limits: OutcomeLimits;
-  readonly #key = new Uint8Array(DIGEST_BYTES);
+  readonly #log: PagedLog;
+  readonly #hashes: PagedLog;
+  /** The row that is being written, or the ID that is being looked for. */
+  readonly #row = new Uint8Array(ROW_BYTES);
+  readonly #view = new DataView(this.#row.buffer);
+  readonly #hash = this.#row.subarray(0, HASH_BYTES);
   #generations: Generation[] = [];
-  /** Calls of {@link set} on this instance. */
+  /** The length of the log, including what has been dropped. */
   added = 0;
 
-  constructor(limits: OutcomeLimits = OUTCOME_LIMITS) {
+  constructor({ rows, prefix }: TableSpace, limits: OutcomeLimits = OUTCOME_LIMITS) {
     this.#limits = limits;
+    this.#log = new PagedLog(rows, prefix + TABLES.outcomes, ROW_BYTES);
+    this.#hashes = new PagedLog(rows, prefix + TABLES.outcomeHashes, HASH_BYTES);
   }
 
   /** Drops the generations whose requests were all admitted before this time. */
   forget(admittedBefore: number): void {
-    while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore)
-      this.#generations.shift();
+    while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore) this.#dropOldest();
   }
 
   /** Drops all but the `count` outcomes that were recorded last. */
   keepNewest(count: number): void {
-    for (let excess = this.size - count; excess > 0; ) {
-      const oldest = this.#generations.shift() as Generation;
-      if (oldest.count > excess) {
-        const packed = oldest.pack();
-        const rest = new Generation(oldest.startedAt);
-        rest.load({ ...packed, rows: packed.rows.subarray(excess * ROW_BYTES) });
-        this.#generations.unshift(rest);
-      }
-      excess -= oldest.count;
+    while (this.size > count) this.#dropOldest(this.size - count);
+  }
+
+  #dropOldest(countMax = Number.POSITIVE_INFINITY): void {
+    const oldest = this.#generations[0] as Generation;
+    const count = Math.min(countMax, oldest.count);
+    for (const log of [this.#log, this.#hashes]) log.drop(oldest.first, oldest.first + count);
+    oldest.first += count;
+    oldest.count -= count;
+    if (oldest.count === 0) this.#generations.shift();
+    else oldest.index = this.#indexOf(oldest);
+  }
+
+  #indexOf({ first, count }: Extent): Int32Array {
+    const index = new Int32Array(2 ** Math.ceil(Math.log2(Math.max(128, 2 * count))));
+    for (let placed = 0; placed < count; ) {
+      const hashes = this.#hashes.from(first + placed);
+      for (let at = 0; at < hashes.length && placed < count; at += HASH_BYTES)
+        place(index, hashOf(hashes, at), ++placed);
     }
+    return index;
   }
 
   get size(): number {
@@ -165,16 +138,22 @@ export class OutcomeTable {
   }
 
   get(requestId: RequestId): DecidedOutcome | undefined {
-    const found = this.#find(requestId);
-    return found?.generation.read(found.row);
+    const row = this.#find(requestId);
+    return row && decode(row);
   }
 
-  #find(requestId: RequestId): { readonly generation: Generation; readonly row: number } | undefined {
-    if (!putDigest(this.#key, 0, requestId)) return undefined;
-    for (let index = this.#generations.length - 1; index >= 0; index--) {
-      const generation = this.#generations[index] as Generation;
-      const row = generation.find(this.#key);
-      if (row >= 0) return { generation, row };
+  #find(requestId: RequestId): Uint8Array | undefined {
+    if (!putDigest(this.#row, 0, requestId)) return undefined;
+    const hash = hashOf(this.#row, 0);
+    for (let generation = this.#generations.length - 1; generation >= 0; generation--) {
+      const { index, first } = this.#generations[generation] as Generation;
+      const mask = index.length - 1;
+      for (let at = hash & mask; index[at] !== 0; at = (at + 1) & mask) {
+        const entry = index[at] as number;
+        if (((entry ^ hash) & ~POSITION) !== 0) continue;
+        const row = this.#log.from(first + (entry & POSITION) - 1);
+        if (isDigestAt(row, 0, this.#row, 0)) return row;
+      }
     }
     return undefined;
   }
@@ -187,14 +166,42 @@ export class OutcomeTable {
     // IDs closed before anything was verified have no known age, so they take that of the next outcome.
     if (newest?.newestAt === 0) newest.startedAt = admittedAt;
     if (!newest || newest.count >= generationMax || admittedAt > newest.startedAt + generationMs) {
-      newest = new Generation(admittedAt);
-      this.#generations.push(newest);
-      if (this.#generations.length > generationsMax) this.#generations.shift();
+      newest = this.#begin({ startedAt: admittedAt, newestAt: admittedAt });
+      if (this.#generations.length > generationsMax) this.#dropOldest();
     }
     newest.newestAt = Math.max(newest.newestAt, admittedAt);
-    putDigest(this.#key, 0, requestId);
-    newest.add(this.#key, outcome);
-    this.added++;
+    putDigest(this.#row, 0, requestId);
+    if (outcome.kind === "verified") {
+      putDigest(this.#row, DIGEST_BYTES, outcome.change.digest);
+      putDigest(this.#row, 2 * DIGEST_BYTES, outcome.replyDigest);
+    } else this.#row.fill(0, DIGEST_BYTES);
+    this.#view.setFloat64(ADMITTED_AT, admittedAt);
+    this.#view.setUint32(ATTEMPT_AT, outcome.kind === "verified" ? outcome.change.attempt : CLOSED);
+    this.#append(newest);
+  }
+
+  #begin({ startedAt, newestAt }: GenerationTimes): Generation {
+    const generation = { startedAt, newestAt, first: this.added, count: 0, index: new Int32Array(1) };
+    this.#generations.push(generation);
+    return generation;
+  }
+
+  #append(newest: Generation): void {
+    this.#log.append(this.added, this.#row);
+    this.#hashes.append(this.added, this.#hash);
+    this.added += 1;
+    newest.count += 1;
+    if (2 * newest.count > newest.index.length) newest.index = this.#indexOf(newest);
+    else place(newest.index, hashOf(this.#row, 0), newest.count);
+  }
+
+  /** Appends a generation from a checkpoint of release 0.2.0 or older. */
+  addGeneration(times: GenerationTimes, rows: Uint8Array): void {
+    const generation = this.#begin(times);
+    for (let at = 0; at < rows.length; at += ROW_BYTES) {
+      this.#row.set(rows.subarray(at, at + ROW_BYTES));
+      this.#append(generation);
+    }
   }
 
   *keys(): IterableIterator<RequestId> {
@@ -202,20 +209,19 @@ export class OutcomeTable {
   }
 
   *[Symbol.iterator](): IterableIterator<[RequestId, DecidedOutcome]> {
-    for (const generation of this.#generations) {
-      for (let row = 0; row < generation.count; row++) yield [generation.idOf(row), generation.read(row)];
+    for (let number = this.added - this.size; number < this.added; number++) {
+      const row = this.#log.from(number);
+      yield [idOf(row), decode(row)];
     }
   }
 
-  pack(): PackedGeneration[] {
-    return this.#generations.map((generation) => generation.pack());
+  pack(): PackedOutcomes {
+    return { added: this.added, generations: this.#generations.map(({ index: _, ...extent }) => extent) };
   }
 
-  load(generations: readonly PackedGeneration[]): void {
-    this.#generations = generations.map((packed) => {
-      const generation = new Generation(packed.startedAt);
-      generation.load(packed);
-      return generation;
-    });
+  /** Call on a new table whose space holds the rows. */
+  load({ added, generations }: PackedOutcomes): void {
+    this.added = added;
+    this.#generations = generations.map((extent) => ({ ...extent, index: this.#indexOf(extent) }));
   }
 }

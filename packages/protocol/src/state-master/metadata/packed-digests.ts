@@ -7,10 +7,3 @@ export function isDigestAt(bytes: Uint8Array, at: number, other: Uint8Array, oth
   for (let index = 0; index < DIGEST_BYTES; index++) if (bytes[at + index] !== other[otherAt + index]) return false;
   return true;
 }
-
-/** A copy with twice the capacity. */
-export function grown(bytes: Uint8Array): Uint8Array {
-  const larger = new Uint8Array(bytes.length * 2);
-  larger.set(bytes);
-  return larger;
-}

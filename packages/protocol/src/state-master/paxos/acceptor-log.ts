@@ -60,8 +60,14 @@ export class AcceptorLog<Command> {
     return this.#taken < this.#forgotten;
   }
 
-  get entries(): PaxosEntry<Command>[] {
-    return [...this.#entries.values()];
+  /** The entries that would be left if applied ones were forgotten until the rest fits in `bytesMax`. */
+  newest(bytesMax: number): { readonly forgottenThrough: Slot; readonly entries: PaxosEntry<Command>[] } {
+    let forgottenThrough = this.#forgotten;
+    for (let bytes = this.#bytes; bytes > bytesMax && forgottenThrough < this.#taken; ) {
+      const entry = this.#entries.get(++forgottenThrough);
+      if (entry) bytes -= this.bytesOf(entry);
+    }
+    return { forgottenThrough, entries: [...this.#entries.values()].filter(({ slot }) => slot > forgottenThrough) };
   }
 
   /** Loads all state except the promised ballot. Call before anything else. */

@@ -10,7 +10,6 @@
 export { createPaxos } from "./paxos.ts";
 export type {
   Paxos,
-  PaxosCheckpoint,
   PaxosEffect,
   PaxosRecord,
 } from "./paxos-types.ts";

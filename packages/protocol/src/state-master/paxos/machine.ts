@@ -22,7 +22,7 @@ import { ElectionBackoff } from "./election-backoff.ts";
 import { firstMembership, isVoting, quorumOf, voterIdOf } from "./membership.ts";
 import type { PaxosCheckpoint, PaxosConfiguration, PaxosEffect, PaxosRecord } from "./paxos-types.ts";
 import type { Candidacy, Proposer } from "./proposer.ts";
-import { Snapshots } from "./snapshots.ts";
+import { receivePart, Snapshots } from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 export type MessageOf<Kind extends PaxosMessage["kind"]> = Extract<PaxosMessage, { readonly kind: Kind }>;
@@ -264,11 +264,11 @@ export class Machine<Command> {
         this.marks.takeCut(record.through);
         break;
       case "snapshotPart":
-        this.snapshots.replayPart(record.part, record.bytes);
+        receivePart(this, record.part, record.bytes);
         break;
       case "installed":
-        this.log.install(record);
-        this.snapshots.replayInstalled(record.through, record.parts);
+        if (this.snapshots.install(record.through, record.parts)) this.log.install(record);
+        else this.log.truncated(record);
         break;
     }
   }
@@ -282,7 +282,8 @@ export class Machine<Command> {
 
   checkpoint(): PaxosCheckpoint<Command> {
     const { log, marks, identity } = this;
-    const { promised, decidedThrough, forgottenThrough, truncatedThrough, taken, masters, mastersSlot, entries } = log;
+    const { promised, decidedThrough, truncatedThrough, taken, masters, mastersSlot } = log;
+    const { forgottenThrough, entries } = log.newest(PAXOS_LIMITS.checkpointBytesMax);
     return {
       identity,
       records: marks.records,

@@ -112,7 +112,11 @@ export class PaxosNetwork {
       sizeOf: (command) => command.length,
       ...(identity === undefined ? {} : { identity }),
       ...(this.window ? { window: this.window } : {}),
-      snapshot: () => splitState(this.master(name).decided),
+      snapshot: () => {
+        const { paxos, decided } = this.master(name);
+        const { taken, masters, mastersSlot } = paxos.checkpoint();
+        return { state: { through: taken, masters, mastersSlot }, parts: splitState(decided) };
+      },
     });
   }
 

@@ -47,8 +47,10 @@ export interface PaxosConfiguration<Command> {
   readonly random: Random;
   /** Rough encoded size of a command in bytes; bounds batches and messages. */
   readonly sizeOf: (command: Command) => number;
-  /** Snapshots the applied state, for a master that cannot catch up entry by entry. */
-  readonly snapshot?: () => Uint8Array[];
+  /** Snapshots the applied state, for a master that cannot catch up entry by entry. Undefined until it is ready. */
+  readonly snapshot?: () => ServedSnapshot | undefined;
+  /** Gets each part of a peer's snapshot, also on replay. Returns true if it has stored the part outside memory. */
+  readonly absorb?: (received: ReceivedSnapshot, bytes: Uint8Array) => boolean;
   /** Tests use smaller windows to reach the limits quickly. */
   readonly window?: PaxosWindow;
 }
@@ -83,9 +85,27 @@ export interface CutMark {
   readonly highest: Slot;
 }
 
-export interface InstalledSnapshot {
-  readonly through: Slot;
+export interface SnapshotParts {
+  readonly length: number;
+  /** Undefined if the part cannot be read. */
+  at(index: number): Uint8Array | undefined;
+  close?(): void;
+}
+
+export interface ServedSnapshot {
+  readonly state: SlotState;
+  readonly parts: SnapshotParts;
+}
+
+export interface ReceivedSnapshot {
+  /** Above 0, and unique within this journal. */
+  readonly transfer: number;
+  /** Those that were not absorbed. */
   readonly parts: readonly Uint8Array[];
+}
+
+export interface InstalledSnapshot extends ReceivedSnapshot {
+  readonly through: Slot;
 }
 
 /**

@@ -35,7 +35,14 @@ import type {
   PaxosEffect,
   PaxosRecord,
 } from "./paxos-types.ts";
-import { askForPart, offerSnapshot, onFetchSnapshot, onSnapshotOffer, onSnapshotPart } from "./snapshots.ts";
+import {
+  askForPart,
+  dropServed,
+  offerSnapshot,
+  onFetchSnapshot,
+  onSnapshotOffer,
+  onSnapshotPart,
+} from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 export const createPaxos = <Command>(configuration: PaxosConfiguration<Command>): Paxos<Command> =>
@@ -62,6 +69,7 @@ class PaxosMachine<Command> implements Paxos<Command> {
     const { identity, members } = machine.configuration;
     machine.at(instant);
     for (const record of durable) machine.replay(record);
+    machine.snapshots.received = undefined;
     if (machine.marks.records === 0 && identity !== undefined) {
       machine.identity = identity;
       machine.append({ kind: "identity", identity, members });
@@ -76,6 +84,7 @@ class PaxosMachine<Command> implements Paxos<Command> {
   receive(from: ServerName, message: PaxosMessage, instant: Instant): PaxosEffect<Command>[] {
     const machine = this.#machine;
     machine.at(instant);
+    dropServed(machine);
     if (from !== machine.self && (machine.isKnown(from) || isLearning(message))) route(machine, from, message);
     return machine.takeEffects();
   }

@@ -1,41 +1,46 @@
 /**
  * Catch-up for a master that is lagging, new, or has lost its state. If the entries that it needs are gone, it fetches
  * a snapshot in parts from one peer at a time. A lost part is requested again, and an unreachable source is replaced by
- * the next that offers one. Parts are journalled before the snapshot is installed.
+ * the next that offers one. Parts are journalled as they arrive, and the snapshot is installed after the last.
  *
  * The parts are opaque and trusted, because masters are assumed to crash but not to lie (docs/internals/protocol.md §1).
  */
-import { assert, type MasterMembership, type ServerName, type Slot } from "@redoubt/shared";
+import { assert, type ServerName, type Slot } from "@redoubt/shared";
 import type { Machine, MessageOf } from "./machine.ts";
-import type { InstalledSnapshot } from "./paxos-types.ts";
+import type { InstalledSnapshot, ReceivedSnapshot, ServedSnapshot } from "./paxos-types.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
-interface Served {
-  readonly through: Slot;
-  readonly parts: readonly Uint8Array[];
-  readonly masters: MasterMembership;
-  readonly mastersSlot: Slot;
+interface Served extends ServedSnapshot {
+  readonly id: number;
   askedAt: number;
+  /** Its last part has been sent. */
+  isSent: boolean;
+}
+
+interface Received extends ReceivedSnapshot {
+  readonly parts: Uint8Array[];
+  count: number;
+  bytes: number;
 }
 
 interface Fetched {
   readonly from: ServerName;
   readonly offer: MessageOf<"snapshotOffer">;
-  readonly parts: Uint8Array[];
-  askedAt: number;
+  readonly parts: number;
+  done: number;
   askAt: number;
   heardAt: number;
 }
 
-/** Maximum parts per snapshot, which bounds the memory that an offer can claim. */
-const PARTS_MAX = 65_536;
+/** Maximum parts per snapshot: 256 GiB. */
+const PARTS_MAX = 2 ** 20;
 
 export class Snapshots {
   served: Served | undefined;
   fetched: Fetched | undefined;
   /** Size of the last snapshot installed by this process. */
   bytes = 0;
-  #replayed: Uint8Array[] = [];
+  received: Received | undefined;
   #installed: InstalledSnapshot | undefined;
 
   get wakeAt(): number {
@@ -44,7 +49,7 @@ export class Snapshots {
 
   /** Progress of the current snapshot transfer: parts received and total parts. */
   get progress(): { readonly done: number; readonly parts: number } | undefined {
-    return this.fetched && { done: this.fetched.parts.length, parts: this.fetched.offer.parts };
+    return this.fetched && { done: this.fetched.done, parts: this.fetched.parts };
   }
 
   takeInstalled(): InstalledSnapshot | undefined {
@@ -53,59 +58,79 @@ export class Snapshots {
     return installed;
   }
 
-  install(through: Slot, parts: readonly Uint8Array[]): void {
-    this.bytes = parts.reduce((bytes, part) => bytes + part.length, 0);
-    this.#installed = { through, parts };
+  /** False if the first parts were in records that have been truncated. */
+  install(through: Slot, parts: number): boolean {
+    const { received } = this;
+    if (!received) return false;
+    assert(received.count === parts, "the parts of an installed snapshot are in the journal");
+    this.#installed = { through, transfer: received.transfer, parts: received.parts };
+    this.received = undefined;
+    return true;
   }
 
-  replayPart(part: number, bytes: Uint8Array): void {
-    if (part === 0) this.#replayed = [];
-    // A copy: what is replayed may be a view into the journal's memory.
-    this.#replayed[part] = new Uint8Array(bytes);
-  }
-
-  replayInstalled(through: Slot, parts: number): void {
-    assert(this.#replayed.length === parts, "the parts of an installed snapshot are in the journal");
-    this.#installed = { through, parts: this.#replayed };
-    this.#replayed = [];
+  serve(served: Served | undefined): void {
+    this.served?.parts.close?.();
+    this.served = served;
   }
 }
 
-/** Offers the snapshot already being served if it is still useful, or else a new one. */
+/** Call before the part's record is counted. Returns a copy, because `view` may belong to a link or the journal. */
+export function receivePart<Command>(machine: Machine<Command>, part: number, view: Uint8Array): Uint8Array {
+  const { snapshots, marks, configuration } = machine;
+  if (part === 0) snapshots.received = { transfer: marks.records + 1, parts: [], count: 0, bytes: 0 };
+  const { received } = snapshots;
+  const bytes = new Uint8Array(view);
+  if (!received) return bytes;
+  received.count += 1;
+  received.bytes += bytes.length;
+  if (!configuration.absorb?.(received, bytes)) received.parts.push(bytes);
+  return bytes;
+}
+
+/**
+ * Offers the snapshot already being served if it is still useful, or else a new one. A large one falls behind the kept
+ * entries while it is made and sent, but its receiver accepts the leader's entries meanwhile.
+ */
 export function offerSnapshot<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
   const { snapshots, log, configuration } = machine;
   if (!configuration.snapshot || log.isHollow || log.taken < fromSlot) return;
-  const { served } = snapshots;
-  const isUseful = served && served.through >= fromSlot && served.through >= log.forgottenThrough;
-  if (!isUseful) {
-    snapshots.served = {
-      through: log.taken,
-      parts: configuration.snapshot(),
-      masters: log.masters,
-      mastersSlot: log.mastersSlot,
-      askedAt: machine.now,
-    };
+  let { served } = snapshots;
+  if (!served || served.state.through < Math.max(fromSlot, served.isSent ? log.forgottenThrough : 0)) {
+    const snapshot = configuration.snapshot();
+    if (!snapshot) return;
+    served = { ...snapshot, id: Math.floor(configuration.random() * 2 ** 32), askedAt: 0, isSent: false };
+    snapshots.serve(served);
   }
-  const offered = snapshots.served as Served;
-  offered.askedAt = machine.now;
-  const { through, masters, mastersSlot } = offered;
-  machine.send(to, { kind: "snapshotOffer", through, parts: offered.parts.length, masters, mastersSlot });
+  served.askedAt = machine.now;
+  const { through, masters, mastersSlot } = served.state;
+  const streamed = { id: served.id, parts: served.parts.length };
+  machine.send(to, { kind: "snapshotOffer", through, parts: 0, streamed, masters, mastersSlot });
 }
 
 export function onFetchSnapshot<Command>(
   machine: Machine<Command>,
   from: ServerName,
-  { through, part }: MessageOf<"fetchSnapshot">,
+  { through, part, id }: MessageOf<"fetchSnapshot">,
 ): void {
-  const { served } = machine.snapshots;
-  const bytes = served?.through === through ? served.parts[part] : undefined;
+  const { snapshots } = machine;
+  const served = snapshots.served?.state.through === through && snapshots.served.id === id && snapshots.served;
+  const bytes = served && served.parts.at(part);
   if (!served || !bytes) {
+    if (served) snapshots.serve(undefined);
     offerSnapshot(machine, from, through);
     return;
   }
   served.askedAt = machine.now;
-  machine.send(from, { kind: "snapshotPart", through, part, bytes });
+  served.isSent = part === served.parts.length - 1;
+  machine.send(from, { kind: "snapshotPart", through, part, bytes, id: served.id });
 }
+
+/** The more has arrived, the longer its source is waited for, because another source starts from the beginning. */
+const lostAt = ({ heardAt, done }: Fetched): number =>
+  heardAt + Math.min(PAXOS_LIMITS.snapshotKeptMs, PAXOS_LIMITS.snapshotLostMs * Math.max(1, done / 16));
+
+const isOf = ({ offer }: Fetched, through: Slot, id: number | undefined): boolean =>
+  offer.through === through && offer.streamed?.id === id;
 
 export function onSnapshotOffer<Command>(
   machine: Machine<Command>,
@@ -114,12 +139,13 @@ export function onSnapshotOffer<Command>(
 ): void {
   const { snapshots, log, now } = machine;
   if (machine.role.kind === "leader" || !isWanted(machine, offer)) return;
-  if (offer.parts < 1 || offer.parts > PARTS_MAX) return;
+  const { parts } = offer.streamed ?? offer;
+  if (parts < 1 || parts > PARTS_MAX) return;
   const { fetched } = snapshots;
-  const isBusy = fetched && now < fetched.heardAt + PAXOS_LIMITS.snapshotLostMs && isWanted(machine, fetched.offer);
-  if (isBusy && (fetched.from !== from || fetched.offer.through === offer.through)) return;
+  const isBusy = fetched && now < lostAt(fetched) && isWanted(machine, fetched.offer);
+  if (isBusy && (fetched.from !== from || isOf(fetched, offer.through, offer.streamed?.id))) return;
   assert(offer.through >= log.forgottenThrough, "a snapshot covers what is missing");
-  snapshots.fetched = { from, offer, parts: [], askedAt: now, askAt: now, heardAt: now };
+  snapshots.fetched = { from, offer, parts, done: 0, askAt: now, heardAt: now };
   askForPart(machine);
 }
 
@@ -131,46 +157,47 @@ function isWanted<Command>({ log }: Machine<Command>, { through }: MessageOf<"sn
 export function askForPart<Command>(machine: Machine<Command>): void {
   const { fetched } = machine.snapshots;
   if (!fetched || machine.now < fetched.askAt) return;
-  if (machine.now >= fetched.heardAt + PAXOS_LIMITS.snapshotLostMs || !isWanted(machine, fetched.offer)) {
+  if (machine.now >= lostAt(fetched) || !isWanted(machine, fetched.offer)) {
     machine.snapshots.fetched = undefined;
+    machine.snapshots.received = undefined;
     return;
   }
-  fetched.askedAt = machine.now;
   fetched.askAt = machine.now + PAXOS_LIMITS.snapshotResendMs;
   machine.send(fetched.from, {
     kind: "fetchSnapshot",
     through: fetched.offer.through,
-    part: fetched.parts.length,
+    part: fetched.done,
+    ...(fetched.offer.streamed && { id: fetched.offer.streamed.id }),
   });
 }
 
 export function onSnapshotPart<Command>(
   machine: Machine<Command>,
   from: ServerName,
-  { through, part, bytes }: MessageOf<"snapshotPart">,
+  { through, part, bytes, id }: MessageOf<"snapshotPart">,
 ): void {
   const { fetched } = machine.snapshots;
-  if (!fetched || fetched.from !== from || fetched.offer.through !== through) return;
-  if (part !== fetched.parts.length || !isWanted(machine, fetched.offer)) return;
-  // A copy: what is received may be a view into the link's memory.
-  fetched.parts.push(new Uint8Array(bytes));
+  if (!fetched || fetched.from !== from || !isOf(fetched, through, id)) return;
+  if (part !== fetched.done || !isWanted(machine, fetched.offer)) return;
+  machine.append({ kind: "snapshotPart", part, bytes: receivePart(machine, part, bytes) });
+  fetched.done += 1;
   fetched.heardAt = machine.now;
   fetched.askAt = machine.now + PAXOS_LIMITS.snapshotPauseMs;
-  if (fetched.parts.length === fetched.offer.parts) install(machine, fetched);
+  if (fetched.done === fetched.parts) install(machine, fetched);
 }
 
 function install<Command>(machine: Machine<Command>, { from, offer, parts }: Fetched): void {
   const { through, masters, mastersSlot } = offer;
   machine.snapshots.fetched = undefined;
-  for (const [part, bytes] of parts.entries()) machine.append({ kind: "snapshotPart", part, bytes });
-  machine.append({ kind: "installed", parts: parts.length, through, masters, mastersSlot });
+  machine.snapshots.bytes = machine.snapshots.received?.bytes ?? 0;
+  machine.append({ kind: "installed", parts, through, masters, mastersSlot });
   machine.log.install({ through, masters, mastersSlot });
   machine.snapshots.install(through, parts);
   machine.askToCatchUp(from);
 }
 
 export function dropServed<Command>({ snapshots, now }: Machine<Command>): void {
-  if (snapshots.served && now >= snapshots.served.askedAt + PAXOS_LIMITS.snapshotKeptMs) snapshots.served = undefined;
+  if (snapshots.served && now >= snapshots.served.askedAt + PAXOS_LIMITS.snapshotKeptMs) snapshots.serve(undefined);
 }
 
 /** Sends decided entries, or offers a snapshot if they have been compacted. */

@@ -32,8 +32,10 @@ export const PAXOS_LIMITS = {
   /** Decided entries kept for a peer that missed some; one that missed more gets a snapshot. */
   keptSlotsMax: 2_048,
   keptBytesMax: 16 * 1024 * 1024,
+  /** Those of them that a checkpoint holds. */
+  checkpointBytesMax: 4 * 1024 * 1024,
   /** Journals are truncated this many slots at a time, at a multiple of `markRecords` records. */
-  truncateSlots: 1_024,
+  truncateSlots: 256,
   markRecords: 256,
   /** Pause between two parts of a snapshot: with parts of 256 KiB at most 64 MiB/s. */
   snapshotPauseMs: 4,
@@ -42,7 +44,7 @@ export const PAXOS_LIMITS = {
   /** A source that is silent for this long is abandoned for the next offer. */
   snapshotLostMs: 2_000,
   /** A snapshot nobody fetches from any more is dropped. */
-  snapshotKeptMs: 10_000,
+  snapshotKeptMs: 30_000,
   /** A master that lost its journal votes again once it lags by at most this many slots. */
   admissionSlots: 64,
   /** Servers outside the membership that a leader sends to. */

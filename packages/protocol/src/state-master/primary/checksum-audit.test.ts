@@ -113,9 +113,10 @@ describe("a pass over a replica's checksums", () => {
     expect(audit.take(REPLICA, last)).toBeDefined();
   });
 
-  test("may name a version that is no longer the newest", () => {
+  test("is inconclusive with a version that is no longer the newest", () => {
     const entries = [entry("account/1", 1), entry("account/2", 1)];
-    expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toBeDefined();
+    expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toBeUndefined();
+    expect(differing()).toEqual([]);
   });
 
   test("fails on one differing C2, and the replica gets the correct one", () => {

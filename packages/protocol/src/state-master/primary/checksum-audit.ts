@@ -1,19 +1,15 @@
 /**
- * Compares the C2 checksums that replicas recompute from disk with those of the newest verified versions
- * (docs/internals/protocol.md §10). A mismatch is sent to the replica, which repairs it. A pass in which every object matches
- * admits a replica that is not yet a member.
+ * Compares the state checksum that ends a replica's scrub with the masters' own at the same slot
+ * (docs/internals/protocol.md §10). A mismatch is reported, and a match admits a replica that is not yet a member. A
+ * slot that is forgotten or not applied here is inconclusive.
  *
- * A replica may lag, or be ahead just after an election, and objects change during a pass, so a few recent versions are
- * kept besides the newest. Any other version is inconclusive, and the pass does not count. Memory is bounded to one
- * pass per sender and {@link RECENT_MAX} versions.
+ * Replicas of release 0.2.0 and older list every object's C2 instead. Only newest versions can be compared, and any
+ * other makes their pass inconclusive.
  */
 import { type ChecksumsMessage, type Digest, type ServerName, type Slot, ZERO_DIGEST } from "@redoubt/shared";
 import type { MasterContext } from "../context.ts";
 import type { VersionRow } from "../types.ts";
-import { RecentChecksums } from "./recent-checksums.ts";
 
-/** Versions remembered after newer ones were verified. */
-const RECENT_MAX = 65_536;
 /** Slots whose summary is remembered. A replica that is admitted lags by far fewer. */
 export const SUMMARIES_MAX = 16_384;
 export const CHECKSUM_ENTRIES_MAX = 512;
@@ -43,7 +39,6 @@ export interface CompletedPass {
 export class ChecksumAudit {
   readonly #context: MasterContext;
   readonly #passes = new Map<ServerName, Pass>();
-  #recent = new RecentChecksums(RECENT_MAX);
   /** One for each recent slot that verified a version, ascending. */
   #summaries: Summary[] = [{ slot: 0, objects: 0, checksum: ZERO_DIGEST }];
 
@@ -53,15 +48,11 @@ export class ChecksumAudit {
 
   /** After a slot was applied, on every master. */
   applied(slot: Slot, versions: readonly VersionRow[]): void {
-    for (const { object, number, c2 } of versions) {
-      const row = this.#context.state.heads.rowOf(object);
-      if (row !== undefined) this.#recent.add(row, number, c2);
-    }
     if (versions.length > 0) this.#summarize(slot);
   }
 
   #summarize(slot: Slot): void {
-    const { size, checksum } = this.#context.state.heads;
+    const { size, checksum } = this.#context.state.heads.pack();
     this.#summaries.push({ slot, objects: size, checksum });
     if (this.#summaries.length > SUMMARIES_MAX) this.#summaries.splice(0, SUMMARIES_MAX / 4);
   }
@@ -69,7 +60,6 @@ export class ChecksumAudit {
   /** Called when a checkpoint or snapshot has replaced the state with that after this slot. */
   restored(slot: Slot): void {
     this.#passes.clear();
-    this.#recent = new RecentChecksums(RECENT_MAX);
     this.#summaries = [];
     this.#summarize(slot);
   }
@@ -136,12 +126,10 @@ export class ChecksumAudit {
     return begun;
   }
 
-  /** Undefined: too long ago, or not verified here. */
+  /** Undefined for any version but the newest. */
   #expected(object: string, number: number): Digest | undefined {
-    const { heads } = this.#context.state;
-    const [head, row] = [heads.get(object), heads.rowOf(object)];
-    if (head?.number === number) return head.c2;
-    return row === undefined ? undefined : this.#recent.get(row, number);
+    const head = this.#context.state.heads.get(object);
+    return head?.number === number ? head.c2 : undefined;
   }
 
   /** Undefined if the slot is forgotten or not applied yet. */

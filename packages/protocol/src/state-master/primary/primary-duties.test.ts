@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { begin, count, decisionsOf, verifiedOrder } from "../begun-cluster.test-support.ts";
 import { MEMBERS, makeChain, makeChange, requestIdOf, type TestChange } from "../changes.test-support.ts";
-import { createStateMaster } from "../index.ts";
+import { createStateMaster, type MasterStorage, memoryStorage } from "../index.ts";
 import { MASTERS, type MasterCluster, REGULATOR } from "../master-cluster.test-support.ts";
 
 describe("epochs that the primary opens itself", () => {
@@ -216,14 +216,16 @@ describe("a restart", () => {
     expect(cluster.core(MASTERS[0] as string)?.metadataDigest()).toBe(before);
     const [self] = MASTERS as [string];
     const { durable = [] } = cluster.masters.get(self) ?? {};
-    const create = () => createStateMaster({ hasher: nodeHasher, random: () => 0.5 }, { self, masters: MASTERS });
+    const create = (storage: MasterStorage) =>
+      createStateMaster({ hasher: nodeHasher, random: () => 0.5, storage }, { self, masters: MASTERS });
     const instant = { now: cluster.now, wall: cluster.now };
     for (let through = 0; through <= durable.length; through++) {
-      const first = create();
+      const storage = memoryStorage();
+      const first = create(storage);
       first.step({ kind: "replay", ...instant, first: 0, records: durable.slice(0, through) });
       first.step({ kind: "start", ...instant, durable: [] });
       const checkpoint = first.checkpoint();
-      const second = create();
+      const second = create(storage);
       if (!checkpoint) throw new Error("a started core makes checkpoints");
       expect(checkpoint.through).toBe(through);
       second.step({ kind: "restore", ...instant, checkpoint: checkpoint.parts, through });

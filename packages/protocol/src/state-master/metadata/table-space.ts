@@ -1,0 +1,15 @@
+/** Where the heads and outcomes of one state lie. A peer's snapshot is loaded under a new prefix, beside the state in use. */
+import { MemoryRows, type RowStore } from "../../row-store.ts";
+
+export interface TableSpace {
+  readonly rows: RowStore;
+  readonly prefix: string;
+  /** For recently used heads. */
+  readonly cacheBytes: number;
+}
+
+/** The letter that follows the prefix in a key. */
+export const TABLES = { heads: "h", outcomes: "o", outcomeHashes: "i" } as const;
+
+/** The cache is tiny, so that tests read rows. */
+export const memorySpace = (): TableSpace => ({ rows: new MemoryRows(), prefix: "", cacheBytes: 2_048 });

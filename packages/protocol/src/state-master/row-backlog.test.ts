@@ -1,0 +1,31 @@
+import { expect, test } from "vitest";
+import { makeChange, writeOf } from "./changes.test-support.ts";
+import { packWithBytes, unpackJson } from "./metadata/checkpoint-blocks.ts";
+import { MetadataRun, verify } from "./metadata/metadata.test-support.ts";
+import { type PackedRows, RowBacklog } from "./row-backlog.ts";
+import type { ApplyEffect } from "./types.ts";
+
+/** A slot with two batches of 100 versions. */
+function makeRow(): ApplyEffect {
+  const run = new MetadataRun();
+  const epoch = run.begin();
+  const writes = (number: number) => Array.from({ length: 100 }, (_, at) => writeOf(`account/${at}`, number, epoch));
+  const first = makeChange({ request: "a", epoch, writes: writes(1) });
+  const second = makeChange({ request: "b", epoch, follows: first.digest, writes: writes(2) });
+  const { decisions, ...rows } = run.apply(verify(first), verify(second));
+  return { kind: "apply", slot: run.slot, previous: 0, at: 1, decisions, rows };
+}
+
+test("unconfirmed rows come back from a checkpoint exactly as they were", () => {
+  const [backlog, row] = [new RowBacklog(true), makeRow()];
+  backlog.add(row);
+  const packed = unpackJson(...packWithBytes(backlog.pack())) as PackedRows;
+  expect(JSON.stringify(new RowBacklog(true).load(packed))).toBe(JSON.stringify([row]));
+});
+
+test("large slots ask for backpressure before any is dropped, unless other databases have them", () => {
+  const [backlog, row] = [new RowBacklog(true), makeRow()];
+  backlog.confirm(0);
+  for (let slot = 1; slot <= 150; slot++) backlog.add({ ...row, slot });
+  expect([backlog.after, backlog.isFilling(0), backlog.isFilling(100)]).toEqual([0, true, false]);
+});
