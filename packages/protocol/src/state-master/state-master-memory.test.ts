@@ -1,5 +1,5 @@
 import type { Digest, RequestId } from "@redoubt/shared";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { MemoryRows, StoreDamagedError } from "../row-store.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { makeChain, type TestChange } from "./changes.test-support.ts";
@@ -116,6 +116,19 @@ test("heads are the same through growth and through a checkpoint", () => {
   other.set("account/500", head(500));
   expect(other.get("account/500")).toEqual(head(500));
   expect(other.size).toBe(501);
+});
+
+test("new objects seldom cost a read", () => {
+  const space = { ...memorySpace(), cacheBytes: 8_192 };
+  const get = vi.spyOn(space.rows, "get");
+  const table = new HeadTable(space);
+  const head = { number: 1, epoch: 1, slot: 1, c1: digest(1), c2: digest(2) };
+  for (let number = 0; number < 2_500; number++) table.set(`order/${number}`, head);
+  expect(get.mock.calls.length).toBeLessThan(25);
+  const other = new HeadTable(space);
+  other.load(table.pack());
+  for (let number = 0; number < 2_500; number++)
+    expect(table.numberOf(`order/${number}`) + other.numberOf(`order/${number}`)).toBe(2);
 });
 
 describe("with small windows and databases", () => {

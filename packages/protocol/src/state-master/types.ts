@@ -109,7 +109,7 @@ export type StateMasterEffect =
 /** Holds the heads and outcomes. */
 export interface MasterStorage {
   readonly rows: RowStore;
-  /** For recently used heads. */
+  /** For recently used heads and the filter of names. */
   readonly cacheBytes: number;
   /**
    * A recent checkpoint with its rows (`state-export.ts`), for a peer. Undefined while one is being prepared; the peer

@@ -20,8 +20,10 @@ const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8" } as const;
 const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
 /** Characters of a key. Keys are object names or digests behind a short prefix. */
 const KEY_MAX = 4_096;
-/** Rows that are encoded, or read by a scan, in one turn of the event loop. */
+/** Rows that are encoded in one turn of the event loop. */
 const ROWS_PER_TURN = 256;
+/** A page takes several turns, so small pages would make a scan slower than the writes of a busy server. */
+const PAGE_ROWS = 2_048;
 const PAGE_BYTES = 256 * 1024;
 
 export type Entry = readonly [key: string, row: Buffer];
@@ -107,12 +109,12 @@ export class CheckedLevel {
   async page(prefix: string, after: string | undefined, snapshot?: LevelSnapshot): Promise<Entry[]> {
     const read = async <Value>(range: string, limit: number, encoding: object): Promise<[string, Value][]> => {
       const from = after === undefined ? { gte: range + prefix } : { gt: range + after };
-      const highWaterMarkBytes = range === ROW ? PAGE_BYTES : ROWS_PER_TURN * 4 * KEY_MAX;
+      const highWaterMarkBytes = range === ROW ? PAGE_BYTES : PAGE_ROWS * 4 * KEY_MAX;
       const options = { ...encoding, ...from, lt: range + prefix + AFTER, highWaterMarkBytes, snapshot };
       const iterator = this.#level.iterator<string, Value>(options);
       return await iterator.nextv(limit).finally(() => iterator.close());
     };
-    const rows = await read<Buffer>(ROW, ROWS_PER_TURN, AS_BYTES);
+    const rows = await read<Buffer>(ROW, PAGE_ROWS, AS_BYTES);
     const checksums = await read<string>(CHECKSUM, Math.max(1, rows.length), AS_TEXT);
     const entries = rows.map(([key, row]): Entry => [key.slice(1), row]);
     const isIntact = entries.every(

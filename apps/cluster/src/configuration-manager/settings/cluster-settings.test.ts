@@ -51,7 +51,7 @@ const EXAMPLES: SettingValues = {
   rejuvenationMs: ["600000"],
   metadataRetentionMs: ["0"],
   replicaMemoryMiB: ["512"],
-  masterMemoryMiB: ["64"],
+  masterMemoryMiB: ["48"],
   executionMemoryMiB: ["64"],
   leakCheckMemoryMiB: ["64"],
 };

@@ -5,7 +5,7 @@ import { UsageError } from "../command-errors.ts";
 /** The defaults, by the name of the setting. */
 export const MEMORY_BUDGETS = {
   replicaMemoryMiB: 96,
-  masterMemoryMiB: 32,
+  masterMemoryMiB: 64,
   executionMemoryMiB: 128,
   leakCheckMemoryMiB: 32,
 } as const;

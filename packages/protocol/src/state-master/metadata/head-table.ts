@@ -6,6 +6,7 @@ import { assert, ByteReader, ByteWriter, type Digest } from "@redoubt/shared";
 import { type LazyRow, MemoryRows, type RowStore } from "../../row-store.ts";
 import { StateChecksum } from "../../state-checksum.ts";
 import type { ObjectHead } from "../types.ts";
+import { NameFilter } from "./name-filter.ts";
 import { readDigest } from "./packed-digests.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
 import { readVarint, writeVarint } from "./varint.ts";
@@ -54,22 +55,25 @@ export class HeadTable {
   #newer = new Map<string, ObjectHead | null>();
   #older = new Map<string, ObjectHead | null>();
   #newerBytes = 0;
-  #size = 0;
+  readonly #names: NameFilter;
   #checksum = new StateChecksum();
 
-  constructor({ rows, prefix, cacheBytes }: TableSpace) {
+  constructor(space: TableSpace) {
+    const { rows, prefix, cacheBytes } = space;
     this.#rows = rows;
     this.#prefix = prefix + TABLES.heads;
-    this.#cacheBytes = cacheBytes;
+    this.#cacheBytes = cacheBytes / 2;
+    this.#names = new NameFilter(space, cacheBytes / 2);
   }
 
   get size(): number {
-    return this.#size;
+    return this.#names.size;
   }
 
   get(object: string): ObjectHead | undefined {
     let head = this.#newer.get(object);
     if (head !== undefined) return head ?? undefined;
+    if (!this.#names.mayHave(object)) return undefined;
     head = this.#older.get(object);
     if (head === undefined) {
       const row = this.#rows.get(this.#prefix + object);
@@ -92,9 +96,10 @@ export class HeadTable {
 
   set(object: string, head: ObjectHead): void {
     const before = this.get(object);
-    if (!before) this.#size += 1;
+    if (!before) this.#names.add(object);
     this.#checksum.replace(before?.c2, head.c2);
-    this.#newer.set(object, head);
+    // Most new objects are not written again soon, so they do not displace others.
+    if (this.#newer.has(object)) this.#newer.set(object, head);
     this.#rows.set(this.#prefix + object, new HeadRow(head));
   }
 
@@ -106,12 +111,12 @@ export class HeadTable {
   }
 
   pack(): PackedHeads {
-    return { size: this.#size, checksum: this.#checksum.digest };
+    return { size: this.size, checksum: this.#checksum.digest };
   }
 
   /** Call on a new table whose space holds the rows. */
   load({ size, checksum }: PackedHeads): void {
-    this.#size = size;
+    this.#names.load(size);
     this.#checksum = new StateChecksum(checksum);
   }
 }

@@ -24,7 +24,7 @@ export class PagedLog {
   /** This entry and the later ones in its page. */
   from(number: number): Uint8Array {
     const bytes = this.#rows.get(this.#keyOf(number))?.subarray((number % this.#perPage) * this.#width);
-    if (!bytes?.length) throw new StoreDamagedError("a page of outcomes is missing");
+    if (!bytes?.length) throw new StoreDamagedError("a page of a log is missing");
     return bytes;
   }
 

@@ -4,12 +4,12 @@ import { MemoryRows, type RowStore } from "../../row-store.ts";
 export interface TableSpace {
   readonly rows: RowStore;
   readonly prefix: string;
-  /** For recently used heads. */
+  /** Half for recently used heads, and half for the filter of names. */
   readonly cacheBytes: number;
 }
 
 /** The letter that follows the prefix in a key. */
-export const TABLES = { heads: "h", outcomes: "o", outcomeHashes: "i" } as const;
+export const TABLES = { heads: "h", nameHashes: "n", outcomes: "o", outcomeHashes: "i" } as const;
 
 /** The cache is tiny, so that tests read rows. */
 export const memorySpace = (): TableSpace => ({ rows: new MemoryRows(), prefix: "", cacheBytes: 2_048 });

@@ -1,0 +1,68 @@
+/**
+ * A Bloom filter of fixed size over the objects' names, so that a new object seldom costs a read. Reads of absent keys
+ * also make LevelDB compact far more often. A full filter only costs those reads. It is rebuilt from a log of hashes.
+ */
+import { PagedLog } from "./paged-log.ts";
+import { TABLES, type TableSpace } from "./table-space.ts";
+
+const HASH_BYTES = 4;
+
+/** MurmurHash3's finalizer. */
+function mix(value: number): number {
+  const first = Math.imul(value ^ (value >>> 16), 0x85eb_ca6b);
+  const second = Math.imul(first ^ (first >>> 13), 0xc2b2_ae35);
+  return second ^ (second >>> 16);
+}
+
+/** FNV-1a. Hashes are stored, so this must never change. */
+function hashOf(name: string): number {
+  let hash = 0x811c_9dc5;
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x0100_0193);
+  return mix(hash);
+}
+
+/** Four bits of one word. A shift uses only the low five bits of its count. */
+function bitsOf(hash: number): number {
+  const mixed = mix(hash);
+  return (1 << mixed) | (1 << (mixed >>> 5)) | (1 << (mixed >>> 10)) | (1 << (mixed >>> 15));
+}
+
+export class NameFilter {
+  readonly #words: Int32Array;
+  readonly #log: PagedLog;
+  readonly #entry = new Uint8Array(HASH_BYTES);
+  readonly #view = new DataView(this.#entry.buffer);
+  /** The number of names. */
+  size = 0;
+
+  constructor({ rows, prefix }: TableSpace, bytes: number) {
+    this.#words = new Int32Array(Math.ceil(bytes / Int32Array.BYTES_PER_ELEMENT));
+    this.#log = new PagedLog(rows, prefix + TABLES.nameHashes, HASH_BYTES);
+  }
+
+  mayHave(name: string): boolean {
+    const hash = hashOf(name);
+    return (bitsOf(hash) & ~(this.#words[(hash >>> 1) % this.#words.length] as number)) === 0;
+  }
+
+  add(name: string): void {
+    const hash = hashOf(name);
+    this.#view.setInt32(0, hash);
+    this.#log.append(this.size, this.#entry);
+    this.#place(hash);
+  }
+
+  #place(hash: number): void {
+    const at = (hash >>> 1) % this.#words.length;
+    this.#words[at] = (this.#words[at] as number) | bitsOf(hash);
+    this.size += 1;
+  }
+
+  load(size: number): void {
+    while (this.size < size) {
+      const { buffer, byteOffset, length } = this.#log.from(this.size);
+      const view = new DataView(buffer, byteOffset, length);
+      for (let at = 0; at < length && this.size < size; at += HASH_BYTES) this.#place(view.getInt32(at));
+    }
+  }
+}
