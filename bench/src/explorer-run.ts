@@ -136,17 +136,11 @@ function batchOf(from: number, to: number, scale: Scale): AppliedBatch {
     const slot = from + offset;
     const versions = versionsOf(slot, scale);
     const decisions = decisionsOf(versions);
-    const digest = Buffer.from(constant, "hex");
     for (const { object, number, requestId } of versions)
       heads.set(object, {
         object,
-        cluster: 1,
         number: BigInt(number),
         epoch: 1n,
-        c1: digest,
-        c2: digest,
-        status: "verified",
-        changeDigest: digest,
         requestId: Buffer.from(requestId, "hex"),
         slot: BigInt(slot),
       });

@@ -120,6 +120,9 @@ export class DatabaseMoment {
       batchMs,
       `DECLARE rows NO SCROLL CURSOR FOR SELECT to_json(t::text)::text AS row FROM ${name} t`,
     );
+    // A table that was created after the snapshot would appear empty. The cursor's lock prevents that from here on.
+    const known = await this.#client.query(batchMs, "SELECT 1 FROM pg_class WHERE oid = $1::regclass", [name]);
+    if (known.length === 0) throw new Error(`a migration replaced the table ${table} during the backup; try again`);
     const fetch = (count: number) => this.#client.query<{ row: string }>(batchMs, `FETCH ${count} FROM rows`);
     for (let next = fetch(ROWS_AT_ONCE.first); ; ) {
       const rows = await next;

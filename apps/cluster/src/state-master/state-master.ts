@@ -9,7 +9,6 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { MasterStore } from "@redoubt/database";
 import {
-  Applications,
   createStateMaster,
   LeaseWitness,
   DamagedVotesError,
@@ -19,7 +18,6 @@ import {
 } from "@redoubt/protocol";
 import { FIRST_IDENTITY, type ToStateMaster } from "@redoubt/shared";
 import { type Journal, JournalDamagedError } from "../adapters/journal/index.ts";
-import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
@@ -83,11 +81,8 @@ function identityOf({ server }: ComponentBasis, journal: Journal): string {
 }
 
 async function run(basis: ComponentBasis): Promise<void> {
-  const { server, settings, applications, hasher } = basis;
+  const { server, settings, hasher } = basis;
   const self = server.environment.server;
-  const { application, otherVersions } = applicationPorts(applications, hasher);
-  const versions = new Applications(application, otherVersions);
-  applications.onLoaded((loaded) => void versions.add(createApplicationPort(loaded, hasher)));
   const { journal, storage, cutter, checkpoints } = await openStorage(basis);
   const core = createStateMaster(
     { hasher, random: secureRandom, storage },
@@ -102,7 +97,6 @@ async function run(basis: ComponentBasis): Promise<void> {
   const database = keepMasterDatabase(basis, () => metadata.databaseChanged());
   const metadata = new MasterMetadata({
     store: database.store,
-    clusterOf: (object) => versions.clusterOf(object) ?? 0,
     log: server.log,
     onFailure: () => database.reportFailure(),
     onApplied: (appliedThrough) => driver.input({ kind: "database", appliedThrough }),

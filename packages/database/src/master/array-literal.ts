@@ -7,6 +7,7 @@
  */
 
 export function textArrayLiteral(values: readonly string[]): string {
+  if (values.length > 1 && !needsEscape.test(values.join(""))) return `{"${values.join('","')}"}`;
   return `{${values.map(quoted).join(",")}}`;
 }
 

@@ -8,11 +8,14 @@
  */
 import { createHash } from "node:crypto";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
+import { holdsHead } from "./retention.ts";
 import type { MasterDigest } from "./rows.ts";
 import { PLAIN_DIGEST } from "./stored-payload.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
 const digestTimeoutMs = 600_000;
+/** Masters of data format 15 or older report none. Their heads also hold checksums. */
+const HEAD_LAYOUT = 2;
 
 /**
  * Table → its columns as text, excluding the master's own clock (`updatedAt`) and its compaction progress
@@ -22,8 +25,7 @@ const tables = {
   AppliedState: `"appliedSlot", encode("chainDigest", 'hex')`,
   DecidedSlot: `"slot", (extract(epoch FROM "at") * 1000)::bigint, "kinds", encode(${PLAIN_DIGEST}, 'hex'), "requestPrefixes",
     "executionServers", "objects", "previousSlots"`,
-  ObjectHead: `"object", "cluster", "number", "epoch", encode("c1", 'hex'), encode("c2", 'hex'), "status",
-    encode("changeDigest", 'hex'), encode("requestId", 'hex'), "slot"`,
+  ObjectHead: `"object", "number", "epoch", encode("requestId", 'hex'), "slot"`,
   ObjectCluster: `"cluster", "epoch", "settledEpoch", "holder", "members", encode("chainHead", 'hex'), "slot"`,
   ServerBlock: `"server", "block"`,
   PrimaryLease: `"component", "server", "epoch", "slot"`,
@@ -38,9 +40,7 @@ interface TableSum {
 function keptRows(comparedAfter: bigint): Readonly<Partial<Record<string, string>>> {
   if (comparedAfter === 0n) return {};
   return {
-    DecidedSlot: `"slot" > ${comparedAfter} OR (cardinality("objects") > 0 AND EXISTS (SELECT 1
-      FROM unnest("objects") named(object) JOIN "ObjectHead" head ON head."object" = named.object
-     WHERE head."slot" = "DecidedSlot"."slot"))`,
+    DecidedSlot: `"slot" > ${comparedAfter} OR ${holdsHead('"DecidedSlot"')}`,
     ServerBlock: `"block" > ${comparedAfter >> SERVER_BLOCK_BITS}`,
   };
 }
@@ -64,6 +64,7 @@ export async function digestTables(client: PrismaClient, from = 0n): Promise<Mas
       return {
         appliedSlot: state?.appliedSlot ?? 0n,
         comparedAfter,
+        headLayout: HEAD_LAYOUT,
         digest: sha256(Object.values(digests).join(" ")),
         tables: digests,
         rows,
@@ -77,9 +78,10 @@ function tableSum(table: string, columns: string, condition: string): Prisma.Sql
   const lanes = [1, 9, 17, 25].map(
     (from) => `coalesce(sum(('x' || encode(substring(hash FROM ${from} FOR 8), 'hex'))::bit(64)::bigint), 0)`,
   );
+  // OFFSET 0: each row is hashed once, not once for every lane.
   return Prisma.raw(`
     SELECT count(*) AS rows, concat_ws(' ', ${lanes.join(", ")}) AS sums
-      FROM (SELECT sha256(convert_to(ROW(${columns})::text, 'UTF8')) AS hash FROM "${table}" WHERE ${condition}) hashed`);
+      FROM (SELECT sha256(convert_to(ROW(${columns})::text, 'UTF8')) AS hash FROM "${table}" WHERE ${condition} OFFSET 0) hashed`);
 }
 
 function sha256(text: string): string {

@@ -6,7 +6,7 @@
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { prefixPattern } from "./changed-objects.ts";
-import type { ObjectStatus, SlotSearch, StoredSlot, TimedHead } from "./rows.ts";
+import type { SlotSearch, StoredSlot, TimedHead } from "./rows.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
 /** Slot times come from the proposer's clock, so neighbouring slots may be out of time order by this much. */
@@ -19,13 +19,12 @@ export async function timedHeads(
   afterObject: string,
 ): Promise<TimedHead[]> {
   const pattern = prefixPattern(prefix);
-  const rows = await client.$queryRaw<(Omit<TimedHead, "status"> & { status: string })[]>`
-    SELECT head."object", head."number", head."epoch", head."status", head."requestId", head."slot", decided."at"
+  return client.$queryRaw<TimedHead[]>`
+    SELECT head."object", head."number", head."epoch", head."requestId", head."slot", decided."at"
       FROM (SELECT * FROM "ObjectHead" WHERE "object" LIKE ${pattern} AND "object" > ${afterObject}
              ORDER BY "object" LIMIT ${limit}) head
       LEFT JOIN "DecidedSlot" decided ON decided."slot" = head."slot"
      ORDER BY head."object"`;
-  return rows.map((row) => ({ ...row, status: row.status as ObjectStatus }));
 }
 
 export async function searchSlots(client: PrismaClient, search: SlotSearch): Promise<StoredSlot[]> {

@@ -2,8 +2,9 @@
  * Deletes the rows from before the retention horizon (ADR 0038). A row stays while it holds an object's newest version,
  * and if it grants a lease, because another master rebuilds those tables from the rows.
  */
-import type { PrismaClient } from "../generated/master/client.ts";
+import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { emptyChainDigest } from "./chain-digest.ts";
+import { holdsHead } from "./retention.ts";
 import type { Transaction } from "./write-batch.ts";
 
 const SWEEP_ROWS = 256;
@@ -31,8 +32,7 @@ export async function dropSuperseded(
     ), gone AS (
       DELETE FROM "DecidedSlot" WHERE "slot" IN (
         SELECT page."slot" FROM page WHERE NOT 'primary' = ANY(page."kinds")
-           AND NOT EXISTS (SELECT 1 FROM unnest(page."objects") named(object)
-                            JOIN "ObjectHead" head ON head."object" = named.object WHERE head."slot" = page."slot"))
+           AND NOT ${Prisma.raw(holdsHead("page"))})
       RETURNING 1
     )
     SELECT (SELECT count(*) FROM page)::int AS examined, (SELECT count(*) FROM gone)::int AS removed,

@@ -51,12 +51,19 @@ describe("applying decided slots", () => {
     const before = await store.digest();
     await query(
       url,
-      `UPDATE "ObjectHead" SET "c1" = set_bit("c1", 3, 1 - get_bit("c1", 3)) WHERE "object" = 'account/2'`,
+      `UPDATE "ObjectHead" SET "requestId" = set_bit("requestId", 3, 1 - get_bit("requestId", 3)) WHERE "object" = 'account/2'`,
     );
     const after = await store.digest();
     expect(after.digest).not.toBe(before.digest);
     const differing = Object.keys(before.tables).filter((table) => before.tables[table] !== after.tables[table]);
     expect(differing).toEqual(["ObjectHead"]);
+  });
+
+  test("a stray head does not block its object's first version", async () => {
+    const { store, url } = await newStore();
+    await query(url, `INSERT INTO "ObjectHead" VALUES (9, 9, 9, sha256('stray'), 'account/1')`);
+    await store.applySlots(batch(1n, 1n));
+    expect(await store.headsOf(["account/1"])).toEqual(batch(1n, 1n).heads);
   });
 
   test("throws on slots that are out of order, beyond the batch, or name an object without a head", async () => {
@@ -102,9 +109,9 @@ describe("lookups", () => {
     const applied = batch(1n, 9n);
     await store.applySlots(applied);
     const head = applied.heads.find(({ object }) => object === "account/4");
-    expect(await store.head("account/4")).toEqual(head);
-    expect((await store.heads("account/", 2)).map(({ object }) => object)).toEqual(["account/0", "account/1"]);
-    expect((await store.heads("account/", 9, "account/2")).map(({ object }) => object)).toEqual([
+    expect(await store.headsOf(["account/4"])).toEqual([head]);
+    expect((await store.timedHeads("account/", 2)).map(({ object }) => object)).toEqual(["account/0", "account/1"]);
+    expect((await store.timedHeads("account/", 9, "account/2")).map(({ object }) => object)).toEqual([
       "account/3",
       "account/4",
     ]);
@@ -115,6 +122,8 @@ describe("lookups", () => {
     const payloads = [6n, 8n].map((slot) => [...slotRow(slot).payload]);
     expect((await store.slotsAfter(5n, 2)).map(({ payload }) => [...payload])).toEqual(payloads);
     expect(await store.payloadBytesAfter(5n, 2)).toEqual(payloads.map(({ length }) => length));
+    expect(await store.payloadBytesAfter(0n, 100, 2 * 19)).toEqual([19, 19, 19]);
+    expect(await store.payloadBytesAfter(0n, 100, 1)).toEqual([19]);
   });
 });
 

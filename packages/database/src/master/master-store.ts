@@ -23,14 +23,12 @@ import type {
   MasterDigest,
   ObjectClusterRow,
   ObjectHeadRow,
-  ObjectStatus,
   PrimaryLeaseRow,
   Reduce,
   Reduction,
   RetentionRow,
   SlotSearch,
   StoredSlot,
-  SweepPlace,
   TimedHead,
 } from "./rows.ts";
 import { PLAIN_LENGTH, withPlainPayload } from "./stored-payload.ts";
@@ -40,9 +38,11 @@ import {
   insertServerBlocks,
   type Transaction,
   upsertClusters,
-  upsertHeads,
   upsertLeases,
+  writeHeads,
 } from "./write-batch.ts";
+
+const UNIQUE_VIOLATION = "23505";
 
 export class MasterStore {
   readonly #client: PrismaClient;
@@ -63,7 +63,13 @@ export class MasterStore {
    */
   async applySlots(batch: AppliedBatch): Promise<bigint> {
     assertWellFormed(batch);
-    return this.#client.$transaction((transaction) => applyBatch(transaction, batch));
+    const apply = (firstVersions: "insert" | "upsert") =>
+      this.#client.$transaction((transaction) => applyBatch(transaction, batch, firstVersions));
+    return apply("insert").catch((error) => {
+      // Only a damaged or edited database has a head before the object's first version. That must not stop all writes.
+      if (String(error).includes(UNIQUE_VIOLATION)) return apply("upsert");
+      throw error;
+    });
   }
 
   /**
@@ -99,30 +105,30 @@ export class MasterStore {
 
   /** Slots after `slot` in order, for a reader that follows the stream of decisions. */
   async slotsAfter(slot: bigint, limit: number): Promise<StoredSlot[]> {
-    const rows = await this.#client.decidedSlot.findMany({
-      where: { slot: { gt: slot } },
-      orderBy: { slot: "asc" },
-      take: limit,
-      select: { slot: true, at: true, kinds: true, payload: true },
-    });
-    return rows.map(withPlainPayload);
+    // Bytes would travel as hexadecimal text, and Prisma would convert them twice more.
+    const rows = await this.#client.$queryRaw<(Omit<StoredSlot, "payload"> & { payload: string })[]>`
+      SELECT "slot", "at", "kinds", encode("payload", 'base64') AS "payload"
+        FROM (SELECT * FROM "DecidedSlot" WHERE "slot" > ${slot}::bigint ORDER BY "slot" LIMIT ${limit}) page ORDER BY "slot"`;
+    return rows.map((row) => withPlainPayload({ ...row, payload: Buffer.from(row.payload, "base64") }));
   }
 
-  /** The sizes of what {@link slotsAfter} would give, without reading it. */
-  async payloadBytesAfter(slot: bigint, limit: number): Promise<number[]> {
+  /** The sizes of what {@link slotsAfter} would give, without reading it. Ends with the one that exceeds `bytesMax` in sum. */
+  async payloadBytesAfter(slot: bigint, limit: number, bytesMax = Number.MAX_SAFE_INTEGER): Promise<number[]> {
     const rows = await this.#client.$queryRaw<{ bytes: number }[]>`
-      SELECT ${Prisma.raw(PLAIN_LENGTH)} AS bytes FROM "DecidedSlot" WHERE "slot" > ${slot} ORDER BY "slot" LIMIT ${limit}`;
+      WITH RECURSIVE walk AS (
+        SELECT ${slot}::bigint AS "slot", 0 AS bytes, 0::bigint AS total, 0 AS step
+        UNION ALL
+        SELECT later."slot", later.bytes, walk.total + later.bytes, walk.step + 1
+          FROM walk, LATERAL (SELECT "slot", ${Prisma.raw(PLAIN_LENGTH)} AS bytes FROM "DecidedSlot"
+                               WHERE "slot" > walk."slot" ORDER BY "slot" LIMIT 1) later
+         WHERE walk.step < ${limit}::int AND walk.total <= ${BigInt(bytesMax)}::bigint
+      )
+      SELECT bytes FROM walk WHERE step > 0 ORDER BY step`;
     return rows.map(({ bytes }) => bytes);
   }
 
-  async head(object: string): Promise<ObjectHeadRow | null> {
-    const row = await this.#client.objectHead.findUnique({ where: { object } });
-    return row === null ? null : { ...row, status: row.status as ObjectStatus };
-  }
-
   async headsOf(objects: readonly string[]): Promise<ObjectHeadRow[]> {
-    const rows = await this.#client.objectHead.findMany({ where: { object: { in: [...objects] } } });
-    return rows.map((row) => ({ ...row, status: row.status as ObjectStatus }));
+    return this.#client.objectHead.findMany({ where: { object: { in: [...objects] } } });
   }
 
   /** The first slot from `from` on that names the object. `newest` is the slot of its head, and not before `from`. */
@@ -137,16 +143,6 @@ export class MasterStore {
   }
 
   /** Heads of objects whose name starts with `prefix`, by name, after `afterObject`. */
-  async heads(prefix: string, limit: number, afterObject = ""): Promise<ObjectHeadRow[]> {
-    const rows = await this.#client.objectHead.findMany({
-      where: { object: { startsWith: prefix, gt: afterObject } },
-      orderBy: { object: "asc" },
-      take: limit,
-    });
-    return rows.map((row) => ({ ...row, status: row.status as ObjectStatus }));
-  }
-
-  /** As `heads`, with the time of each: what the state explorer lists. */
   async timedHeads(prefix: string, limit: number, afterObject = ""): Promise<TimedHead[]> {
     return timedHeads(this.#client, prefix, limit, afterObject);
   }
@@ -190,7 +186,7 @@ export class MasterStore {
     return { appliedSlot, decidedSlots, objects, objectClusters, primaryLeases };
   }
 
-  /** Reads every row from one snapshot, at about 200 000 rows per second. */
+  /** Reads every row from one snapshot. */
   async digest(from?: bigint): Promise<MasterDigest> {
     return digestTables(this.#client, from);
   }
@@ -214,8 +210,8 @@ export class MasterStore {
   }
 
   /** One step of the sweep over old rows that are still unreduced. */
-  async reduceSuperseded(reduce: Reduce, after?: SweepPlace): ReturnType<typeof reduceSuperseded> {
-    return reduceSuperseded(this.#client, reduce, after);
+  async reduceSuperseded(reduce: Reduce): ReturnType<typeof reduceSuperseded> {
+    return reduceSuperseded(this.#client, reduce);
   }
 
   // ---- the retention horizon (ADR 0038) ----
@@ -228,6 +224,18 @@ export class MasterStore {
     return dropSuperseded(this.#client, after);
   }
 
+  /** The newest horizon for which the deletion has finished. */
+  async prunedThrough(): Promise<bigint> {
+    return (await this.#client.retention.findUnique({ where: { id: 1 } }))?.prunedThrough ?? 0n;
+  }
+
+  async recordPruned(prunedThrough: bigint): Promise<void> {
+    await this.#client.retention.updateMany({
+      where: { droppedThrough: { gte: prunedThrough } },
+      data: { prunedThrough },
+    });
+  }
+
   async reclaimSpace(): Promise<void> {
     return reclaimSpace(this.#client);
   }
@@ -237,7 +245,11 @@ export class MasterStore {
   }
 }
 
-async function applyBatch(transaction: Transaction, batch: AppliedBatch): Promise<bigint> {
+async function applyBatch(
+  transaction: Transaction,
+  batch: AppliedBatch,
+  firstVersions: "insert" | "upsert",
+): Promise<bigint> {
   const states = await transaction.$queryRaw<ChainState[]>`
     SELECT state."appliedSlot", state."chainDigest", own."reducedThrough", own."chainDigest" AS "reducedDigest"
       FROM "AppliedState" state LEFT JOIN "Retention" own ON own."id" = 1 WHERE state."id" = 1 FOR UPDATE OF state`;
@@ -254,7 +266,10 @@ async function applyBatch(transaction: Transaction, batch: AppliedBatch): Promis
   if (dropped > applied) await recordHorizon(transaction, dropped);
   await insertDecidedSlots(transaction, slots, await previousSlots(transaction, slots));
   await insertServerBlocks(transaction, slots);
-  await upsertHeads(transaction, batch.heads.filter(isNew));
+  const created = batch.heads.filter((head) => isNew(head) && head.number === 1n);
+  const changed = batch.heads.filter((head) => isNew(head) && head.number !== 1n);
+  await writeHeads(transaction, created, firstVersions);
+  await writeHeads(transaction, changed, "upsert");
   await upsertClusters(transaction, batch.clusters.filter(isNew));
   await upsertLeases(transaction, batch.leases.filter(isNew));
   await transaction.$executeRaw`
@@ -293,10 +308,13 @@ async function extendChain(
 }
 
 /** For each slot, the slot before it that names the same object (0: none), in the order of its objects. */
-async function previousSlots(transaction: Transaction, slots: readonly DecidedSlotRow[]): Promise<bigint[][]> {
+async function previousSlots(
+  transaction: Transaction,
+  slots: readonly DecidedSlotRow[],
+): Promise<(readonly bigint[])[]> {
   const unknown = slots.filter((slot) => slot.previousSlots === undefined);
   const objects = [...new Set(unknown.flatMap((slot) => slot.objects))];
-  if (objects.length === 0) return slots.map((slot) => [...(slot.previousSlots ?? [])]);
+  if (objects.length === 0) return slots.map((slot) => slot.previousSlots ?? []);
   const heads = await transaction.$queryRaw<{ object: string; slot: bigint }[]>`
     SELECT "object", "slot" FROM "ObjectHead" WHERE "object" = ANY(${textArrayLiteral(objects)}::text[])`;
   const newest = new Map(heads.map(({ object, slot }) => [object, slot]));

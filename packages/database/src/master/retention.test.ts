@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { batch, digest, slotRow } from "../testing/master-batches.test-support.ts";
 import { provideMasterStores } from "../testing/master-stores.test-support.ts";
 import type { MasterStore } from "./master-store.ts";
-import { type AppliedBatch, type Reduce, requestPrefix, type StoredSlot, type SweepPlace } from "./rows.ts";
+import { type AppliedBatch, type Reduce, requestPrefix, type StoredSlot } from "./rows.ts";
 
 const newStore = provideMasterStores();
 
@@ -81,9 +81,9 @@ describe("rows beyond the window", () => {
   test("leave every object's newest version, and a history that says where it ends", async () => {
     const { store } = await newStore();
     await fill(store);
-    const heads = await store.heads("", 100);
+    const heads = await store.timedHeads("", 100);
     await reduceAll(store, timeOf(400n));
-    expect(await store.heads("", 100)).toEqual(heads);
+    expect(await store.timedHeads("", 100)).toEqual(heads);
     expect(await store.objectHistory(RARE, 10)).toMatchObject([{ slot: SLOT_OF_RARE, previousSlot: null }]);
     const history = await store.objectHistory("account/1", 1_000);
     expect(history.every((step) => step.slot > 383n && !isReduced(step))).toBe(true);
@@ -103,14 +103,14 @@ describe("rows beyond the window", () => {
     await reduceAll(store, timeOf(400n));
     const walk = async () => {
       const done = { reduced: 0, removed: 0, steps: 0 };
-      let place: SweepPlace | undefined;
+      let isMore: boolean;
       do {
-        const step = await store.reduceSuperseded(reduce, place);
+        const step = await store.reduceSuperseded(reduce);
         done.reduced += step.reduced;
         done.removed += step.removed;
         done.steps += 1;
-        place = step.next;
-      } while (place);
+        isMore = step.isMore;
+      } while (isMore);
       return done;
     };
     expect(await walk()).toEqual({ reduced: 0, removed: 0, steps: 1 });
@@ -205,7 +205,7 @@ async function previousSlotsOf(store: MasterStore): Promise<Map<bigint, bigint[]
     );
     for (const object of objects) newest.set(object, slot);
   }
-  expect((await store.head(RARE))?.slot).toBe(newest.get(RARE));
+  expect((await store.headsOf([RARE]))[0]?.slot).toBe(newest.get(RARE));
   return found;
 }
 

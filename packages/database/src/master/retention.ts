@@ -8,7 +8,7 @@
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
-import type { Reduce, Reduction, RetentionRow, StoredSlot, SweepPlace } from "./rows.ts";
+import type { Reduce, Reduction, RetentionRow, StoredSlot } from "./rows.ts";
 import { PLAIN_LENGTH, toStored, withPlainPayload } from "./stored-payload.ts";
 import { SERVER_BLOCK_BITS, type Transaction } from "./write-batch.ts";
 
@@ -31,6 +31,10 @@ interface Rewritten {
   readonly slot: bigint;
   readonly payload: Uint8Array | undefined;
 }
+
+/** SQL: whether this row of DecidedSlot holds an object's newest version. A join might be planned as a scan of all heads. */
+export const holdsHead = (row: string): string => `EXISTS (SELECT 1 FROM unnest(${row}."objects") named(object)
+  WHERE (SELECT head."slot" FROM "ObjectHead" head WHERE head."object" = named.object) = ${row}."slot")`;
 
 export async function readRetention(client: PrismaClient): Promise<RetentionRow> {
   const row = await client.retention.findUnique({ where: { id: 1 } });
@@ -82,9 +86,7 @@ async function oldestBlock(client: PrismaClient, after: bigint): Promise<BlockRo
   const bits = Number(SERVER_BLOCK_BITS);
   return client.$queryRaw<BlockRow[]>`
     SELECT decided."slot", decided."at", ${Prisma.raw(PLAIN_LENGTH)} AS bytes, decided."executionServers",
-           EXISTS (SELECT 1 FROM unnest(decided."objects") named(object)
-                    JOIN "ObjectHead" head ON head."object" = named.object
-                   WHERE head."slot" = decided."slot") AS "isHead"
+           ${Prisma.raw(holdsHead("decided"))} AS "isHead"
       FROM "DecidedSlot" decided,
            (SELECT "slot" >> ${bits}::int AS block FROM "DecidedSlot" WHERE "slot" > ${after}::bigint
              ORDER BY "slot" LIMIT 1) oldest
@@ -139,19 +141,20 @@ function counted(rows: readonly Rewritten[]): { readonly reduced: number; readon
 }
 
 /**
- * One step of the sweep over unreduced old rows: reduces those that no longer hold a newest version. `next` is
- * undefined at the end of the sweep.
+ * One step of the sweep over unreduced old rows: reduces those that no longer hold a newest version. It continues
+ * from the position that the database records, and starts over after a step that returned `isMore: false`.
  */
 export async function reduceSuperseded(
   client: PrismaClient,
   reduce: Reduce,
-  after: SweepPlace = { at: new Date(0), slot: 0n },
-): Promise<{ readonly reduced: number; readonly removed: number; readonly next: SweepPlace | undefined }> {
-  const { reducedThrough, reducedAt } = await readRetention(client);
+): Promise<{ readonly reduced: number; readonly removed: number; readonly isMore: boolean }> {
+  const state = await client.retention.findUnique({ where: { id: 1 } });
+  if (!state) return { reduced: 0, removed: 0, isMore: false };
+  const { reducedThrough, reducedAt } = state;
+  const after = { at: state.sweptAt ?? new Date(0), slot: state.sweptSlot ?? 0n };
   const rows = await client.$queryRaw<OldRow[]>`
     SELECT page."slot", page."at", page.bytes,
-           EXISTS (SELECT 1 FROM unnest(page."objects") named(object)
-                    JOIN "ObjectHead" head ON head."object" = named.object WHERE head."slot" = page."slot") AS "isHead"
+           ${Prisma.raw(holdsHead("page"))} AS "isHead"
       FROM (SELECT "slot", "at", "objects", ${Prisma.raw(PLAIN_LENGTH)} AS bytes FROM "DecidedSlot"
              WHERE cardinality("objects") > 0 AND "at" <= ${reducedAt}::timestamptz
                AND ("at", "slot") > (${after.at}::timestamptz, ${after.slot}::bigint)
@@ -161,12 +164,12 @@ export async function reduceSuperseded(
   const rewritten: Rewritten[] = [];
   for await (const stored of readStored(client, superseded))
     rewritten.push({ slot: stored.slot, payload: reduce(stored) });
-  if (rewritten.length > 0)
+  const last = rows[SWEEP_ROWS - 1];
+  if (rewritten.length > 0 || last || state.sweptSlot !== null)
     await client.$transaction(async (transaction) => {
       await transaction.$executeRaw`SET LOCAL synchronous_commit TO OFF`;
       await rewrite(transaction, rewritten);
+      await transaction.retention.updateMany({ data: { sweptAt: last?.at ?? null, sweptSlot: last?.slot ?? null } });
     });
-  const last = rows.at(-1);
-  const isMore = rows.length === SWEEP_ROWS && last !== undefined;
-  return { ...counted(rewritten), next: isMore ? { at: last.at, slot: last.slot } : undefined };
+  return { ...counted(rewritten), isMore: last !== undefined };
 }

@@ -24,18 +24,11 @@ export interface DecidedSlotRow {
   readonly previousSlots?: readonly bigint[];
 }
 
-export type ObjectStatus = "pending" | "verified" | "invalid";
-
 /** Newest known version of one object after a batch, however often the batch changed it. */
 export interface ObjectHeadRow {
   readonly object: string;
-  readonly cluster: number;
   readonly number: bigint;
   readonly epoch: bigint;
-  readonly c1: Uint8Array;
-  readonly c2: Uint8Array;
-  readonly status: ObjectStatus;
-  readonly changeDigest: Uint8Array;
   readonly requestId: Uint8Array;
   /** Last slot of the batch that names the object. */
   readonly slot: bigint;
@@ -117,20 +110,8 @@ export interface Reduction {
   readonly reducedAt: Date;
 }
 
-/** A position in the sweep over unreduced old rows. */
-export interface SweepPlace {
-  readonly at: Date;
-  readonly slot: bigint;
-}
-
 /** The newest version of an object with the time of the slot that decided it. */
-export interface TimedHead {
-  readonly object: string;
-  readonly number: bigint;
-  readonly epoch: bigint;
-  readonly status: ObjectStatus;
-  readonly requestId: Uint8Array;
-  readonly slot: bigint;
+export interface TimedHead extends ObjectHeadRow {
   /** Null when the slot's row is no longer kept. */
   readonly at: Date | null;
 }
@@ -169,6 +150,8 @@ export interface MasterDigest {
   readonly appliedSlot: bigint;
   /** Up to this slot, the digest covers only rows that hold the newest version of an object. */
   readonly comparedAfter: bigint;
+  /** Digests of `ObjectHead` are comparable only between masters with the same layout. */
+  readonly headLayout: number;
   /** 64 hex digits over everything below. */
   readonly digest: string;
   /** 64 hex digits per table, to name where two masters differ. */

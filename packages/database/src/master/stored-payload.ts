@@ -21,10 +21,14 @@ const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 1, [constants.BROTL
 
 const sha256 = (bytes: Uint8Array): Buffer => hash("sha256", bytes, "buffer");
 
+/** One output buffer of the right size, instead of pieces of 16 KiB. */
+const chunkFor = (plainBytes: number): number => plainBytes + constants.Z_MIN_CHUNK;
+
 /** A reduced payload gets no smaller by this, but it gets a checksum. */
 export function toStored(payload: Uint8Array): Uint8Array {
   if (payload.length < COMPRESSED_FROM_BYTES && payload[0] !== MARK) return payload;
-  const stored = Buffer.concat([Buffer.alloc(HEADER_BYTES), brotliCompressSync(payload, BROTLI)]);
+  const compressed = brotliCompressSync(payload, { ...BROTLI, chunkSize: chunkFor(payload.length) });
+  const stored = Buffer.concat([Buffer.alloc(HEADER_BYTES), compressed]);
   stored[0] = MARK;
   stored.set(sha256(payload), DIGEST_AT);
   stored.writeUInt32BE(payload.length, LENGTH_AT);
@@ -41,7 +45,8 @@ export function withPlainPayload<Row extends StoredSlot>(row: Row): Row {
       `the payload of slot ${slot} is damaged in this database (see docs/operate/troubleshooting.md#damaged-data)`,
     );
   if (!isMarked) return row;
-  return { ...row, payload: brotliDecompressSync(payload.subarray(HEADER_BYTES)) };
+  const chunkSize = chunkFor(new DataView(payload.buffer, payload.byteOffset).getUint32(LENGTH_AT));
+  return { ...row, payload: brotliDecompressSync(payload.subarray(HEADER_BYTES), { chunkSize }) };
 }
 
 const part = (from: number, to: number): string => `substring("payload" FROM ${from + 1} FOR ${to - from})`;

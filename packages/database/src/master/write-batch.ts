@@ -2,7 +2,7 @@
  * The writes of one applied batch, a statement per table however many rows: arrays go over as parameters and are
  * unfolded by `unnest`, which is many times faster than row-by-row inserts.
  */
-import type { PrismaClient } from "../generated/master/client.ts";
+import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { bytesArrayLiteral, integerArrayLiteral, nullableTextArrayLiteral, textArrayLiteral } from "./array-literal.ts";
 import type { DecidedSlotRow, ObjectClusterRow, ObjectHeadRow, PrimaryLeaseRow, RetentionRow } from "./rows.ts";
 import { toStored } from "./stored-payload.ts";
@@ -17,7 +17,7 @@ export async function insertDecidedSlots(
   if (slots.length === 0) return;
   const stored = slots.map((row) => toStored(row.payload));
   // Send all payloads as one value and split it in SQL: Postgres parses array elements character by character, twice.
-  const payloads = Buffer.concat(stored).toString("base64");
+  const payloads = Buffer.concat(stored);
   let end = 0;
   const ends = stored.map(({ length }) => {
     end += length;
@@ -27,7 +27,7 @@ export async function insertDecidedSlots(
     INSERT INTO "DecidedSlot" ("slot", "at", "kinds", "payload", "requestPrefixes", "executionServers", "objects",
       "previousSlots")
     SELECT r.slot, to_timestamp(r.at / 1000.0), r.kinds::text[],
-           substring((SELECT decode(${payloads}::text, 'base64')) FROM r.ending - r.length + 1 FOR r.length),
+           substring(${payloads}::bytea FROM r.ending - r.length + 1 FOR r.length),
            r.prefixes::bigint[], r.servers::text[], r.objects::text[], r.previous::bigint[]
       FROM unnest(${integerArrayLiteral(slots.map((row) => row.slot))}::bigint[],
                   ${integerArrayLiteral(slots.map((row) => row.at.getTime()))}::bigint[],
@@ -58,25 +58,28 @@ export async function insertServerBlocks(transaction: Transaction, slots: readon
     ON CONFLICT DO NOTHING`;
 }
 
-export async function upsertHeads(transaction: Transaction, heads: readonly ObjectHeadRow[]): Promise<void> {
+const REPLACE_HEAD = Prisma.sql`ON CONFLICT ("object") DO UPDATE SET
+  "slot" = EXCLUDED."slot", "number" = EXCLUDED."number", "epoch" = EXCLUDED."epoch", "requestId" = EXCLUDED."requestId"`;
+
+/** An insert costs half of an upsert, and fails if one of the objects has a head. */
+export async function writeHeads(
+  transaction: Transaction,
+  heads: readonly ObjectHeadRow[],
+  mode: "insert" | "upsert",
+): Promise<void> {
   if (heads.length === 0) return;
+  // Neighbours that were written by the same request share one copy of its ID.
+  const ids: Uint8Array[] = [];
+  const requests = heads.map(({ requestId }) => (requestId === ids.at(-1) ? ids.length : ids.push(requestId)) - 1);
+  // In a select list, `unnest` yields its rows without storing them first.
   await transaction.$executeRaw`
-    INSERT INTO "ObjectHead"
-      ("object", "cluster", "number", "epoch", "c1", "c2", "status", "changeDigest", "requestId", "slot")
-    SELECT * FROM unnest(${textArrayLiteral(heads.map((row) => row.object))}::text[],
-                         ${integerArrayLiteral(heads.map((row) => row.cluster))}::int[],
-                         ${integerArrayLiteral(heads.map((row) => row.number))}::bigint[],
-                         ${integerArrayLiteral(heads.map((row) => row.epoch))}::bigint[],
-                         ${bytesArrayLiteral(heads.map((row) => row.c1))}::bytea[],
-                         ${bytesArrayLiteral(heads.map((row) => row.c2))}::bytea[],
-                         ${textArrayLiteral(heads.map((row) => row.status))}::text[],
-                         ${bytesArrayLiteral(heads.map((row) => row.changeDigest))}::bytea[],
-                         ${bytesArrayLiteral(heads.map((row) => row.requestId))}::bytea[],
-                         ${integerArrayLiteral(heads.map((row) => row.slot))}::bigint[])
-    ON CONFLICT ("object") DO UPDATE SET
-      "cluster" = EXCLUDED."cluster", "number" = EXCLUDED."number", "epoch" = EXCLUDED."epoch",
-      "c1" = EXCLUDED."c1", "c2" = EXCLUDED."c2", "status" = EXCLUDED."status",
-      "changeDigest" = EXCLUDED."changeDigest", "requestId" = EXCLUDED."requestId", "slot" = EXCLUDED."slot"`;
+    INSERT INTO "ObjectHead" ("slot", "number", "epoch", "requestId", "object")
+    SELECT unnest(${integerArrayLiteral(heads.map((row) => row.slot))}::bigint[]),
+           unnest(${integerArrayLiteral(heads.map((row) => row.number))}::bigint[]),
+           unnest(${integerArrayLiteral(heads.map((row) => row.epoch))}::bigint[]),
+           substring(${Buffer.concat(ids)}::bytea FROM 32 * unnest(${integerArrayLiteral(requests)}::int[]) + 1 FOR 32),
+           unnest(${textArrayLiteral(heads.map((row) => row.object))}::text[])
+    ${mode === "upsert" ? REPLACE_HEAD : Prisma.empty}`;
 }
 
 export async function upsertClusters(transaction: Transaction, clusters: readonly ObjectClusterRow[]): Promise<void> {

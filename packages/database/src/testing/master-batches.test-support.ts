@@ -21,13 +21,8 @@ export function slotRow(slot: bigint): DecidedSlotRow {
 function headRow(object: string, slot: bigint): ObjectHeadRow {
   return {
     object,
-    cluster: Number(object.split("/")[1]),
     number: slot,
     epoch: 1n,
-    c1: digest(`c1 ${object} ${slot}`),
-    c2: digest(`c2 ${object} ${slot}`),
-    status: "verified",
-    changeDigest: digest(`change ${slot}`),
     requestId: digest(`request ${slot}`),
     slot,
   };

@@ -16,3 +16,4 @@ export type { SnapshotParts } from "./paxos/paxos-types.ts";
 export { importRows, memoryStorage, RowExport } from "./state-export.ts";
 export { createStateMaster } from "./state-master.ts";
 export * from "./types.ts";
+export { weightOf as slotWeight } from "./row-backlog.ts";

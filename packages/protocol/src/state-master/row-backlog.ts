@@ -7,7 +7,7 @@ import type { Slot } from "@redoubt/shared";
 import { type PackedVersions, packVersions, unpackVersions } from "./packed-versions.ts";
 import type { ApplyEffect } from "./types.ts";
 
-/** Versions and decisions in rows not yet confirmed. */
+/** Of the rows not yet confirmed. */
 const WEIGHT_MAX = 50_000;
 
 export interface PackedRows {
@@ -17,7 +17,18 @@ export interface PackedRows {
   readonly rows: readonly (ApplyEffect & { readonly packed?: PackedVersions })[];
 }
 
-const weightOf = ({ decisions, rows }: ApplyEffect): number => decisions.length + rows.versions.length;
+/** A summary takes up to four times its length once it is decoded. */
+const SUMMARY_BYTES_PER_WEIGHT = 256;
+
+/** A slot's memory, in units of about a kilobyte. Long names and requests without versions count by their bytes. */
+export function weightOf({ decisions, rows }: ApplyEffect): number {
+  let [entries, bytes] = [decisions.length + rows.dead.length, 0];
+  for (const decision of decisions) {
+    if (decision.kind === "verified") bytes += decision.summary?.length ?? 0;
+    else if (decision.kind === "settled") entries += decision.survivors.length;
+  }
+  return entries + Math.max(rows.versions.length, Math.floor(bytes / SUMMARY_BYTES_PER_WEIGHT));
+}
 
 export class RowBacklog {
   /** Rows up to this slot are not buffered. The database has them, or must copy them from a peer. */

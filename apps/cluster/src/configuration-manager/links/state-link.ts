@@ -21,7 +21,8 @@ import type { Membership } from "../membership/membership.ts";
 import { Questions } from "./questions.ts";
 
 export const METADATA_TIMEOUT_MS = 2_000;
-export const DIGEST_TIMEOUT_MS = 20_000;
+/** A digest reads every row. The command line waits for a minute. */
+const DIGEST_TIMEOUT_MS = { up: 50_000, down: 20_000 } as const;
 const REPLICA_TIMEOUT_MS = 1_500;
 const HISTORY_TIMEOUT_MS = 5_000;
 
@@ -70,6 +71,8 @@ export interface MasterDigestAnswer {
   /** Older slots are not compared: this master, or another one in the comparison, no longer retains them. */
   readonly comparedAfter: number;
   readonly decidedThrough: number;
+  /** Absent up to data format 15. Digests of `ObjectHead` are comparable only within one layout. */
+  readonly headLayout?: number;
   readonly digest: string;
   readonly tables: Readonly<Record<string, string>>;
   readonly rows: Readonly<Record<string, number>>;
@@ -195,7 +198,8 @@ export class StateLink {
 
   /** `from`: leave out what is older than this slot. */
   async digest(master: ServerName, from: number): Promise<MasterDigestAnswer | undefined> {
-    return (await this.ask(master, { kind: "digest", from }, DIGEST_TIMEOUT_MS)) as MasterDigestAnswer | undefined;
+    const timeoutMs = DIGEST_TIMEOUT_MS[this.#registry.server(master)?.state === "up" ? "up" : "down"];
+    return (await this.ask(master, { kind: "digest", from }, timeoutMs)) as MasterDigestAnswer | undefined;
   }
 
   get replicas(): ServerName[] {

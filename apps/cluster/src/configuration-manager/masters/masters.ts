@@ -152,12 +152,27 @@ function toScrub(view: HealthView): ScrubStatus {
   };
 }
 
+/** During an upgrade, heads are compared in full among masters with the same layout, and by their count between layouts. */
+function differingTables(
+  answer: MasterDigestAnswer,
+  first: MasterDigestAnswer,
+  all: readonly MasterDigestAnswer[],
+): string[] {
+  const alike = all.find((each) => each.headLayout === answer.headLayout && each.appliedSlot === answer.appliedSlot);
+  return Object.keys(answer.tables).filter((table) =>
+    table === "ObjectHead"
+      ? answer.tables[table] !== alike?.tables[table] || answer.rows[table] !== first.rows[table]
+      : answer.tables[table] !== first.tables[table],
+  );
+}
+
 /** Pure. */
 export function toComparison(
   found: readonly { server: string; answer: MasterDigestAnswer | undefined }[],
   isLevel: boolean,
 ): MastersComparison {
-  const [first] = found.flatMap(({ answer }) => (answer ? [answer] : []));
+  const answers = found.flatMap(({ answer }) => (answer ? [answer] : []));
+  const [first] = answers;
   const differences: string[] = [];
   for (const { server, answer } of found) {
     if (!answer) differences.push(`${server} does not answer`);
@@ -166,8 +181,8 @@ export function toComparison(
     else if (first && answer.comparedAfter !== first.comparedAfter)
       differences.push(`${server} keeps full records only after slot ${answer.comparedAfter}; ask again`);
     else if (first && answer.digest !== first.digest)
-      for (const [table, digest] of Object.entries(answer.tables))
-        if (digest !== first.tables[table]) differences.push(`${server} differs in table ${table}`);
+      for (const table of differingTables(answer, first, answers))
+        differences.push(`${server} differs in table ${table}`);
   }
   return {
     at: new Date().toISOString(),

@@ -4,7 +4,14 @@ import { reducePayload } from "./reduced-slots.ts";
 
 export type PrunedStore = Pick<
   MasterStore,
-  "appliedSlot" | "recordHorizon" | "reduceOldest" | "dropSuperseded" | "reclaimSpace" | "rebuildRequestIndex"
+  | "appliedSlot"
+  | "prunedThrough"
+  | "recordPruned"
+  | "recordHorizon"
+  | "reduceOldest"
+  | "dropSuperseded"
+  | "reclaimSpace"
+  | "rebuildRequestIndex"
 >;
 
 const keepLeases: Reduce = ({ kinds, payload }) => (kinds.includes("primary") ? reducePayload(payload) : undefined);
@@ -18,6 +25,7 @@ export class HistoryPruner {
 
   /** Returns false if there was nothing to do. After an error it starts over. */
   async step(store: PrunedStore, horizon: number): Promise<boolean> {
+    if (!this.#work && horizon > this.prunedThrough) this.prunedThrough = Number(await store.prunedThrough());
     if (!this.#work && (horizon <= this.prunedThrough || (await store.appliedSlot()) <= horizon)) return false;
     const work = this.#work ?? this.#prune(store, BigInt(horizon));
     this.#work = undefined;
@@ -36,6 +44,7 @@ export class HistoryPruner {
       this.#indexedThrough = newest;
     }
     await store.reclaimSpace();
+    await store.recordPruned(horizon);
     this.prunedThrough = Number(horizon);
   }
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { migrateDeploy, migrationsDirectory, openMasterStore } from "@redoubt/database";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type RunningPostgres, startPostgres } from "../../adapters/postgres/index.ts";
 import { makeFastTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
 import { FIRST_AT, History, MS_PER_SLOT, RARE } from "./decided-history.test-support.ts";
@@ -23,9 +23,12 @@ beforeAll(async () => {
   postgres = await startPostgres({ dataDirectory: join(folder, "postgres"), port: 0, databases: ["master"] });
   await migrateDeploy(postgres.url("master"), migrationsDirectory("master"));
   database = openMasterStore(postgres.url("master"));
-  await database.store.applySlots(batchOf(slots, [], () => 0));
+  await database.store.applySlots(batchOf(slots, []));
   const stream = { chunk: (after: number) => (after < SLOTS ? undefined : { through: after, slots: [] }) };
-  sources = { store: database.store, core: { decidedThrough: SLOTS, horizon: undefined, stream } };
+  sources = {
+    store: database.store,
+    core: { decidedThrough: SLOTS, horizon: undefined, objectHead: () => undefined, stream },
+  };
 }, TIMEOUT_MS);
 
 afterAll(async () => {
@@ -38,6 +41,21 @@ const numbersAt = async (slot: number, index: number): Promise<Record<string, nu
   const { versions } = await versionsAt(sources, { kind: "versionsAt", objects, slot, index });
   return Object.fromEntries(versions?.map(({ object, number }) => [object, number]) ?? []);
 };
+
+test("a head's C1 comes from the core without reading its slot, unless the core has another version", async () => {
+  const object = "account/1";
+  const written = slots.flatMap(({ slot, rows }) => rows.versions.map((version) => ({ ...version, slot })));
+  const [older, newest = expect.unreachable()] = written.filter((each) => each.object === object).slice(-2);
+  const { number, epoch, c1, slot, requestId: writer } = newest;
+  const question = { kind: "versionsAt", objects: [object], slot: SLOTS + 1, index: 0 } as const;
+  for (const known of [newest, older, undefined]) {
+    const read = vi.spyOn(database.store, "slotsAfter");
+    const { versions } = await versionsAt({ ...sources, core: { ...sources.core, objectHead: () => known } }, question);
+    expect(versions).toEqual([{ object, number, epoch, c1, slot, writer }]);
+    expect(read).toHaveBeenCalledTimes(known === newest ? 0 : 1);
+    read.mockRestore();
+  }
+});
 
 test("a master knows the order, the times and the versions of the past", { timeout: TIMEOUT_MS }, async () => {
   for (const slot of [1, 17, 18, 22, 1_900, SLOTS])

@@ -1,10 +1,9 @@
 /** A master's part in reading history: the serial order of the verified batches, and which version was newest when. */
-import type { MasterStore } from "@redoubt/database";
+import type { MasterStore, ObjectHeadRow } from "@redoubt/database";
 import { absent, type StateMaster } from "@redoubt/protocol";
 import {
   contentOf,
   type DecidedBatch,
-  type Digest,
   HISTORY_ITEMS_MAX,
   type HistoryBounds,
   type HistoryOrder,
@@ -20,7 +19,7 @@ import { decisionsAfter } from "./row-fetcher.ts";
 import type { PackedSlot } from "./slot-payload.ts";
 
 export interface HistorySources {
-  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "stream">;
+  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "objectHead" | "stream">;
   readonly store: MasterStore | undefined;
 }
 
@@ -104,12 +103,8 @@ export async function versionsAt(
   for (const object of names) {
     const head = heads.get(object);
     if (!head) versions.push({ ...absent(object), slot: 0 });
-    else if (head.slot < slot) {
-      const c1 = Buffer.from(head.c1).toString("hex") as Digest;
-      const writer = Buffer.from(head.requestId).toString("hex") as RequestId;
-      const place = { number: Number(head.number), epoch: Number(head.epoch), slot: Number(head.slot) };
-      versions.push({ object, c1, writer, ...place });
-    } else {
+    else if (head.slot < slot) versions.push(await newestVersion(sources, head));
+    else {
       const first = await store.firstSlotNaming(object, BigInt(slot), head.slot);
       changed.set(first, [...(changed.get(first) ?? []), object]);
     }
@@ -122,6 +117,21 @@ export async function versionsAt(
   }
   const isCompacted = (await store.retention()).reducedThrough >= slot;
   return { ...boundsOf(sources), versions: isCompacted ? versions : [...versions, ...older] };
+}
+
+/** The core has a head's C1 at hand unless the object has just changed again. Otherwise the head's whole slot is read. */
+async function newestVersion(sources: HistorySources, head: ObjectHeadRow): Promise<Found> {
+  const { object } = head;
+  const place = { number: Number(head.number), epoch: Number(head.epoch), slot: Number(head.slot) };
+  const writer = Buffer.from(head.requestId).toString("hex") as RequestId;
+  const known = sources.core.objectHead(object);
+  if (known?.number === place.number) return { object, c1: known.c1, writer, ...place };
+  const [row] = await databaseOf(sources).slotsAfter(head.slot - 1n, 1);
+  const versions = row?.slot === head.slot ? unpackPayload(row.payload).rows.versions : [];
+  const stored = versions.findLast((version) => version.object === object);
+  // The row may have been superseded and reduced since the head was read. The next attempt finds the newer head.
+  if (!stored) throw new Error(`this master's database lacks the versions of slot ${head.slot}`);
+  return { object, c1: stored.c1, writer, ...place };
 }
 
 /** The versions of objects that the slot wrote, as they were before its change with this index. */

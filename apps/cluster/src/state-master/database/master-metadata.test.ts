@@ -75,12 +75,11 @@ afterEach(() => {
 async function begin(peerRows: number) {
   const store = new FakeStore();
   const peer = new FakeStore();
-  if (peerRows > 0) await peer.applySlots({ ...batchOf(rows(1, peerRows), [], () => 0), afterSlot: 0n });
+  if (peerRows > 0) await peer.applySlots({ ...batchOf(rows(1, peerRows), []), afterSlot: 0n });
   const state = { rowsAfter: 0 };
   const told: (number | undefined)[] = [];
   const metadata: MasterMetadata = new MasterMetadata({
     store: () => store as unknown as MasterStore,
-    clusterOf: () => 0,
     log,
     onFailure: () => undefined,
     onApplied: (slot) => told.push(slot),
@@ -113,6 +112,18 @@ describe("a master's database", () => {
     metadata.databaseChanged();
     await vi.waitFor(() => expect(slots()).toContain(4), 5_000);
     expect(slots()).toEqual(numbers(4));
+  });
+
+  test("has a queue that is bounded in bytes, and gets no gap if it overflows while a batch waits", async () => {
+    const { metadata, slots } = await begin(40);
+    metadata.apply(row(1));
+    await new Promise(setImmediate);
+    const large = { kind: "verified", summary: new Uint8Array(50_000 * 256) } as never;
+    metadata.apply({ ...row(2), decisions: [large] });
+    metadata.apply(row(3));
+    expect(metadata.backlog).toBe(1);
+    await vi.waitFor(() => expect(metadata.backlog).toBe(0), 5_000);
+    expect(slots()).toEqual(numbers(40));
   });
 
   test("writes rows as they arrive and reports its applied slot", async () => {

@@ -9,7 +9,7 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { MasterStore, ObjectClusterRow, RetentionRow } from "@redoubt/database";
-import type { ApplyEffect } from "@redoubt/protocol";
+import { type ApplyEffect, slotWeight } from "@redoubt/protocol";
 import type { RowsMessage, ServerName } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { inStep } from "../../runtime/in-step.ts";
@@ -17,7 +17,7 @@ import { batchOf, clustersAfter, type SlotRow, unpackSlot } from "./master-rows.
 import { RowFetcher } from "./row-fetcher.ts";
 
 const SLOTS_PER_BATCH_MAX = 1024;
-/** The most versions and decisions per transaction, unless one slot has more: converting them blocks this process. */
+/** The most weight per transaction, unless one slot has more: converting them blocks this process. */
 const BATCH_WEIGHT_MAX = 5_000;
 /** Writes wait briefly to batch this many slots, because a transaction costs the same for one as for many. */
 const BATCH_SLOTS = 64;
@@ -26,7 +26,7 @@ const BATCH_DELAY_MS = 500;
 const BUSY_WEIGHT = 200;
 const BUSY_BATCH_DELAY_MS = 1_500;
 const RETRY_MS = 500;
-/** The most queued versions and decisions. Beyond it, the oldest are dropped and later fetched from a peer. */
+/** About 50 MB. Beyond it, the oldest slots are dropped and later fetched from a peer. */
 const QUEUE_WEIGHT_MAX = 50_000;
 const POLL_MS = 1_000;
 /** The pause between batches copied from a peer, which limits the rate to about 50 MB/s. */
@@ -34,7 +34,6 @@ const COPY_PAUSE_MS = 10;
 
 export interface MasterMetadataParts {
   readonly store: () => MasterStore | undefined;
-  readonly clusterOf: (object: string) => number;
   readonly log: Logger;
   readonly onFailure: () => void;
   /** Reports the slot through which rows are in the database; undefined while it is down. */
@@ -44,8 +43,6 @@ export interface MasterMetadataParts {
   readonly peers: readonly ServerName[];
   readonly askForRows: (peer: ServerName, after: number) => void;
 }
-
-const weightOf = ({ decisions, rows }: ApplyEffect): number => decisions.length + rows.versions.length;
 
 const toRetentionRow = (base: NonNullable<RowsMessage["base"]>): RetentionRow => ({
   reducedThrough: BigInt(base.reducedThrough),
@@ -100,10 +97,10 @@ export class MasterMetadata {
 
   apply(effect: ApplyEffect): void {
     this.#queue.push(effect);
-    this.#weight += weightOf(effect);
+    this.#weight += slotWeight(effect);
     let dropped = 0;
     while (this.#weight > QUEUE_WEIGHT_MAX && dropped < this.#queue.length - 1) {
-      this.#weight -= weightOf(this.#queue[dropped++] as ApplyEffect);
+      this.#weight -= slotWeight(this.#queue[dropped++] as ApplyEffect);
     }
     if (dropped > 0) this.#queue.splice(0, dropped);
     this.#poll();
@@ -189,6 +186,8 @@ export class MasterMetadata {
       if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await this.#delay(BUSY_BATCH_DELAY_MS);
     }
     if (this.#hurry.signal.aborted) this.#hurry = new AbortController();
+    // The queue may have overflowed during the delay.
+    if ((this.#queue[0]?.previous ?? applied) > applied) return true;
     await this.#write(store, applied, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
     return this.#queue.length > 0;
@@ -201,7 +200,7 @@ export class MasterMetadata {
   #nextBatch(): ApplyEffect[] {
     let weight = 0;
     const end = this.#queue.findIndex((slot, index) => {
-      weight += weightOf(slot);
+      weight += slotWeight(slot);
       return index > 0 && weight > BATCH_WEIGHT_MAX;
     });
     return this.#queue.slice(0, Math.min(end < 0 ? this.#queue.length : end, SLOTS_PER_BATCH_MAX));
@@ -210,7 +209,7 @@ export class MasterMetadata {
   #dropThrough(slot: number): void {
     let count = 0;
     while (this.#queue[count] !== undefined && (this.#queue[count] as ApplyEffect).slot <= slot) {
-      this.#weight -= weightOf(this.#queue[count++] as ApplyEffect);
+      this.#weight -= slotWeight(this.#queue[count++] as ApplyEffect);
     }
     if (count > 0) this.#queue.splice(0, count);
   }
@@ -218,7 +217,7 @@ export class MasterMetadata {
   /** @param after the slot that these follow. The database may have been replaced since it was read. */
   async #write(store: MasterStore, after: number, slots: readonly SlotRow[], base?: RetentionRow): Promise<void> {
     const clusters = clustersAfter(slots, this.#clusters);
-    const batch = batchOf(slots, clusters, this.#parts.clusterOf);
+    const batch = batchOf(slots, clusters);
     const afterSlot = BigInt(after);
     const applied = await store.applySlots({ ...batch, afterSlot, ...(base ? { base } : {}) });
     for (const row of clusters) this.#clusters.set(row.cluster, row);

@@ -60,11 +60,7 @@ function clusterRow(
   return { ...kept, epoch: BigInt(epoch), holder, members, slot: BigInt(slot) };
 }
 
-export function batchOf(
-  slots: readonly SlotRow[],
-  clusters: readonly ObjectClusterRow[],
-  clusterOf: (object: string) => number,
-): AppliedBatch {
+export function batchOf(slots: readonly SlotRow[], clusters: readonly ObjectClusterRow[]): AppliedBatch {
   const heads = new Map<string, { readonly version: VersionRow; readonly slot: number }>();
   const leases = new Map<string, PrimaryLeaseRow>();
   for (const { slot, decisions, rows } of slots) {
@@ -78,7 +74,7 @@ export function batchOf(
   return {
     throughSlot: BigInt(slots.at(-1)?.slot ?? 0),
     slots: slots.map(rowOf),
-    heads: [...heads.values()].map(({ version, slot }) => headOf(version, slot, clusterOf)),
+    heads: headRows(heads.values()),
     clusters,
     leases: [...leases.values()],
   };
@@ -102,19 +98,15 @@ function rowOf({ slot, at, decisions, rows, payload }: SlotRow): AppliedBatch["s
   };
 }
 
-function headOf(version: VersionRow, slot: number, clusterOf: (object: string) => number): ObjectHeadRow {
-  return {
-    object: version.object,
-    cluster: clusterOf(version.object),
-    number: BigInt(version.number),
-    epoch: BigInt(version.epoch),
-    c1: bytesOf(version.c1),
-    c2: bytesOf(version.c2),
-    status: "verified",
-    changeDigest: bytesOf(version.changeDigest),
-    requestId: bytesOf(version.requestId),
-    slot: BigInt(slot),
-  };
+function headRows(newest: Iterable<{ readonly version: VersionRow; readonly slot: number }>): ObjectHeadRow[] {
+  const heads: ObjectHeadRow[] = [];
+  let request: { readonly hex: RequestId; readonly bytes: Uint8Array } | undefined;
+  for (const { version, slot } of newest) {
+    const { object, number, epoch, requestId } = version;
+    if (request?.hex !== requestId) request = { hex: requestId, bytes: bytesOf(requestId) };
+    heads.push({ object, number: BigInt(number), epoch: BigInt(epoch), requestId: request.bytes, slot: BigInt(slot) });
+  }
+  return heads;
 }
 
 export function requestIdsOf(decisions: readonly Decision[]): Set<RequestId> {

@@ -137,11 +137,11 @@ export async function objectHeads(
   { prefix, limit, after }: { readonly prefix: string; readonly limit: number; readonly after?: string },
 ): Promise<ObjectHeadEntry[]> {
   const heads = await store.timedHeads(prefix, Math.min(limit, HEADS_MAX), after);
-  return heads.map(({ object, number, epoch, status, requestId, at }) => ({
+  return heads.map(({ object, number, epoch, requestId, at }) => ({
     object,
     number: Number(number),
     epoch: Number(epoch),
-    status,
+    status: "verified",
     requestId: Buffer.from(requestId).toString("hex") as RequestId,
     at: at?.getTime() ?? 0,
   }));

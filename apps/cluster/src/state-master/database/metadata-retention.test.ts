@@ -14,6 +14,7 @@ import {
   SLOT_OF_RARE,
 } from "./decided-history.test-support.ts";
 import { MasterMetadata } from "./master-metadata.ts";
+import { HistoryPruner } from "./history-pruner.ts";
 import { batchOf, clustersAfter } from "./master-rows.ts";
 import { objectHistory, requestHistory } from "./metadata-explorer.ts";
 import { MetadataRetention } from "./metadata-retention.ts";
@@ -31,7 +32,7 @@ const NEVER_BUSY = () => false;
 
 let folder: string;
 let postgres: RunningPostgres;
-const names = ["one", "two", "three", "four", "five", "six"];
+const names = ["one", "two", "three", "four", "five", "six", "seven", "eight"];
 const stores: MasterStore[] = [];
 const closers: (() => Promise<void> | void)[] = [];
 const opened: MasterMetadata[] = [];
@@ -66,7 +67,7 @@ async function fill(store: MasterStore, effects: ReturnType<History["next"]>, pe
   for (let index = 0; index < effects.length; index += perBatch) {
     const slots = effects.slice(index, index + perBatch);
     const known = new Map((await store.clusters()).map((row) => [row.cluster, row]));
-    await store.applySlots(batchOf(slots, clustersAfter(slots, known), () => 0));
+    await store.applySlots(batchOf(slots, clustersAfter(slots, known)));
   }
 }
 
@@ -83,7 +84,7 @@ async function work(retention: MetadataRetention, stepsMax = Number.POSITIVE_INF
 }
 
 test("a compacted slot keeps all decisions but reads in under a third of the bytes; a slot of reads is deleted", () => {
-  const whole = batchOf(new History().next(SLOTS), [], () => 0).slots;
+  const whole = batchOf(new History().next(SLOTS), []).slots;
   let before = 0;
   let after = 0;
   for (const { slot, payload } of whole) {
@@ -189,7 +190,6 @@ describe("masters that compacted different amounts at different times", { timeou
     let asked = 0;
     const metadata: MasterMetadata = new MasterMetadata({
       store: () => learner,
-      clusterOf: () => 0,
       log,
       onFailure: () => undefined,
       onApplied: () => undefined,
@@ -220,5 +220,37 @@ describe("masters that compacted different amounts at different times", { timeou
     expect(ofLearner).toEqual(ofTwo);
     expect(ofTwo?.rows).toMatchObject({ ObjectHead: 8, ObjectCluster: 1_024 });
     expect(ofTwo?.rows.DecidedSlot).toBeGreaterThan(300);
+  });
+});
+
+describe("the database of a restarted master", { timeout: timeoutMs }, () => {
+  test("is not pruned again by a new process until the horizon moves", async () => {
+    const store = await newStore();
+    await fill(store, new History().next(300), 300);
+    for (const pruner = new HistoryPruner(); await pruner.step(store, 130); );
+    const next = new HistoryPruner();
+    expect([await next.step(store, 130), next.prunedThrough]).toEqual([false, 130]);
+    expect(await next.step(store, 200)).toBe(true);
+  });
+
+  test("is swept in parts when its old rows hold newest versions, and a new process resumes the sweep", async () => {
+    const store = await newStore();
+    const superseded = 6_802;
+    const effects = new History().next(7_202).map((effect) => {
+      const object = `order/${effect.slot === 7_202 ? superseded : effect.slot}`;
+      return {
+        ...effect,
+        rows: { dead: [], versions: effect.rows.versions.slice(0, 1).map((each) => ({ ...each, object })) },
+      };
+    });
+    await fill(store, effects.slice(0, -1), 2_000);
+    while (await store.reduceOldest(7_000n, ({ payload }) => reducePayload(payload)));
+    await fill(store, effects.slice(-1), 1);
+    const isSwept = async () =>
+      (await store.slotsAfter(BigInt(superseded - 1), 1)).every(({ payload }) => isReduced(payload));
+    await work(retentionOf(store));
+    expect(await isSwept()).toBe(false);
+    await work(retentionOf(store));
+    expect(await isSwept()).toBe(true);
   });
 });

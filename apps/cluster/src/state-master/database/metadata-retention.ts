@@ -6,7 +6,7 @@
  * Age is measured in the masters' agreed time, back from the newest slot, so an idle cluster drops nothing. The local
  * clock can only delay compaction, so a proposer with a fast clock cannot cause early deletion.
  */
-import type { MasterStore, Reduce, SweepPlace } from "@redoubt/database";
+import type { MasterStore, Reduce } from "@redoubt/database";
 import type { Logger } from "pino";
 import { HistoryPruner, type PrunedStore } from "./history-pruner.ts";
 import { reducePayload } from "./reduced-slots.ts";
@@ -26,6 +26,8 @@ const PAUSE_SHARE = 4;
 const PRUNE_PAUSE_MS_MAX = 250;
 /** The interval between scans of old rows that were left uncompacted. */
 const WALK_EVERY_MS = 600_000;
+/** After this many steps that found nothing, a scan waits for the next interval, so its cost does not grow with the table. */
+const IDLE_STEPS_MAX = 32;
 
 export interface MetadataRetentionParts {
   readonly store: () => (Pick<MasterStore, "newestTime" | "reduceSuperseded" | "retention"> & PrunedStore) | undefined;
@@ -52,7 +54,7 @@ export class MetadataRetention {
   #done = { reduced: 0, removed: 0, workMs: 0 };
   #reducedThrough = 0;
   #reducedAt = 0;
-  #place: SweepPlace | undefined;
+  #idleSteps = 0;
   #walkedAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: MetadataRetentionParts) {
@@ -151,11 +153,12 @@ export class MetadataRetention {
 
   /** Compacts old rows that no longer hold any object's newest version. */
   async #walk(store: NonNullable<ReturnType<MetadataRetentionParts["store"]>>): Promise<boolean> {
-    if (this.#place === undefined && performance.now() < this.#walkedAt + WALK_EVERY_MS) return false;
-    const done = await store.reduceSuperseded(reduce, this.#place);
+    if (performance.now() < this.#walkedAt + WALK_EVERY_MS) return false;
+    const done = await store.reduceSuperseded(reduce);
     this.#count(done);
-    this.#place = done.next;
-    if (this.#place !== undefined) return true;
+    if (done.reduced + done.removed === 0) this.#idleSteps += 1;
+    if (done.isMore && this.#idleSteps < IDLE_STEPS_MAX) return true;
+    this.#idleSteps = 0;
     this.#walkedAt = performance.now();
     const { reduced, removed, workMs } = this.#done;
     if (reduced + removed > 0) {

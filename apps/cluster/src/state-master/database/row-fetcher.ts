@@ -89,7 +89,7 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
 async function readRows(store: MasterStore, after: number): Promise<RowsMessage> {
   // Read the applied slot first: rows written meanwhile can only exceed what the response claims.
   const applied = Number(await store.appliedSlot());
-  const sizes = await store.payloadBytesAfter(BigInt(after), ROWS_MAX);
+  const sizes = await store.payloadBytesAfter(BigInt(after), ROWS_MAX, BYTES_MAX);
   let [count, bytes] = [0, 0];
   for (const size of sizes) {
     bytes += size;
@@ -98,7 +98,7 @@ async function readRows(store: MasterStore, after: number): Promise<RowsMessage>
   }
   const found = await store.slotsAfter(BigInt(after), count);
   const rows = found.map(({ slot, at, payload }) => ({ slot: Number(slot), at: at.getTime(), payload }));
-  const isAll = count === sizes.length && count < ROWS_MAX;
+  const isAll = bytes <= BYTES_MAX && count < ROWS_MAX;
   const last = rows.at(-1)?.slot ?? after;
   // Read this after the rows: a full row reported as compacted is harmless, but the reverse is not.
   const { reducedThrough, reducedAt, chainDigest, droppedThrough } = await store.retention();

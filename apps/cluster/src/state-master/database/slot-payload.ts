@@ -3,7 +3,14 @@
  * the row adds only each version's parent, C2 and previous slot. Slots from before batches list their versions in full.
  */
 import type { ApplyEffect, VersionRow } from "@redoubt/protocol";
-import { ByteReader, ByteWriter, type Decision, readDigest, readSummary, type VerifiedDecision } from "@redoubt/shared";
+import {
+  ByteReader,
+  type Decision,
+  readDigest,
+  readSummary,
+  type VerifiedDecision,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
 
 /** A decided slot as Postgres has it, unpacked. */
@@ -21,14 +28,29 @@ interface Payload extends PackedSlot {
 export function packSlot({ decisions, rows }: PackedSlot): Uint8Array {
   if (rows.versions.length === 0 || decisions.some((each) => each.kind === "verified" && !each.summary))
     return packGeneral({ decisions, rows });
-  const writer = new ByteWriter(80 * rows.versions.length);
-  for (const { parent, c2, previousSlot } of rows.versions)
-    writer.integer(parent.epoch).digest(parent.c1).digest(c2).integer(previousSlot);
   return packGeneral({
     decisions,
     rows: { versions: [], dead: rows.dead },
-    additions: writer.finish(),
+    additions: additionsOf(rows.versions),
   } satisfies Payload);
+}
+
+/** The bytes that a `ByteWriter` would write, but faster: Node.js decodes the digests, and zeros are skipped. */
+function additionsOf(versions: readonly VersionRow[]): Uint8Array {
+  const bytes = Buffer.alloc(80 * versions.length);
+  const putInteger = (value: number, at: number): void => {
+    bytes.writeUInt32BE(Math.floor(value / 2 ** 32), at);
+    bytes.writeUInt32BE(value >>> 0, at + 4);
+  };
+  let at = 0;
+  for (const { parent, c2, previousSlot } of versions) {
+    putInteger(parent.epoch, at);
+    if (parent.c1 !== ZERO_DIGEST) bytes.write(parent.c1, at + 8, "hex");
+    bytes.write(c2, at + 40, "hex");
+    putInteger(previousSlot, at + 72);
+    at += 80;
+  }
+  return bytes;
 }
 
 export function unpackFullSlot(payload: Uint8Array): PackedSlot {
