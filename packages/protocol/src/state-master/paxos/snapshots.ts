@@ -113,8 +113,9 @@ export function onFetchSnapshot<Command>(
   { through, part, id }: MessageOf<"fetchSnapshot">,
 ): void {
   const { snapshots } = machine;
-  const served = snapshots.served?.state.through === through && snapshots.served.id === id && snapshots.served;
-  const bytes = served && served.parts.at(part);
+  const served =
+    snapshots.served?.state.through === through && snapshots.served.id === id ? snapshots.served : undefined;
+  const bytes = served?.parts.at(part);
   if (!served || !bytes) {
     if (served) snapshots.serve(undefined);
     offerSnapshot(machine, from, through);
