@@ -37,7 +37,6 @@ export const SLOW_UNIT_TESTS = [
   "packages/database/src/master/retention.test.ts",
   "packages/database/src/migrate.test.ts",
   "packages/protocol/src/state-master/paxos/amnesia.test.ts",
-  "packages/protocol/src/state-replica/storage/fingerprint-table.test.ts",
   "packages/protocol/src/testing/test-network.test.ts",
   "packages/protocol/src/traffic-regulator/lifecycle/reroute.test.ts",
   "packages/simulator/src/broken-cores.test.ts",
