@@ -11,6 +11,7 @@ import {
   membersOf,
   type RefusedMessage,
   type ServerName,
+  sizeOfEntry,
 } from "@redoubt/shared";
 import { AdaptiveTimeout, changeWeight } from "../adaptive-timeout.ts";
 import { put, send } from "../core.ts";
@@ -27,6 +28,7 @@ const RESEND_SPACING_MS = 10;
 /** Every entry of a batch may be dispatched again, and one retransmission serves them all. */
 const RESEND_AGAIN_MS = 100;
 const RESEND_MAX = 256;
+const ENTRY_CHARACTERS = 2_048;
 /** Entries kept for retransmission. */
 const KEPT_MAX = 8_192;
 const KEPT_MS = 30_000;
@@ -46,6 +48,10 @@ export interface SentBatch {
   readonly waiting: Set<ServerName>;
   readonly refusals: Map<ServerName, string>;
 }
+
+/** A large entry counts as several, or retransmissions would bury a member that is only slow. */
+const entriesOf = (batch: Batch): number =>
+  batch.reduce((sum, record) => sum + Math.max(1, sizeOfEntry(record) / ENTRY_CHARACTERS), 0);
 
 export class Outgoing {
   /** In the order they were sent. */
@@ -162,7 +168,7 @@ export class Outgoing {
     for (const sent of this.#byMember.get(member)?.values() ?? []) {
       if (sent.epoch !== epoch || sent.batch[0].serial < fromSerial) continue;
       put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
-      count += sent.batch.length;
+      count += entriesOf(sent.batch);
       if (count >= RESEND_MAX) break;
     }
     if (count > 0) this.#resentAt.set(member, step.now);
@@ -195,7 +201,7 @@ export class Outgoing {
       let count = 0;
       for (const sent of changes.values()) {
         if (step.now - sent.sentAt < this.#retryMs || count >= RETRIES_PER_MEMBER) break;
-        count += sent.batch.length;
+        count += entriesOf(sent.batch);
         put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
       }
     }

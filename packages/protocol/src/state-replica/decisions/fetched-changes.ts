@@ -30,6 +30,9 @@ const FETCH_RETRY_MS = 100;
  * Retry interval for a full-size fetch. It is served from disk, and asking a second member would duplicate the work.
  */
 const FULL_FETCH_RETRY_MS = 500;
+/** A useless answer of this size shows that a retry came too early, and costs a slow replica more than waiting would. */
+const WASTE_CHARACTERS = 128 * 1024;
+const BACKOFF_MS_MAX = 2_000;
 const FETCH_DIGESTS_MAX = 128;
 /** Records read from the disk at a time for one answer. */
 const COLD_READS_MAX = 32;
@@ -90,7 +93,8 @@ export function askForMissing(replica: Replica, step: Step): void {
     if (wanted.size >= FETCH_DIGESTS_MAX) break;
   }
   stream.wanted = wanted;
-  stream.fetchAt = step.now + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
+  stream.fetchAt =
+    step.now + stream.fetchBackoffMs + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
   const peers = [...stream.peers];
   const peer = peers[stream.nextPeer++ % Math.max(1, peers.length)];
   const digests = [...wanted.keys()].slice(0, FETCH_DIGESTS_MAX);
@@ -101,10 +105,11 @@ export function askForMissing(replica: Replica, step: Step): void {
 /** Keeps the changes from another member whose digests were requested. Returns true if there were any. */
 export function keepWanted(replica: Replica, step: Step, batches: readonly Batch[]): boolean {
   const { stream, hasher } = replica;
+  const requests = new Set(stream.wanted.values());
   let changes = 0;
   let characters = 0;
   for (const batch of batches.slice(0, FETCH_DIGESTS_MAX)) {
-    if (stream.wanted.size === 0 || !isIntactBatch(hasher, batch)) continue;
+    if (!batch.some(({ ticket }) => requests.has(ticket.body.requestId)) || !isIntactBatch(hasher, batch)) continue;
     const summary = summarize(hasher, batch);
     if (!stream.wanted.delete(summary.digest)) continue;
     stream.fetched.set(summary.digest, { batch, summary, place: undefined });
@@ -112,6 +117,11 @@ export function keepWanted(replica: Replica, step: Step, batches: readonly Batch
     characters += charactersOf(batch);
   }
   if (changes > 0) replica.transfer.received(characters, changes, step.now);
+  const wasted = batches.reduce((sum, batch) => sum + charactersOf(batch), 0) - characters;
+  stream.fetchBackoffMs =
+    wasted > WASTE_CHARACTERS
+      ? Math.min(BACKOFF_MS_MAX, stream.fetchBackoffMs + FULL_FETCH_RETRY_MS)
+      : Math.floor(0.9 * stream.fetchBackoffMs);
   return changes > 0;
 }
 

@@ -56,6 +56,8 @@ export class StreamState {
   followAt = 0;
   fetchAt: number | undefined;
   nextPeer = 0;
+  /** Added to the retry interval of a fetch. It grows while answers arrive twice. */
+  fetchBackoffMs = 0;
 
   /** Drops the slots that are not applied yet, and what was fetched for them. */
   forgetQueued(): void {

@@ -17,7 +17,7 @@ import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import type { AbortedChange } from "../storage/aborted-changes.ts";
-import { type Needs, type ObjectVersion } from "../storage/object-store.ts";
+import type { Needs, ObjectVersion } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { storedFrom } from "../storage/verified-state.ts";
 import { findVersion } from "../storage/versions.ts";

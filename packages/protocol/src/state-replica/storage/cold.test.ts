@@ -255,25 +255,26 @@ describe("a record that cannot be read", () => {
     ]);
   });
 
-  it("makes an acceptance test report `unable`, so that it is rerun on request", () => {
+  it("does not stop an acceptance test, which is rerun on request until its batch is verified", () => {
     const { member, holder, second } = coldMember(MEMBERS[0]);
+    member.damaged.add(member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second));
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
-    // From now on, only the journal has the version that the test needs.
-    member.decide(slot(6, verified(third)));
-    member.clear();
-    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
-    member.tested(testOf(third), { kind: "unable", detail: "died" });
-    expect(member.answers()).toMatchObject([{ verdict: { kind: "unable" } }]);
-    member.damaged.add(damaged);
     const asked = { requestId: requestIdOf(third), attempt: 1, test: true, reply: false, escalate: false };
-    member.receive("traffic-regulator-1", { kind: "answerAgain", requests: [asked] });
-    readAll(member);
-    expect(member.answers().at(-1)).toMatchObject({ verdict: { kind: "unable" } });
+    const askAfterCrash = () => {
+      member.tested(testOf(third), { kind: "unable", detail: "died" });
+      expect(member.answers().at(-1)).toMatchObject({ verdict: { kind: "unable" } });
+      member.clear();
+      member.receive("traffic-regulator-1", { kind: "answerAgain", requests: [asked] });
+      readAll(member);
+    };
+    askAfterCrash();
+    expect(member.tests()).toMatchObject([{ writes: [{ before: "101" }] }]);
     member.damaged.clear();
-    member.receive("traffic-regulator-1", { kind: "answerAgain", requests: [asked] });
-    readAll(member);
-    expect(member.tests()).toHaveLength(1);
+    member.decide(slot(6, verified(third)));
+    askAfterCrash();
+    expect(member.tests()).toEqual([]);
+    expect(member.answers()).toMatchObject([{ changeDigest: digestOf(third) }]);
   });
 });
 
