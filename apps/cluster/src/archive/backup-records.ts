@@ -85,7 +85,7 @@ const progressSchema = z.object({
   step: z.string(),
   doneBytes: z.number(),
   totalBytes: z.number(),
-  secondsLeft: z.number().nullable(),
+  leftMs: z.number().nullable(),
 });
 
 export const runRecordSchema = runSchema.extend({

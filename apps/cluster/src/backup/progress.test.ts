@@ -12,7 +12,7 @@ test("a long step reports every three seconds until the work ends", async () => 
       vi.advanceTimersByTime(3_000);
       progress.add(4_500_000);
       vi.advanceTimersByTime(3_000);
-      progress.continueWith("saving files", 10_000_000);
+      progress.continueWith("saving files", 3_000_000);
       vi.advanceTimersByTime(3_000);
     },
   );
@@ -20,8 +20,8 @@ test("a long step reports every three seconds until the work ends", async () => 
   expect(lines).toEqual([
     "saving",
     "saving: 3 s",
-    "saving: 4.5 of 9.0 MB, 6 s, about 6.0 s left",
+    "saving: 4.5 of 9.0 MB, 6 s, about 6 s left",
     "saving files",
-    "saving files: 4.5 of 14.5 MB, 9 s, about 20 s left",
+    "saving files: 4.5 of 7.5 MB, 9 s, about 5 s left",
   ]);
 });

@@ -1,5 +1,5 @@
 /** Prints each step of a long command, and every few seconds how far the current step has got. */
-import { formatDuration } from "@redoubt/shared";
+import { Countdown, timeLeftClause } from "@redoubt/shared";
 import type { RunProgress } from "../archive/backup-records.ts";
 
 const PERIOD_MS = 3_000;
@@ -14,6 +14,7 @@ export class Progress {
   readonly #timer: NodeJS.Timeout;
   #step: string;
   #startedAt = performance.now();
+  #countdown = new Countdown();
   #doneBytes = 0;
   #totalBytes: number | undefined;
 
@@ -27,6 +28,7 @@ export class Progress {
   step(text: string, totalBytes?: number): void {
     this.#step = text;
     this.#startedAt = performance.now();
+    this.#countdown = new Countdown();
     this.#doneBytes = 0;
     this.#totalBytes = totalBytes;
     this.#timer.refresh();
@@ -56,17 +58,16 @@ export class Progress {
     if (this.#totalBytes === undefined) return undefined;
     const doneBytes = this.#doneBytes;
     const leftBytes = Math.max(0, this.#totalBytes - doneBytes);
-    const seconds = (performance.now() - this.#startedAt) / 1_000;
-    const secondsLeft = doneBytes === 0 || leftBytes === 0 ? null : Math.ceil((seconds * leftBytes) / doneBytes);
-    const progress = { step: this.#step, doneBytes, totalBytes: doneBytes + leftBytes, secondsLeft };
+    const { leftMs } = this.#countdown.note(leftBytes, performance.now());
+    const progress = { step: this.#step, doneBytes, totalBytes: doneBytes + leftBytes, leftMs };
     this.onReport?.(progress);
     return progress;
   }
 
   #report(): void {
-    const { totalBytes, secondsLeft } = this.#publish() ?? {};
+    const { totalBytes, leftMs = null } = this.#publish() ?? {};
     const total = totalBytes === undefined ? "" : ` of ${megabytes(totalBytes)}`;
-    const left = secondsLeft ? `, about ${formatDuration(secondsLeft * 1_000)} left` : "";
+    const left = timeLeftClause(leftMs);
     const amount = this.#doneBytes === 0 ? "" : `${megabytes(this.#doneBytes)}${total} MB, `;
     this.print(`${this.#step}: ${amount}${Math.round((performance.now() - this.#startedAt) / 1_000)} s${left}`);
   }

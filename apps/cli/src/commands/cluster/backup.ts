@@ -1,5 +1,5 @@
 /** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
-import { formatDuration, isUrl, type S3Access, shellWord } from "@redoubt/shared";
+import { formatDuration, isUrl, type S3Access, shellWord, timeLeftClause } from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { localPath, pathOrS3Url } from "../../arguments/paths.ts";
@@ -218,9 +218,8 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
   }
   print(describeBackups(status));
   if (progress) {
-    const { step, doneBytes, totalBytes, secondsLeft } = progress;
-    const left = secondsLeft === null ? "" : `, about ${formatDuration(secondsLeft * 1_000)} left`;
-    print(`${step}: ${megabytes(doneBytes)} of ${megabytes(totalBytes)}${left}`);
+    const { step, doneBytes, totalBytes, leftMs } = progress;
+    print(`${step}: ${megabytes(doneBytes)} of ${megabytes(totalBytes)}${timeLeftClause(leftMs)}`);
   }
   if (history.length === 0) return;
   print("");

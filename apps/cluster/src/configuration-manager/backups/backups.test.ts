@@ -112,7 +112,7 @@ test("a killed backup is audited as failed, and a running one is waited for", as
 });
 
 test("the progress of a backup is shown until it ends", async () => {
-  const run = { id: randomUUID(), progress: { step: "saving", doneBytes: 1, totalBytes: 4, secondsLeft: 9 } };
+  const run = { id: randomUUID(), progress: { step: "saving", doneBytes: 1, totalBytes: 4, leftMs: 9_000 } };
   writeRun(run);
   await pollAt(0);
   expect(backups.show().progress).toEqual(run.progress);

@@ -1,5 +1,6 @@
 "use client";
 /** The backup schedule and the most recent backups. The schedule is set on the command line. */
+import { timeLeftClause } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
@@ -70,12 +71,12 @@ export function BackupsPanel() {
   );
 }
 
-function BackupProgress({ step, doneBytes, totalBytes, secondsLeft }: NonNullable<Backups["progress"]>) {
+function BackupProgress({ step, doneBytes, totalBytes, leftMs }: NonNullable<Backups["progress"]>) {
   return (
     <div className="mb-4 space-y-2">
       <p className="break-words first-letter:uppercase">
         {inert(step)}: {formatBytes(doneBytes)} of {formatBytes(totalBytes)}
-        {secondsLeft !== null && `, about ${formatDuration(secondsLeft * 1000)} left`}
+        {timeLeftClause(leftMs)}
       </p>
       <ProgressBar label="Current step of the backup" done={doneBytes} total={totalBytes} />
     </div>

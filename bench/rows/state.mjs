@@ -2,11 +2,11 @@
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { cpus } from "node:os";
 import { join, resolve } from "node:path";
-import { ascendingCounts, readFlags } from "./flags.mjs";
-import { cpuBetween, cpuOf, memoryOf } from "./processes.mjs";
-import { ROW_CALLERS, Table } from "./rows/table.mjs";
-import { Session } from "./session.mjs";
-import { startRedoubt } from "./systems.mjs";
+import { ascendingCounts, readFlags } from "../flags.mjs";
+import { cpuBetween, cpuOf, memoryOf } from "../processes.mjs";
+import { ROW_CALLERS, Table } from "./table.mjs";
+import { Session } from "../session.mjs";
+import { startRedoubt } from "../systems.mjs";
 
 const USAGE = `npm run bench:state -- [--versions 1000000] [--objects 1000,1000000] [--requests 50000] [--folder DIR] [--json]
 Measures one state replica of a cluster with the table of npm run bench -- --rows: the cost of a change, and a restart after kill -9.
