@@ -26,7 +26,7 @@ const CHANGES = [
   "the manager's database keeps what each quarantined request turned out to be, and the results of releases (20261229000001_review_jobs)",
   "the cluster may store repairs, index builds, end users' codes and logouts, and the secrets of providers",
   "the manager's database keeps the cluster's settings, and it and the login database get the cluster's stamp (20261230000001_cluster_stamp)",
-  "replicas and masters build their stores from their journals, which takes minutes for a million objects",
+  "replicas and masters build their stores from their journals, which takes minutes for a million objects, and the masters' databases drop repeated columns (20261229000000_narrow_heads)",
 ];
 
 /** What will be migrated. Throws RefusedError for a folder that a newer version has written to. */

@@ -17,7 +17,7 @@ import {
 } from "@redoubt/protocol";
 import type { Draft } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
-import { type CheckpointOptions, Checkpoints } from "./checkpoints.ts";
+import { type CheckpointOptions, Checkpoints } from "./checkpoints/checkpoints.ts";
 import type { RecordCodec } from "./record-codec.ts";
 
 type AppendEffect = { readonly kind: "append"; readonly record: unknown; readonly durability: "synced" | "written" };

@@ -14,7 +14,7 @@ import {
 import type { Logger } from "pino";
 import { CheckpointDamagedError, type Journal } from "../adapters/journal/index.ts";
 import type { DiskStore } from "../adapters/store/disk-store.ts";
-import type { StoreBase } from "../runtime/checkpoints.ts";
+import type { StoreBase } from "../runtime/checkpoints/checkpoints.ts";
 
 /** Identifies a master's checkpoint state and the core's format. Increment the number when the format changes. */
 export const CHECKPOINT_OWNER = "state-master 2";

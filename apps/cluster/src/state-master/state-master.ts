@@ -20,10 +20,10 @@ import { FIRST_IDENTITY, type ToStateMaster } from "@redoubt/shared";
 import { type Journal, JournalDamagedError } from "../adapters/journal/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
-import type { CheckpointOptions } from "../runtime/checkpoints.ts";
+import type { CheckpointOptions } from "../runtime/checkpoints/checkpoints.ts";
 import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
-import { JournalCutter } from "../runtime/journal-cutter.ts";
+import { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import {

@@ -26,7 +26,7 @@ import {
 import { storeBytes } from "../adapters/store/store-folder.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
-import type { CheckpointOptions } from "../runtime/checkpoints.ts";
+import type { CheckpointOptions } from "../runtime/checkpoints/checkpoints.ts";
 import { memoryBudgetOf } from "../runtime/configuration/memory-budgets.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -150,10 +150,10 @@ const deriving =
       done(input);
     });
 
-/** Half of the memory budget caches hot objects, and the store has the rest. */
+/** A quarter of the memory budget caches hot objects, and the store has the rest. */
 async function openCore({ server, settings, applications, hasher }: ComponentBasis) {
   const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
-  const store = await openServerStore(server, memoryBytes / 2);
+  const store = await openServerStore(server, (3 * memoryBytes) / 4);
   const core = createStateReplica(
     { hasher, rows: store, ...applicationPorts(applications, hasher) },
     {
@@ -162,7 +162,7 @@ async function openCore({ server, settings, applications, hasher }: ComponentBas
       trafficRegulator: firstRegulator(settings),
       hostsAcceptanceTests: settings.profile === "optimized",
       journalIdentity: randomBytes(16).toString("hex"),
-      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 2 },
+      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 4 },
       keepsEverything: true,
       ...readScrubSettings(server.environment.settings),
     },

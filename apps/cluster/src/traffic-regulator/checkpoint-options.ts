@@ -1,7 +1,7 @@
 /** When a primary or backup regulator writes checkpoints. */
 import type { TrafficRegulator } from "@redoubt/protocol";
-import type { CheckpointOptions } from "../runtime/checkpoints.ts";
-import type { JournalCutter } from "../runtime/journal-cutter.ts";
+import type { CheckpointOptions } from "../runtime/checkpoints/checkpoints.ts";
+import type { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 
 /** Identifies a regulator's checkpoint state and the core's format. Increment the number when the format changes. */

@@ -11,7 +11,7 @@ import {
 import type { ControlMessage, ToTrafficRegulator } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
 import { Driver, type OwnEffect } from "../runtime/driver.ts";
-import { JournalCutter } from "../runtime/journal-cutter.ts";
+import { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { journalCounters, openServerJournal } from "../server-base/component.ts";

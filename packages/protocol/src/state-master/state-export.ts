@@ -3,8 +3,8 @@
  * checkpoint file and a snapshot for a peer have this form, and neither is ever in memory as a whole.
  */
 import { ByteReader, ByteWriter } from "@redoubt/shared";
-import { bytesOfRow, MemoryRows, type RowStore, StoreDamagedError } from "../row-store.ts";
-import { StateChecksum } from "../state-checksum.ts";
+import { bytesOfRow, MemoryRows, type RowStore, StoreDamagedError } from "../store/row-store.ts";
+import { StateChecksum } from "../store/state-checksum.ts";
 import { type Outline, outlineOf } from "./core-checkpoint.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { c2OfRow } from "./metadata/head-table.ts";

@@ -1,6 +1,6 @@
 import type { Digest, RequestId } from "@redoubt/shared";
 import { describe, expect, test, vi } from "vitest";
-import { MemoryRows, StoreDamagedError } from "../row-store.ts";
+import { MemoryRows, StoreDamagedError } from "../store/row-store.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { makeChain, type TestChange } from "./changes.test-support.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";

@@ -25,7 +25,7 @@ import type {
   RecordNumber,
   Sender,
 } from "../core.ts";
-import type { RowStore } from "../row-store.ts";
+import type { RowStore } from "../store/row-store.ts";
 import type { MasterCommand } from "./commands.ts";
 import type { PaxosRecord, PaxosWindow, SnapshotParts } from "./paxos/paxos-types.ts";
 import type { DecisionStream } from "./decision-stream.ts";

@@ -9,7 +9,7 @@ import {
   type Verdict,
 } from "@redoubt/shared";
 import { type Checkpoint, DAMAGED } from "../core.ts";
-import { MemoryRows } from "../row-store.ts";
+import { MemoryRows } from "../store/row-store.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import {
   type Batched,

@@ -29,7 +29,7 @@ import type {
   MastersInput,
   RecordNumber,
 } from "../core.ts";
-import type { RowStore } from "../row-store.ts";
+import type { RowStore } from "../store/row-store.ts";
 import type { BuildPlan, BuildResult } from "./horizon/snapshot-builder.ts";
 import type { AccessLog } from "./reads/accesses.ts";
 import type { SweepEvent, SweepOrder } from "./scrub/sweep-reader.ts";

@@ -18,7 +18,7 @@ import {
   type ExecutionServerEffect,
   type ExecutionServerInput,
 } from "../execution-server/index.ts";
-import { MemoryRows } from "../row-store.ts";
+import { MemoryRows } from "../store/row-store.ts";
 import {
   createStateReplica,
   type StateReplica,

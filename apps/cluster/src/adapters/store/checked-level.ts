@@ -24,6 +24,7 @@ const KEY_MAX = 4_096;
 const ROWS_PER_TURN = 256;
 /** A page takes several turns, so small pages would make a scan slower than the writes of a busy server. */
 const PAGE_ROWS = 2_048;
+const CACHE_BYTES_MAX = 8 * 1024 * 1024;
 const PAGE_BYTES = 256 * 1024;
 
 export type Entry = readonly [key: string, row: Buffer];
@@ -48,11 +49,16 @@ export class CheckedLevel {
     this.#writes = writes;
   }
 
-  /** @param memoryBytes for the block cache and the two write buffers */
+  /**
+   * Reads make LevelDB merge each flushed write buffer into the files that it overlaps, which for random keys is most of
+   * them. Large buffers keep that rare, and the operating system caches the files anyway.
+   * @param memoryBytes for the block cache and the two write buffers
+   */
   static async open(directory: string, memoryBytes: number): Promise<CheckedLevel> {
+    const cacheSize = Math.ceil(Math.min(CACHE_BYTES_MAX, memoryBytes / 3));
     const level: Level = new ClassicLevel(directory, {
-      cacheSize: Math.ceil(memoryBytes / 3),
-      writeBufferSize: Math.ceil(memoryBytes / 3),
+      cacheSize,
+      writeBufferSize: Math.ceil((memoryBytes - cacheSize) / 2),
       maxFileSize: 8 * 1024 * 1024,
       blockSize: 2_048,
     });

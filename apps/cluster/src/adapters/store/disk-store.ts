@@ -13,6 +13,7 @@ import { ENTRY_FILE, removeStore } from "./store-folder.ts";
 const LABEL = " label";
 /** The memory of a changed row, besides its key and its bytes. */
 const CHANGE_BYTES = 160;
+const COMMIT_BYTES_MAX = 12 * 1024 * 1024;
 /** A new key is looked up several times before it is written. */
 const ABSENT_MAX = 8_192;
 /** The files are intact, but the machine lacks something. */
@@ -78,7 +79,7 @@ export class DiskStore implements RowStore {
 
   /** The size of the uncommitted rows. At 1 they should be committed. */
   get load(): number {
-    return this.#changedBytes / (this.#options.memoryBytes / 4);
+    return this.#changedBytes / commitBytesOf(this.#options.memoryBytes);
   }
 
   get isWritable(): boolean {
@@ -240,5 +241,8 @@ export class DiskStore implements RowStore {
   }
 }
 
+/** One commit collects while another is written. */
+const commitBytesOf = (memoryBytes: number): number => Math.min(COMMIT_BYTES_MAX, memoryBytes / 4);
+
 const openLevel = ({ directory, memoryBytes }: StoreOptions): Promise<CheckedLevel> =>
-  CheckedLevel.open(directory, memoryBytes / 2);
+  CheckedLevel.open(directory, memoryBytes - 2 * commitBytesOf(memoryBytes));

@@ -4,8 +4,8 @@ import { UsageError } from "../command-errors.ts";
 
 /** The defaults, by the name of the setting. */
 export const MEMORY_BUDGETS = {
-  replicaMemoryMiB: 96,
-  masterMemoryMiB: 64,
+  replicaMemoryMiB: 192,
+  masterMemoryMiB: 96,
   executionMemoryMiB: 128,
   leakCheckMemoryMiB: 32,
 } as const;

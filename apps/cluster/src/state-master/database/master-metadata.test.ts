@@ -3,7 +3,7 @@ import type { ApplyEffect } from "@redoubt/protocol";
 import type { RowsMessage } from "@redoubt/shared";
 import pino from "pino";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { JournalCutter } from "../../runtime/journal-cutter.ts";
+import { JournalCutter } from "../../runtime/checkpoints/journal-cutter.ts";
 import { MasterMetadata } from "./master-metadata.ts";
 import { batchOf } from "./master-rows.ts";
 import { rowsAfter } from "./row-fetcher.ts";

@@ -3,8 +3,8 @@
  * next version; the rest is in Postgres.
  */
 import { assert, ByteReader, ByteWriter, type Digest } from "@redoubt/shared";
-import { type LazyRow, MemoryRows, type RowStore } from "../../row-store.ts";
-import { StateChecksum } from "../../state-checksum.ts";
+import { type LazyRow, MemoryRows, type RowStore } from "../../store/row-store.ts";
+import { StateChecksum } from "../../store/state-checksum.ts";
 import type { ObjectHead } from "../types.ts";
 import { NameFilter } from "./name-filter.ts";
 import { readDigest } from "./packed-digests.ts";

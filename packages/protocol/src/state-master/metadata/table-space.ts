@@ -1,5 +1,5 @@
 /** Where the heads and outcomes of one state lie. A peer's snapshot is loaded under a new prefix, beside the state in use. */
-import { MemoryRows, type RowStore } from "../../row-store.ts";
+import { MemoryRows, type RowStore } from "../../store/row-store.ts";
 
 export interface TableSpace {
   readonly rows: RowStore;

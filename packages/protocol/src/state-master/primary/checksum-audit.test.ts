@@ -1,6 +1,6 @@
 import type { ChecksumsMessage } from "@redoubt/shared";
 import { beforeEach, describe, expect, test } from "vitest";
-import { StateChecksum } from "../../state-checksum.ts";
+import { StateChecksum } from "../../store/state-checksum.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { digestOf, HOLDER, MEMBERS, requestIdOf, versionOf, writeOf } from "../changes.test-support.ts";
 import { ChecksumAudit, SUMMARIES_MAX } from "./checksum-audit.ts";

@@ -1,7 +1,7 @@
 import { type Batch, type SnapshotName, ZERO_DIGEST } from "@redoubt/shared";
 import { expect, it } from "vitest";
 import { computeC1, digestText, extendC2, passDigest } from "../../digests.ts";
-import { MemoryRows } from "../../row-store.ts";
+import { MemoryRows } from "../../store/row-store.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { digestOf, order, slot, type ToyEntry, ToyHolder, verified } from "../../testing/toy.test-support.ts";
 import { PartIndex } from "../storage/part-index.ts";

@@ -20,7 +20,7 @@ import {
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText, extendC2, passDigest } from "../../digests.ts";
-import type { RowStore } from "../../row-store.ts";
+import type { RowStore } from "../../store/row-store.ts";
 import type { SnapshotVersion } from "../storage/snapshot-format.ts";
 
 const PAGE_BITS = 2_048;

@@ -17,8 +17,8 @@ import {
 } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../../core.ts";
 import { summarize } from "../../digests.ts";
-import type { MemoryRows } from "../../row-store.ts";
-import { StateChecksum } from "../../state-checksum.ts";
+import type { MemoryRows } from "../../store/row-store.ts";
+import { StateChecksum } from "../../store/state-checksum.ts";
 import type { Replica } from "../context.ts";
 import type { FetchedBatch } from "../decisions/fetched-changes.ts";
 import type { ClusterState, ClusterTable, EpochDescription } from "../storage/clusters.ts";

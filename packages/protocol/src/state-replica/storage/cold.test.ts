@@ -1,6 +1,6 @@
 import type { ChangeRecord } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
-import { StoreDamagedError } from "../../row-store.ts";
+import { StoreDamagedError } from "../../store/row-store.ts";
 import {
   digestOf,
   EXECUTION_SERVER,

@@ -21,7 +21,7 @@ import type { ApplicationPort } from "../../application-port.ts";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText, passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
-import type { RowStore } from "../../row-store.ts";
+import type { RowStore } from "../../store/row-store.ts";
 import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";

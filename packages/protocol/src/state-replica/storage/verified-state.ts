@@ -19,8 +19,8 @@ import {
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
-import { type LazyRow, type RowStore, StoreDamagedError } from "../../row-store.ts";
-import { StateChecksum } from "../../state-checksum.ts";
+import { type LazyRow, type RowStore, StoreDamagedError } from "../../store/row-store.ts";
+import { StateChecksum } from "../../store/state-checksum.ts";
 
 /** The caller confirms a candidate against its record, so a forced collision costs a read and nothing else. */
 const REQUEST_DIGITS = 16;

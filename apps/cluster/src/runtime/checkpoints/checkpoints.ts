@@ -9,8 +9,8 @@
  * A core with a store keeps its checkpoint there, and also takes one whenever enough rows have changed.
  */
 import type { Checkpoint, CheckpointedCore } from "@redoubt/protocol";
-import type { Journal } from "../adapters/journal/index.ts";
-import type { DiskStore } from "../adapters/store/disk-store.ts";
+import type { Journal } from "../../adapters/journal/index.ts";
+import type { DiskStore } from "../../adapters/store/disk-store.ts";
 import { commitCheckpoint, committedCheckpoint } from "./stored-checkpoints.ts";
 
 export const CHECKPOINT_RECORDS = 100_000;

@@ -4,7 +4,7 @@
  * must be from the current run, so that the one a restart falls back to is known.
  */
 import type { Logger } from "pino";
-import type { Journal } from "../adapters/journal/index.ts";
+import type { Journal } from "../../adapters/journal/index.ts";
 
 export class JournalCutter {
   readonly #journal: Pick<Journal, "cutBefore">;

@@ -1,8 +1,8 @@
 /** Keeps a core's checkpoint as the label of its store, so that the two are written and lost together (ADR 0009). */
 import type { Checkpoint } from "@redoubt/protocol";
 import { ByteReader, ByteWriter } from "@redoubt/shared";
-import type { Journal } from "../adapters/journal/index.ts";
-import type { DiskStore } from "../adapters/store/disk-store.ts";
+import type { Journal } from "../../adapters/journal/index.ts";
+import type { DiskStore } from "../../adapters/store/disk-store.ts";
 
 const PARTS_MAX = 1_000_000;
 
