@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readFlags } from "./flags.mjs";
 import { memoryOf, redoubtOn } from "./processes.mjs";
-import { diskOf } from "./disk.mjs";
+import { diskOf } from "./retention/disk.mjs";
 import { flipBits, wipeReplica } from "./retention/faults.mjs";
 import { Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";

@@ -72,8 +72,13 @@ async function measure() {
   const running = await usage();
   for (const count of versions) {
     await change(count - table.rows - changed.requests);
-    restarts.set(count, { seconds: await table.restartAfterKill(), ...(await usage()) });
+    restarts.set(count, {
+      seconds: await table.restartAfterKill(),
+      ...(await usage()),
+      ...(await table.journalOf(REPLICA)).atStart,
+    });
   }
+  const journal = await table.journalOf(REPLICA);
   return {
     versionsPerSecond: Math.round((1_000 * changed.requests) / changed.ms),
     requests: changed.requests,
@@ -82,6 +87,8 @@ async function measure() {
     objects: table.rows,
     versions: table.rows + changed.requests,
     rssMegabytesRunning: running.rssMegabytes,
+    journalMegabytesAppended: Math.round(journal.bytes / 1e6),
+    segmentsArchived: journal.archives,
     node: process.version,
     cpu: cpus()[0]?.model,
     cpus: cpus().length,

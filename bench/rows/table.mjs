@@ -1,7 +1,8 @@
 /** One system that serves the table of shipments: it can be filled, weighed, and started again after `kill -9`. */
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { diskOf } from "../disk.mjs";
+import { diskOf } from "../retention/disk.mjs";
 import { killAll, memoryOf, redoubtOn } from "../processes.mjs";
 
 const APPLICATION = { folder: fileURLToPath(new URL("application", import.meta.url)), computes: false };
@@ -67,6 +68,19 @@ export class Table {
     const { processes, nodes } = await redoubtOn(this.#folder)("status");
     const all = [...processes, ...nodes.flatMap((/** @type {any} */ node) => node.servers)];
     return new Map(all.filter(({ pid }) => pid).map(({ pid, name }) => [pid, name]));
+  }
+
+  /** A replica's journal: its size now, and its records at the last start. @param {string} replica */
+  async journalOf(replica) {
+    const { replicas } = await redoubtOn(this.#folder)("retention");
+    const files = readdirSync(join(this.#folder, "nodes"), { recursive: true, encoding: "utf8" });
+    const log = readFileSync(join(this.#folder, "logs", `${replica}.log`), "utf8").split("\n");
+    const { records, replayed } = JSON.parse(log.findLast((line) => line.includes('"journal replayed"')) ?? "{}");
+    return {
+      atStart: { records, recordsReplayed: replayed },
+      bytes: replicas.find((/** @type {any} */ { server }) => server === replica).historyBytes,
+      archives: files.filter((path) => path.includes(`/${replica}/`) && path.endsWith(".archive")).length,
+    };
   }
 
   async weigh() {

@@ -24,7 +24,7 @@ import { countTorture } from "./torture.mjs";
 /** @typedef {{ name: string, group?: string, limitMs: number, run: (limitMs: number) => Promise<Count> }} Part */
 
 const minuteMs = 60_000;
-const LAST_RELEASE = "ff5652bd";
+const LAST_RELEASE = "740c09da";
 const playwright = "node_modules/@playwright/test/cli.js";
 const playwrightConfig = "e2e/playwright.config.ts";
 
@@ -312,6 +312,11 @@ export const furtherParts = [
     name: "upgrade-ff5652bd",
     limitMs: 40 * minuteMs,
     run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "ff5652bd" }),
+  },
+  {
+    name: "upgrade-740c09da",
+    limitMs: 40 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "740c09da" }),
   },
   {
     name: "index-builds",

@@ -158,7 +158,7 @@ test.each([
 );
 
 test("on a full disk reads stay right, and a restart finds a whole commit", async ({ skip }) => {
-  if (!existsSync("/dev/full")) skip("this system has no /dev/full");
+  skip(!existsSync("/dev/full"), "this system has no /dev/full");
   const links = Array.from({ length: 20 }, (_, number) => join(directory, `${String(number).padStart(6, "0")}.ldb`));
   for (const link of links) symlinkSync("/dev/full", link);
   let round = 0;

@@ -60,7 +60,11 @@ describe("master statuses", () => {
 
   test("of two releases compare heads within each layout, and everything else between them", () => {
     const master = (heads: string, more = {}, slots = "s") => ({
-      ...{ appliedSlot: 9, comparedAfter: 0, decidedThrough: 9, digest: heads + slots, rows: { ObjectHead: 5 } },
+      appliedSlot: 9,
+      comparedAfter: 0,
+      decidedThrough: 9,
+      digest: heads + slots,
+      rows: { ObjectHead: 5 },
       tables: { ObjectHead: heads, DecidedSlot: slots },
       ...more,
     });
