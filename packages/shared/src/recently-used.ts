@@ -13,6 +13,15 @@ interface Slot<Key, Value> {
   newer: Slot<Key, Value> | undefined;
 }
 
+const MISSES = { min: 256, max: 4_096 } as const;
+
+/** FNV-1a. A collision only admits a key early. */
+function hashOf(key: string): number {
+  let hash = 0x811c_9dc5;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193);
+  return hash ^ (hash >>> 15);
+}
+
 export class RecentlyUsed<Key, Value> {
   readonly #slots = new Map<Key, Slot<Key, Value>>();
   readonly #weightMax: number;
@@ -20,6 +29,8 @@ export class RecentlyUsed<Key, Value> {
   #oldest: Slot<Key, Value> | undefined;
   #newest: Slot<Key, Value> | undefined;
   #weight = 0;
+  /** Hashes of the keys that {@link admits} refused last. */
+  #misses: Int32Array | undefined;
 
   constructor(weightMax: number, forgotten: (value: Value) => void = () => undefined) {
     this.#weightMax = weightMax;
@@ -32,6 +43,20 @@ export class RecentlyUsed<Key, Value> {
     this.#unlink(slot);
     this.#link(slot);
     return slot.value;
+  }
+
+  /**
+   * Whether a key that missed is worth caching: always while there is room, and otherwise if it missed shortly before.
+   * Random reads of a large table would replace hot entries with ones that only live long enough to burden the collector.
+   */
+  admits(key: Key & string): boolean {
+    if (this.#weight < 0.9 * this.#weightMax || this.#slots.has(key)) return true;
+    this.#misses ??= new Int32Array(Math.min(MISSES.max, Math.max(MISSES.min, this.#slots.size >> 2)));
+    const hash = hashOf(key);
+    const at = (hash >>> 1) % this.#misses.length;
+    const isRepeated = this.#misses[at] === hash;
+    this.#misses[at] = hash;
+    return isRepeated;
   }
 
   set(key: Key, value: Value, weight: number): void {

@@ -44,6 +44,7 @@ export class ParsedObjects {
     const parsed = parseObject(object, bytes);
     if (bytes.length > LENGTH_MAX) return parsed;
     if (!isIndexObject(object)) freeze(parsed.value);
+    if (!this.#kept.admits(object)) return parsed;
     this.#kept.set(object, parsed, heapBytesOf(bytes));
     this.#kept.trim();
     return parsed;

@@ -26,6 +26,7 @@ export class QueryCache<Result extends Found> {
   of(key: string, reader: ObjectReader, run: () => Result | undefined): Result | undefined {
     const known = this.#kept.get(key);
     if (known && reader.repeat(known.reads, (value, token) => this.#tokenOf(value) === token)) return known.result;
+    if (!this.#kept.admits(key)) return run();
     const { result, reads } = reader.record(run);
     if (!result) return undefined;
     const entry = { result, reads: reads.map(([object, value]): Read => [object, this.#tokenOf(value)]) };

@@ -169,14 +169,19 @@ export class SortedScan {
     this.#spend(entries.length);
     const width = this.#descending.length + 1;
     const sides = entries.map((entry) => compareGroups(entry, group));
-    const inGroup = entries.map((entry, at) =>
-      sides[at] === 0 ? entry.slice(group.length, group.length + width).map(storedColumn(width)) : undefined,
-    );
-    if (!children) return inGroup.flatMap((values) => (values ? this.#entry(values) : []));
-    return children.flatMap((child, at) => {
-      if ((sides[at] ?? 0) < 0 || (sides[at - 1] ?? 0) > 0) return [];
-      return this.#page(group, child, own - 1, inGroup[at - 1] ?? lower, inGroup[at] ?? upper);
-    });
+    const stored = storedColumn(width);
+    const inGroup = (at: number): Entry | undefined =>
+      sides[at] === 0 ? entries[at]?.slice(group.length, group.length + width).map(stored) : undefined;
+    // A plain loop, because few entries of a page are in the group and `flatMap` is slow to skip the others.
+    const items: Item[] = [];
+    for (let at = 0; at < (children ?? entries).length; at++) {
+      if (!children) {
+        const values = inGroup(at);
+        if (values) items.push(this.#entry(values));
+      } else if (!((sides[at] ?? 0) < 0 || (sides[at - 1] ?? 0) > 0))
+        items.push(this.#page(group, children[at] as number, own - 1, inGroup(at - 1) ?? lower, inGroup(at) ?? upper));
+    }
+    return items;
   }
 
   #page(

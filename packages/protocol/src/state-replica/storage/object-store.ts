@@ -89,7 +89,7 @@ export class ObjectStore {
     if (cached) return cached;
     this.#coldReads++;
     const head = this.#verified.headOf(object);
-    if (head) this.#heads.set(object, head, head.length);
+    if (head && this.#heads.admits(object)) this.#heads.set(object, head, head.length);
     return head;
   }
 
@@ -137,7 +137,8 @@ export class ObjectStore {
     assert(stored.number === verified + 1, `version ${stored.number} of ${object} follows version ${verified} (I5)`);
     const head = new Head(stored, extendC2(this.#hasher, before?.c2 ?? ZERO_DIGEST, stored.c1, verdict), record);
     this.#verified.replace(before, head);
-    this.#heads.set(object, head, head.length);
+    // A cached object is always admitted, so no older version stays.
+    if (this.#heads.admits(object)) this.#heads.set(object, head, head.length);
   }
 
   /** Takes the newest version away; it must be this one. */
