@@ -110,6 +110,8 @@ export function receiveStream(replica: Replica, step: Step, from: ServerName, me
   }
   if (message.through <= stream.coveredThrough || replica.horizon.isAhead(replica)) return;
   if (message.after > stream.coveredThrough) {
+    // With a long queue, most of what a master looked up would be dropped again.
+    if (stream.slots.size > SLOTS_MAX / 2) return;
     // There is a gap, so resubscribe without waiting for the timeout.
     const after = stream.coveredThrough;
     put(step, send("state-master", from, { kind: "follow", after, restarted: false, ...reportsIdentity(replica) }));

@@ -48,7 +48,7 @@ export interface ScrubView {
   readonly passes: number;
   readonly lastPassMs: number;
   readonly lastPassBytes: number;
-  /** Read so far in the running pass. */
+  /** Read so far in the running pass, or in the one that awaits its admission. */
   readonly doneBytes: number;
   readonly found: number;
   readonly repaired: number;
@@ -119,7 +119,7 @@ export class Scrub {
       passes: this.#passes,
       lastPassMs: this.#lastPassMs,
       lastPassBytes: this.#lastPassBytes,
-      doneBytes: this.#pass?.bytes ?? 0,
+      doneBytes: this.#pass?.bytes ?? (this.#isProven ? this.#lastPassBytes : 0),
       found: damage.found,
       repaired: damage.repaired,
     };
