@@ -6,7 +6,7 @@ import { replicaBytes, typical } from "../membership/server-tasks.ts";
 import type { DegreePlan, DiskNeed } from "./types.ts";
 
 /** For the copy and its check together, until a transfer in this cluster has been measured. */
-const COPY_BYTES_PER_SECOND = 4_000_000;
+const COPY_BYTES_PER_SECOND = 2_500_000;
 /** The time of a smaller transfer is mostly that of the start and the admission. */
 const MEASURED_BYTES_MIN = 64_000_000;
 /** Disk space that a degree change must leave free. @limit Administration */

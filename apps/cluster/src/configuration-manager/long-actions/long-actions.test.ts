@@ -18,14 +18,12 @@ function incidentsOf(waitAt: (second: number) => Wait | undefined, bytesAt = (_s
   });
   const actions = new LongActions({
     running: () =>
-      [waitAt(second) ?? []]
-        .flat()
-        .map((wait) => ({
-          kind: "degree-change",
-          title: "Scaling",
-          wait,
-          progress: [{ isAdvancing: bytesAt(second) > bytesAt(second - 1) } as TaskProgress],
-        })),
+      [waitAt(second) ?? []].flat().map((wait) => ({
+        kind: "degree-change",
+        title: "Scaling",
+        wait,
+        progress: [{ isAdvancing: bytesAt(second) > bytesAt(second - 1) } as TaskProgress],
+      })),
     nodeOf: () => "node-4",
   });
   for (; second < 1_800; second++) {

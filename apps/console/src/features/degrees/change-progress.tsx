@@ -41,7 +41,8 @@ export function ChangeProgress({ change }: { change: DegreeChange }) {
         <ProgressBar
           label="Steps done"
           done={change.stepsDone}
-          total={change.stepsTotal}
+          // The last step is the wait until the new servers count.
+          total={change.stepsTotal + 1}
           stuck={change.state !== "running"}
         />
       )}
