@@ -141,6 +141,9 @@ test.each(["kept", "deleted", "rolled back"])("a truncated journal loses nothing
   master.decide(10);
   master.journal.endSegment();
   master.decide(20);
+  // A master journals only now and then how far its entries are decided, and here no leader would repeat that.
+  const lastRecord = async () => recordCodec.decode(await master.journal.read(master.journal.records - 1));
+  await expect.poll(async () => JSON.stringify(await lastRecord()), { timeout: 10_000 }).toContain("decidedThrough");
   await master.writeAndCut();
   expect(master.journal.statistics.firstRecord).toBeGreaterThanOrEqual(10);
   expect(filesOf(FIRST)).toHaveLength(1);

@@ -9,9 +9,9 @@ test("equal bytes share one frozen value, and other bytes get their own", () => 
   expect(parse("thing/a", '2:{"list":[3]}')).toMatchObject({ schemaVersion: 2, value: { list: [3] } });
 });
 
-test("the least recently used objects are evicted at the limit", () => {
+test("the least recently used objects are evicted at the limit, for one that is used again", () => {
   const { parse } = new ParsedObjects(1_000);
-  const values = ["a", "b", "a", "c", "d"].map((key) => parse(`thing/${key}`, "[]").value);
+  const values = ["a", "b", "a", "c", "d", "d"].map((key) => parse(`thing/${key}`, "[]").value);
   expect(parse("thing/a", "[]").value).toBe(values[0]);
   expect(parse("thing/b", "[]").value).not.toBe(values[1]);
 });
