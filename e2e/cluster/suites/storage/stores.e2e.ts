@@ -10,8 +10,7 @@ import { redoubtJson } from "../../place.mjs";
 
 const LIMIT_MS = 60_000;
 const VICTIMS = ["state-replica-2", "state-master-2"];
-/** Enough records for a checkpoint at the next stop. */
-const ANSWERS = 300;
+const ANSWERS = 200;
 
 const cluster = useCluster(["--setting", "scrubPeriodMs=5000"]);
 const { place } = cluster;

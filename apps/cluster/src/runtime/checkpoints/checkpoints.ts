@@ -23,7 +23,7 @@ const CHECKPOINT_RECORDS_FIRST = 500;
 const GROWTH_SHARE = 32;
 /** If the core has no checkpoint to give, it is asked again after this many records. */
 const AGAIN_RECORDS = 500;
-/** At a stop, fewer records than this are replayed faster than a checkpoint is written. */
+/** At a stop, fewer records than this are replayed faster than a checkpoint file is written. */
 const STOP_RECORDS_MIN = 256;
 /** At this {@link DiskStore.load}, the links are paused until the running commit has ended. */
 const PRESSURE_LOAD = 2;
@@ -182,7 +182,8 @@ export class Checkpoints {
   /** Takes the final checkpoint at a clean stop. Call between steps. */
   async end(): Promise<void> {
     await this.#saving;
-    if (this.#dueAt === Number.POSITIVE_INFINITY || this.#journal.records - this.#last < STOP_RECORDS_MIN) return;
+    const fewest = this.#options.store ? 1 : STOP_RECORDS_MIN;
+    if (this.#dueAt === Number.POSITIVE_INFINITY || this.#journal.records - this.#last < fewest) return;
     await this.#make();
   }
 
