@@ -189,14 +189,14 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(fourth.companion).toEqual({ sum: 1_910, restored: false });
   });
 
-  it("starts from a checkpoint under its former name, and from no other owner's", async () => {
+  it("starts from its own checkpoint, and from no other owner's", async () => {
     const first = await start();
     await first.add(400);
     await first.stop();
-    const renamed = await start({}, 1_000, { owner: "adder 2", formerOwner: "adder 1" });
-    expect(renamed.counts).toMatchObject({ records: 400, replayed: 0 });
-    await renamed.stop();
-    const other = await start({}, 1_000, { owner: "adder 3", formerOwner: "adder 2" });
+    const same = await start({}, 1_000, { owner: "adder 1" });
+    expect(same.counts).toMatchObject({ records: 400, replayed: 0 });
+    await same.stop();
+    const other = await start({}, 1_000, { owner: "adder 2" });
     expect(other.counts).toMatchObject({ records: 400, replayed: 400 });
   });
 

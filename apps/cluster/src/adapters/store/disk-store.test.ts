@@ -16,6 +16,7 @@ import { ClassicLevel } from "classic-level";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
 import { DiskStore } from "./disk-store.ts";
+import { checkTables } from "./table-check.ts";
 
 let folder: TemporaryDirectory;
 let directory: string;
@@ -172,4 +173,21 @@ test("on a full disk reads stay right, and a restart finds a whole commit", asyn
   await reopen();
   expect(text(store.label)).toBe(String(round - 1));
   expect(KEYS.map((key) => text(store.get(key)))).toEqual(KEYS.map((key) => rowOf(key, round - 1)));
+});
+
+test("a flipped bit in the filter or index of a table is found before any row is read", async () => {
+  await writeRound(1);
+  await reopen();
+  await store.close();
+  await checkTables(directory);
+  const [table = ""] = filesOf(/\.ldb$/);
+  const { size } = statSync(table);
+  for (let fromEnd = 49; fromEnd < 800; fromEnd += 3) {
+    flip(table, 1 - (fromEnd - 0.5) / size);
+    await expect(checkTables(directory)).rejects.toThrow(StoreDamagedError);
+    flip(table, 1 - (fromEnd - 0.5) / size);
+  }
+  flip(table, 1 - 600 / size);
+  await open();
+  expect(store.label).toBeUndefined();
 });

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { bytesOfRow, type Row, type RowStore, StoreDamagedError } from "@redoubt/protocol";
 import { causeOf, type Changes, CheckedLevel, type Entry } from "./checked-level.ts";
 import { ENTRY_FILE, removeStore } from "./store-folder.ts";
+import { checkTables } from "./table-check.ts";
 
 /** Sorts before the cores' keys, which begin with a letter or a digit. */
 const LABEL = " label";
@@ -56,6 +57,7 @@ export class DiskStore implements RowStore {
     if (!existsSync(join(options.directory, ENTRY_FILE))) removeStore(options.directory);
     let level: CheckedLevel | undefined;
     try {
+      await checkTables(options.directory);
       level = await openLevel(options);
       level.get(LABEL);
     } catch (error) {
@@ -198,6 +200,7 @@ export class DiskStore implements RowStore {
    * be obsolete as of the last commit too. Yields the bytes of each page, so that the caller can set the pace.
    */
   async *sweep(prefix: string, isObsolete?: (key: string, row: Buffer) => boolean): AsyncGenerator<number, void> {
+    await checkTables(this.directory).catch((error) => Promise.reject(this.#unreadable(error)));
     let after: string | undefined;
     const next = async (): Promise<Entry[]> => {
       const page = this.#isClosed ? [] : await this.#page(prefix, after);

@@ -55,8 +55,6 @@ export interface StoreBase {
 export interface CheckpointOptions {
   /** Identifies the state and its format; checkpoints of other owners are ignored. */
   readonly owner: string;
-  /** The name under which an earlier release wrote the same state. */
-  readonly formerOwner?: string;
   /** The maximum interval in records; it is shorter while the journal is short. */
   readonly everyRecords?: number;
   /** The minimum interval in records, unless {@link CHECKPOINT_BYTES} is reached; default 500. */
@@ -99,8 +97,10 @@ export class Checkpoints {
 
   /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
   async load(after = -1): Promise<Checkpoint | undefined> {
-    const { companion, store, storeBase } = this.#options;
-    const found = await this.#find();
+    const { owner, companion, store, storeBase } = this.#options;
+    const found = await (store
+      ? committedCheckpoint(store, this.#journal, owner)
+      : this.#journal.loadCheckpoint(owner));
     const [head, ...parts] = found?.parts ?? [];
     if (found === undefined || head === undefined || found.through <= after) {
       await store?.clear();
@@ -113,13 +113,6 @@ export class Checkpoints {
     companion?.restore(parts.slice(coreParts));
     this.#last = found.through;
     return { through: found.through, parts: parts.slice(0, coreParts) };
-  }
-
-  async #find(): Promise<Checkpoint | undefined> {
-    const { owner, formerOwner, store } = this.#options;
-    if (store) return committedCheckpoint(store, this.#journal, owner);
-    const found = await this.#journal.loadCheckpoint(owner);
-    return found ?? (formerOwner === undefined ? undefined : this.#journal.loadCheckpoint(formerOwner));
   }
 
   /** Call between the steps of a replay. If the core gives a checkpoint then, an interrupted rebuild resumes from it. */
