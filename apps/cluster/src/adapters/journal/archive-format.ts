@@ -11,7 +11,7 @@
  */
 import { promisify } from "node:util";
 import { brotliCompress, brotliDecompressSync, constants } from "node:zlib";
-import { crc32c } from "./crc32c.ts";
+import { crc32c } from "../disk/crc32c.ts";
 import { LARGEST_SEGMENT_BYTES, SEGMENT_HEADER_BYTES } from "./segments/segment-format.ts";
 
 export const ARCHIVE_BLOCK_BYTES = 65_536;

@@ -14,7 +14,7 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { tryOr } from "../try-or.ts";
-import { crc32c } from "./crc32c.ts";
+import { crc32c } from "../disk/crc32c.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
 

@@ -9,7 +9,7 @@
 import { type FileHandle, open, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreDamagedError } from "@redoubt/protocol";
-import { crc32c } from "../journal/crc32c.ts";
+import { crc32c } from "../disk/crc32c.ts";
 
 const FOOTER_BYTES = 48;
 const MAGIC = 0xdb47_7524_8b80_fb57n;

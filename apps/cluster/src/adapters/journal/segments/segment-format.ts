@@ -22,7 +22,7 @@
  * Corruption of the very last batch looks like a torn write. Peers or the settlement must detect it.
  */
 import { hash } from "node:crypto";
-import { crc32c } from "../crc32c.ts";
+import { crc32c } from "../../disk/crc32c.ts";
 
 export const SEGMENT_HEADER_BYTES = 64;
 export const RECORD_HEADER_BYTES = 40;
