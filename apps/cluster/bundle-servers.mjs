@@ -5,8 +5,7 @@
  * behaves the same.
  */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
@@ -40,8 +39,8 @@ const largeLater = {
     onResolve({ filter: /\.wasm-base64\.mjs$/ }, async ({ path, importer, kind, pluginData }) => {
       if (pluginData === largeLater) return undefined;
       const found = await resolve(path, { kind, importer, resolveDir: dirname(importer), pluginData: largeLater });
-      const name = basename(found.path);
-      copyFileSync(found.path, join(outdir, name));
+      const name = `${basename(found.path, ".mjs")}.cjs`;
+      await build({ entryPoints: [found.path], outfile: join(outdir, name), format: "cjs" });
       return { path: `./${name}`, external: true };
     });
   },
@@ -74,12 +73,6 @@ const bundle = (name, options) =>
     ...options,
   });
 
-/** What is imported only when it is needed; see load-bundle.ts. @param {string} name */
-async function importThroughLoader(name) {
-  const file = join(outdir, name);
-  writeFileSync(file, (await readFile(file, "utf8")).replaceAll("await import(", "await importModule("));
-}
-
 rmSync(outdir, { recursive: true, force: true });
 mkdirSync(outdir, { recursive: true });
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
@@ -111,12 +104,14 @@ for (const { name, run, from, component } of programs) {
     },
     sourcemap: "external",
     sourcesContent: false,
+    // A script from the code cache has no `import()`, so esbuild compiles that to `require`.
+    supported: { "dynamic-import": false },
     // Wrapped in a function, so that the program's declarations stay private (load-bundle.ts).
-    banner: { js: "(function (exports, require, module, __filename, __dirname, importModule) {" },
+    banner: { js: "(function (exports, require, module, __filename, __dirname) {" },
     footer: { js: "})" },
   });
-  await importThroughLoader(`${name}.cjs`);
-  execFileSync(process.execPath, [...engineFlags(component), join(outdir, "main.cjs"), name, "--keep-code"], {
-    stdio: "inherit",
-  });
+  for (const step of ["--keep-code", "--check-code"])
+    execFileSync(process.execPath, [...engineFlags(component), join(outdir, "main.cjs"), name, step], {
+      stdio: "inherit",
+    });
 }

@@ -19,7 +19,8 @@ beforeEach(async () => {
 export function fail(): never {
   throw new Error("here");
 }
-export const later = () => importModule("node:os");
+export const later = () => import("node:os");
+export const formula = /^[＝]/;
 `,
   );
   await build({
@@ -28,7 +29,8 @@ export const later = () => importModule("node:os");
     format: "cjs",
     platform: "node",
     sourcemap: "external",
-    banner: { js: "(function (exports, require, module, __filename, __dirname, importModule) {" },
+    supported: { "dynamic-import": false },
+    banner: { js: "(function (exports, require, module, __filename, __dirname) {" },
     footer: { js: "})" },
     logLevel: "silent",
   });
@@ -39,6 +41,7 @@ afterEach(() => {
 
 interface Program {
   readonly name: string;
+  readonly formula: RegExp;
   readonly fail: () => never;
   readonly later: () => Promise<object>;
 }
@@ -54,8 +57,9 @@ test("a program behaves the same with a code cache, without one, and with a stal
   const refused = loadBundle(file);
   expect(refused.isFromCache).toBe(false);
   for (const { exports } of [plain, cached, refused]) {
-    const { name, later } = exports as Program;
+    const { name, later, formula } = exports as Program;
     expect(name).toBe("Grüße");
+    expect(["＝1", "¼ inch"].filter((text) => formula.test(text))).toEqual(["＝1"]);
     expect(await later()).toHaveProperty("hostname");
   }
 });

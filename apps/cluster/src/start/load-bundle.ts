@@ -21,7 +21,6 @@ type Wrapper = (
   module: { exports: unknown },
   filename: string,
   dirname: string,
-  importModule: (specifier: string) => Promise<unknown>,
 ) => void;
 
 interface Compiled {
@@ -33,19 +32,17 @@ interface Compiled {
 
 /**
  * Runs the program in `file`, once per call.
- * @param file written by `bundle-servers.mjs`: a function expression in ASCII
+ * @param file written by `bundle-servers.mjs`: a function expression without `import()`
  */
 export function loadBundle(file: string): Compiled {
   const cachedData = existsSync(cacheOf(file)) ? readFileSync(cacheOf(file)) : undefined;
-  const script = new Script(readFileSync(file, "latin1"), {
+  const script = new Script(readFileSync(file, "utf8"), {
     filename: file,
     ...(cachedData && { cachedData }),
   });
   const module: { exports: unknown } = { exports: {} };
   const run = script.runInThisContext() as Wrapper;
-  // A script loaded from the code cache loses its dynamic import handler, so the build routes imports through this.
-  const importModule = (specifier: string): Promise<unknown> => import(specifier);
-  run(module.exports as object, createRequire(file), module, file, dirname(file), importModule);
+  run(module.exports as object, createRequire(file), module, file, dirname(file));
   const isFromCache = cachedData !== undefined && script.cachedDataRejected === false;
   return { exports: module.exports, script, isFromCache };
 }
