@@ -145,6 +145,8 @@ interface Follower {
   answeredAt: number;
   /** When the database was asked for it. */
   lookedUpAt: number;
+  /** Slots from the database since its last `follow`. */
+  lookedUp: number;
 }
 
 interface StreamPart {
@@ -158,6 +160,8 @@ interface SlotsFound extends StreamPart {
 
 /** Minimum interval between responses to a follower, so that one that lies about its position costs little. */
 const ANSWER_PAUSE_MS = 10;
+/** A replica that copies history drops the slots that it cannot queue. After this many it is shown a gap, and asks when it has room. */
+const LOOKED_UP_MAX = 2_048;
 
 /** Senders are certified servers, so their number is bounded by the cluster's size. */
 export class Followers {
@@ -195,6 +199,7 @@ export class Followers {
       sentAt: now,
       answeredAt: mayAnswer ? now : answeredAt,
       lookedUpAt: known?.lookedUpAt ?? Number.NEGATIVE_INFINITY,
+      lookedUp: 0,
     };
     this.#followers.set(key, follower);
     if (mayAnswer) this.#send(follower, primary);
@@ -206,6 +211,7 @@ export class Followers {
     if (follower?.position !== after) return;
     follower.lookedUpAt = Number.NEGATIVE_INFINITY;
     if (!found || this.#skipToHorizon(follower, primary)) return;
+    follower.lookedUp += found.slots.length;
     // A database that was copied from a peer may be pruned up to a horizon that this master has yet to apply.
     if (after >= found.prunedThrough && found.through > after)
       this.#tell(follower, this.#messageOf(after, found, primary));
@@ -262,6 +268,8 @@ export class Followers {
 
   #send(follower: Follower, primary: ServerName): void {
     if (this.#skipToHorizon(follower, primary)) return;
+    const isFarBehind = follower.component === "state-replica" && follower.position < this.#stream.keptAfter;
+    if (isFarBehind && follower.lookedUp >= LOOKED_UP_MAX) follower.position = this.#stream.through;
     const part = this.#stream.chunk(follower.position);
     if (part) {
       this.#tell(follower, this.#messageOf(follower.position, part, primary));
