@@ -4,7 +4,6 @@ import {
   type ContractJson,
   correlationOf,
   evaluateHome,
-  isReserved,
   objectContractOf,
   StoredData,
   useNativeSha256,
@@ -35,10 +34,10 @@ export function createApplicationPort(
     if (known !== undefined) return known;
     const correlation = correlationOf(contract, object);
     if (correlation === undefined) return undefined;
-    const cluster = correlation === last.correlation ? last.cluster : objectClusterOf(hasher, correlation);
+    // Remembering the many names of linked objects would cost more than it saves.
+    if (correlation === last.correlation) return last.cluster;
+    const cluster = objectClusterOf(hasher, correlation);
     last = { correlation, cluster };
-    // Remembering the many names of index objects would cost more than it saves.
-    if (isReserved(object)) return cluster;
     if (clusters.size >= CLUSTERS_REMEMBERED_MAX) clusters.clear();
     clusters.set(object, cluster);
     return cluster;

@@ -41,21 +41,18 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length, seed = 
   let crc = ~seed;
   let at = start;
   // The casts only tell the compiler what the loop bounds already guarantee; a check per byte would cost a third of the speed.
-  for (; at + 8 <= end; at += 8) {
-    crc ^=
-      (bytes[at] as number) |
-      ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) |
-      ((bytes[at + 3] as number) << 24);
+  for (const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length); at + 8 <= end; at += 8) {
+    crc ^= words.getInt32(at, true);
+    const next = words.getInt32(at + 4, true);
     crc =
       (T7[crc & 255] as number) ^
       (T6[(crc >>> 8) & 255] as number) ^
       (T5[(crc >>> 16) & 255] as number) ^
       (T4[crc >>> 24] as number) ^
-      (T3[bytes[at + 4] as number] as number) ^
-      (T2[bytes[at + 5] as number] as number) ^
-      (T1[bytes[at + 6] as number] as number) ^
-      (T0[bytes[at + 7] as number] as number);
+      (T3[next & 255] as number) ^
+      (T2[(next >>> 8) & 255] as number) ^
+      (T1[(next >>> 16) & 255] as number) ^
+      (T0[next >>> 24] as number);
   }
   for (; at < end; at++) crc = (T0[(crc ^ (bytes[at] as number)) & 255] as number) ^ (crc >>> 8);
   return ~crc >>> 0;

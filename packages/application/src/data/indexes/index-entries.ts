@@ -17,13 +17,13 @@ const TEXT_LENGTH_MAX = 128;
 
 /** The value at a dotted path; undefined when it is absent. Only own properties count. */
 export function fieldValue(value: unknown, path: string): unknown {
-  let current = value;
-  for (const name of path.split(".")) {
-    if (typeof current !== "object" || current === null || !Object.hasOwn(current, name)) return undefined;
-    current = (current as Readonly<Record<string, unknown>>)[name];
-  }
-  return current;
+  return path.includes(".") ? path.split(".").reduce(ownValue, value) : ownValue(value, path);
 }
+
+const ownValue = (value: unknown, name: string): unknown =>
+  typeof value === "object" && value !== null && Object.hasOwn(value, name)
+    ? (value as Readonly<Record<string, unknown>>)[name]
+    : undefined;
 
 /** Absent fields and values that cannot be compared count as null. */
 export const scalarOf = (value: unknown): Scalar =>
@@ -55,7 +55,7 @@ export function entriesOf(index: IndexContract, key: string, value: unknown): En
   let groups: Scalar[][] = [[]];
   for (const field of index.by) {
     const found = fieldValue(value, field);
-    const values = [...new Set((Array.isArray(found) ? found : [found]).map(groupValue))];
+    const values = Array.isArray(found) ? [...new Set(found.map(groupValue))] : [groupValue(found)];
     // The contract allows one array in an index. A value that breaks its schema must not multiply the entries.
     const used = groups.length > 1 ? values.slice(0, 1) : values;
     const longer: Scalar[][] = [];

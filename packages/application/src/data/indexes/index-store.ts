@@ -23,6 +23,7 @@ export class IndexStore implements PageStore {
   readonly #reader: ObjectReader;
   readonly #written = new Map<string, unknown>();
   readonly #counters = new Map<string, string>();
+  readonly #trees = new Map<string, IndexTree>();
 
   constructor(reader: ObjectReader, layout: PageLayout) {
     this.layout = layout;
@@ -44,6 +45,12 @@ export class IndexStore implements PageStore {
     // A new version names its parent, so every object that is written is needed too.
     if (!this.#written.has(object)) this.#reader.get(object);
     this.#written.set(object, value);
+  }
+
+  treeOf(name: string, index: IndexContract): IndexTree {
+    const tree = this.#trees.get(name) ?? new IndexTree(this, name, indexComparator(index), this.layout);
+    this.#trees.set(name, tree);
+    return tree;
   }
 
   /** The name is a hash, and the rows of a large change share a few groups. */
@@ -87,10 +94,8 @@ export function updateIndex(
 ): void {
   if (isUnaffected(index, change)) return;
   const key = keyOfObject(change.object);
-  const byText = (value: unknown): Map<string, Entry> =>
-    new Map(entriesOf(index, key, value).map((entry) => [JSON.stringify(entry), entry]));
-  const [before, after] = [byText(change.before), byText(change.after)];
-  const tree = new IndexTree(store, treeName(type, name), indexComparator(index), store.layout);
+  const [before, after] = [entriesOf(index, key, change.before), entriesOf(index, key, change.after)];
+  const tree = store.treeOf(treeName(type, name), index);
   const update = (entry: Entry, isPresent: boolean, isKept: boolean): void => {
     if (isKept && !index.sum) return;
     if (!isKept) store.attempt(() => void tree.update(entry, isPresent));
@@ -101,6 +106,11 @@ export function updateIndex(
       store.set(counter, withRow(index, store.get(counter), row, isPresent ? 1 : -1));
     });
   };
-  for (const [text, entry] of before) update(entry, false, after.has(text));
-  for (const [text, entry] of after) update(entry, true, before.has(text));
+  const updateAll = (entries: readonly Entry[], isPresent: boolean, others: readonly Entry[]): void => {
+    if (entries.length === 0) return;
+    const kept = new Set(others.map((entry) => JSON.stringify(entry)));
+    for (const entry of entries) update(entry, isPresent, kept.size > 0 && kept.has(JSON.stringify(entry)));
+  };
+  updateAll(before, false, after);
+  updateAll(after, true, before);
 }

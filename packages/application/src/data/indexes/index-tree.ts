@@ -72,6 +72,8 @@ export class IndexTree {
   readonly #name: string;
   readonly #compare: CompareEntries;
   readonly #layout: PageLayout;
+  /** A name that is built anew must be flattened and hashed anew for each lookup. */
+  readonly #names = new Map<number, string>();
 
   constructor(store: PageStore, name: string, compare: CompareEntries, layout: PageLayout) {
     this.#layout = layout;
@@ -155,12 +157,18 @@ export class IndexTree {
     return { entries: entries.with(first, separator), children, height };
   }
 
+  #nameOf(id: number): string {
+    const name = this.#names.get(id) ?? this.#name + id;
+    this.#names.set(id, name);
+    return name;
+  }
+
   #load(id: number, height: number | undefined): Page {
-    return asPage(this.#store.get(this.#name + id), height);
+    return asPage(this.#store.get(this.#nameOf(id)), height);
   }
 
   #save(id: number, page: Page | null): void {
-    this.#store.set(this.#name + id, page);
+    this.#store.set(this.#nameOf(id), page);
   }
 
   /** Saves a page under the next free number. */
