@@ -48,7 +48,7 @@ import { StoreUpkeep } from "./store-upkeep.ts";
 import { watchTransfer } from "./transfer-log.ts";
 
 /** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
-const CHECKPOINT_OWNER = "state-replica 5";
+const CHECKPOINT_OWNER = "state-replica 6";
 /** A checkpoint writes only the rows that have changed, so its interval does not grow with the journal. */
 const CHECKPOINT_RECORDS = 4_000;
 const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
@@ -150,10 +150,10 @@ const deriving =
       done(input);
     });
 
-/** A quarter of the memory budget caches hot objects, and the store has the rest. */
+/** A quarter of the memory budget caches hot objects, a sixteenth filters their names, and the store has the rest. */
 async function openCore({ server, settings, applications, hasher }: ComponentBasis) {
   const memoryBytes = memoryBudgetOf(server.environment.settings, "replicaMemoryMiB");
-  const store = await openServerStore(server, (3 * memoryBytes) / 4);
+  const store = await openServerStore(server, (11 * memoryBytes) / 16);
   const core = createStateReplica(
     { hasher, rows: store, ...applicationPorts(applications, hasher) },
     {
@@ -162,7 +162,7 @@ async function openCore({ server, settings, applications, hasher }: ComponentBas
       trafficRegulator: firstRegulator(settings),
       hostsAcceptanceTests: settings.profile === "optimized",
       journalIdentity: randomBytes(16).toString("hex"),
-      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 4 },
+      memory: { ...DEFAULT_MEMORY, headBytesMax: memoryBytes / 4, filterBytes: memoryBytes / 16 },
       keepsEverything: true,
       ...readScrubSettings(server.environment.settings),
     },

@@ -72,6 +72,8 @@ export interface StateReplicaConfiguration {
 export interface ReplicaMemory {
   /** Newest verified versions of hot objects. */
   readonly headBytesMax: number;
+  /** The filter of object names. The default is tiny, so that tests meet its false positives. */
+  readonly filterBytes?: number;
   /** Store reads in one step after which derived reads wait for the next. */
   readonly coldReadsMax?: number;
   /** Recently used verified changes. */

@@ -18,6 +18,15 @@ const FORMAT = { key: "#", value: "redoubt store 1" };
 const AFTER = "\u{10ffff}";
 const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8" } as const;
 const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
+/** The default, because a `put` with options costs several times as much. The binding takes text as well as bytes. */
+const AS_GIVEN = {
+  name: "as-given",
+  format: "buffer",
+  encode: (value: unknown) => value as Buffer,
+  decode: (value: Buffer) => value,
+} as const;
+/** One changed row in this many is probed. */
+const PROBE_EVERY = 8;
 /** Characters of a key. Keys are object names or digests behind a short prefix. */
 const KEY_MAX = 4_096;
 /** Rows that are encoded in one turn of the event loop. */
@@ -56,7 +65,8 @@ export class CheckedLevel {
    */
   static async open(directory: string, memoryBytes: number): Promise<CheckedLevel> {
     const cacheSize = Math.ceil(Math.min(CACHE_BYTES_MAX, memoryBytes / 3));
-    const level: Level = new ClassicLevel(directory, {
+    const level = new ClassicLevel<string, Uint8Array | string>(directory, {
+      valueEncoding: AS_GIVEN,
       cacheSize,
       writeBufferSize: Math.ceil((memoryBytes - cacheSize) / 2),
       maxFileSize: 8 * 1024 * 1024,
@@ -98,13 +108,23 @@ export class CheckedLevel {
       if (row === null) batch.del(ROW + key).del(CHECKSUM + key);
       else {
         const bytes = bytesOfRow(row);
-        batch.put(ROW + key, bytes, AS_BYTES).put(CHECKSUM + key, checksumOf(key, bytes));
+        batch.put(ROW + key, bytes).put(CHECKSUM + key, checksumOf(key, bytes));
       }
+      if (count % PROBE_EVERY === 0) this.#probe(key);
       if (++count % ROWS_PER_TURN === 0) await nextTurn();
     }
     if (this.#writes === 0) batch.put(FORMAT.key, FORMAT.value);
     batch.del(WRITE + this.#writes).put(WRITE + ++this.#writes, "");
     await batch.write();
+  }
+
+  /**
+   * LevelDB merges overlapping files only once reads have passed through them. Without these reads, a bulk load would
+   * leave all of that work to slow down the first requests after it.
+   */
+  #probe(key: string): void {
+    this.#level.getSync(ROW + key);
+    this.#level.getSync(CHECKSUM + key);
   }
 
   snapshot(): LevelSnapshot {

@@ -6,7 +6,7 @@ import { assert, ByteReader, ByteWriter, type Digest } from "@redoubt/shared";
 import { type LazyRow, MemoryRows, type RowStore } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
 import type { ObjectHead } from "../types.ts";
-import { NameFilter } from "./name-filter.ts";
+import { NameFilter } from "../../store/name-filter.ts";
 import { readDigest } from "./packed-digests.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
 import { readVarint, writeVarint } from "./varint.ts";
@@ -58,12 +58,11 @@ export class HeadTable {
   readonly #names: NameFilter;
   #checksum = new StateChecksum();
 
-  constructor(space: TableSpace) {
-    const { rows, prefix, cacheBytes } = space;
+  constructor({ rows, prefix, cacheBytes }: TableSpace) {
     this.#rows = rows;
     this.#prefix = prefix + TABLES.heads;
     this.#cacheBytes = cacheBytes / 2;
-    this.#names = new NameFilter(space, cacheBytes / 2);
+    this.#names = new NameFilter(rows, prefix + TABLES.nameHashes, cacheBytes / 2);
   }
 
   get size(): number {

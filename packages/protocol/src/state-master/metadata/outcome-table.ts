@@ -7,7 +7,7 @@
  */
 import { DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
 import { isDigestAt, readDigest } from "./packed-digests.ts";
-import { PagedLog } from "./paged-log.ts";
+import { PagedLog } from "../../store/paged-log.ts";
 import { TABLES, type TableSpace } from "./table-space.ts";
 
 export type DecidedOutcome = Exclude<RequestOutcome, { readonly kind: "unknown" }>;

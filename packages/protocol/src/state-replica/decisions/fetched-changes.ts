@@ -132,6 +132,8 @@ const charactersOf = (batch: Batch): number => batch.reduce((sum, record) => sum
 export function sendChanges(replica: Replica, step: Step, to: ServerName, message: FetchChangesMessage): void {
   const { digests, requestIds, parentsOf } = message;
   if (parentsOf !== undefined) sendParents(replica, step, to, parentsOf);
+  // A full-size fetch copies verified history, which only its receiver needs to hash.
+  const isBulk = digests.length >= FETCH_DIGESTS_MAX;
   withRecords(
     replica,
     step,
@@ -143,7 +145,9 @@ export function sendChanges(replica: Replica, step: Step, to: ServerName, messag
         const expected = characters + ((needs.size + 1) * characters) / batches.length;
         if (batches.length === 0 ? needs.size > 0 : expected > RECORD_CHARACTERS_MAX) break;
         if (needs.size >= COLD_READS_MAX) break;
-        const batch = findBatch(replica, digest, requestIds?.[index], needs);
+        const requestId = requestIds?.[index];
+        const unhashed = isBulk && requestId !== undefined ? replica.store.unhashedOf(requestId) : undefined;
+        const batch = unhashed ?? findBatch(replica, digest, requestId, needs);
         if (!batch) continue;
         characters += charactersOf(batch);
         if (batches.length > 0 && characters > RECORD_CHARACTERS_MAX) break;

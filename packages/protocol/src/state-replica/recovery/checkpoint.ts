@@ -59,7 +59,7 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
   store.ended.restore(reader);
   readMarks(reader, replica);
   const verified = store.stateOf(reader.integer());
-  verified.size = reader.integer();
+  verified.load(reader.integer());
   verified.checksum = new StateChecksum(reader.digest() as Digest);
   reader.end();
   store.objects.restore(verified);

@@ -153,6 +153,20 @@ describe("what is not in memory is read before it is judged or served", () => {
     expect(member.answers()).toMatchObject([{ changeDigest: digestOf(first), reply: first.reply }]);
   });
 
+  it("a full-size fetch gets the same batches", () => {
+    const { member, first, second } = coldMember();
+    const asked = Array.from({ length: 128 }, (_, index) => (index === 0 ? first : second));
+    member.receive(MEMBERS[0], {
+      kind: "fetchChanges",
+      digests: asked.map((each) => digestOf(each)),
+      requestIds: asked.map(requestIdOf),
+    });
+    readAll(member);
+    expect(member.sent("state-replica", "changes")).toEqual([
+      { kind: "changes", batches: asked.map((each) => [each]) },
+    ]);
+  });
+
   it("another member gets verified changes by their request ids", () => {
     const { member, first, second } = coldMember();
     const digests = [digestOf(first), digestOf(second)];

@@ -86,7 +86,7 @@ export class ObjectStore {
 
   verifiedHead(object: string): Head | undefined {
     const cached = this.#heads.get(object);
-    if (cached) return cached;
+    if (cached || !this.#verified.mayHave(object)) return cached;
     this.#coldReads++;
     const head = this.#verified.headOf(object);
     if (head && this.#heads.admits(object)) this.#heads.set(object, head, head.length);

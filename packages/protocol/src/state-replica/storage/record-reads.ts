@@ -8,9 +8,9 @@ import { put, type RecordNumber } from "../../core.ts";
 import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StateReplicaDurable } from "../types.ts";
+import { type ReadRecord, readRecordOf } from "./known-records.ts";
 import type { Needs } from "./object-store.ts";
 import { openPart, type SnapshotPart } from "./snapshot-format.ts";
-import type { KnownRecord } from "./store.ts";
 
 /** Maximum tasks whose records are being read at the same time. */
 const ACTIVE_MAX = 256;
@@ -41,7 +41,7 @@ export interface ReadOptions {
 
 type Reading = (step: Step, record: StateReplicaDurable | undefined) => void;
 
-const bytesOf = (record: KnownRecord): number => ("bytes" in record ? record.bytes : OTHER_RECORD_BYTES);
+const bytesOf = (record: ReadRecord): number => ("bytes" in record ? record.bytes : OTHER_RECORD_BYTES);
 
 export class RecordReads {
   readonly #queue = new Queue<Work>();
@@ -93,7 +93,7 @@ export class RecordReads {
 
   #ask(replica: Replica, step: Step, work: Work, number: RecordNumber): void {
     if (replica.store.isDropped(number)) return;
-    const known = replica.store.known(number);
+    const known = replica.store.inMemory(number);
     if (known) {
       this.#pin(replica, work, number, known);
       return;
@@ -118,7 +118,7 @@ export class RecordReads {
     });
   }
 
-  #pin({ store }: Replica, work: Work, number: RecordNumber, record: KnownRecord): void {
+  #pin({ store }: Replica, work: Work, number: RecordNumber, record: ReadRecord): void {
     const users = this.#pins.get(number) ?? 0;
     this.#pins.set(number, users + 1);
     if (users === 0) {
@@ -169,11 +169,16 @@ export class RecordReads {
       return;
     }
     if (token !== "" || !this.#byNumber.has(number)) return;
-    this.#deliver(replica, step, number, record && !isDropped ? replica.store.adopt(number, record) : undefined);
+    this.#deliver(
+      replica,
+      step,
+      number,
+      record && !isDropped ? (replica.store.inMemory(number) ?? readRecordOf(record)) : undefined,
+    );
   }
 
   /** If the horizon has passed the record meanwhile, the work starts over without it. */
-  #deliver(replica: Replica, step: Step, number: RecordNumber, known: KnownRecord | undefined): void {
+  #deliver(replica: Replica, step: Step, number: RecordNumber, known: ReadRecord | undefined): void {
     const waiting = this.#byNumber.get(number) ?? [];
     this.#byNumber.delete(number);
     for (const work of waiting) {

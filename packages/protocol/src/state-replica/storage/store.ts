@@ -22,11 +22,12 @@ import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText, passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
 import type { RowStore } from "../../store/row-store.ts";
-import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
+import type { ReplicaMemory } from "../types.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
+import { isFenceOf, isStoredBatch, type KnownRecord, type ReadRecord } from "./known-records.ts";
 import { type Needs, type Newest, ObjectStore, type PendingVersion } from "./object-store.ts";
-import type { LoadedPart, Snapshot } from "./snapshot.ts";
+import type { Snapshot } from "./snapshot.ts";
 import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, parentsOf, requestIdOf, type StoredBatch, storedBatch } from "./stored-batch.ts";
 import { storedFrom, VerifiedState } from "./verified-state.ts";
@@ -38,6 +39,7 @@ const UNDECIDED_BYTES_MAX = 128 * 1024 * 1024;
 /** Digests of recently verified changes, which an execution server may still take for a tip. */
 const VERIFIED_DIGESTS_MAX = 16_384;
 const FENCES_MAX = 16_384;
+const FILTER_BYTES = 32;
 
 export const DEFAULT_MEMORY: ReplicaMemory = {
   headBytesMax: 48 * 1024 * 1024,
@@ -46,15 +48,6 @@ export const DEFAULT_MEMORY: ReplicaMemory = {
 
 /** What a settlement of the batch takes: its summary in the command, and a name for each request in the decision. */
 const settledBytesOf = ({ summary, entries }: StoredBatch): number => 128 + summary.bytes.length + 192 * entries.length;
-
-/** A journal record in memory: a batch, one of the others as it was written, or a part of the snapshot. */
-export type KnownRecord =
-  | StoredBatch
-  | LoadedPart
-  | Exclude<StateReplicaDurable, { readonly kind: "accepted" | "fetched" }>;
-
-const isStoredBatch = (record: KnownRecord | undefined): record is StoredBatch =>
-  record !== undefined && "digest" in record;
 
 /** Where a batch was inserted, so that it is removed from the same places even if the membership changes. */
 interface Insertion {
@@ -67,11 +60,12 @@ export class ReplicaStore {
   readonly objects: ObjectStore;
   readonly ended = new AbortedChanges();
   /** Records that a waiting task needs (`record-reads.ts`). */
-  readonly pinned = new Map<RecordNumber, KnownRecord>();
+  readonly pinned = new Map<RecordNumber, ReadRecord>();
   /** The newest generation that may have rows. */
   lastGeneration = 0;
   readonly #hasher: Hasher;
   readonly #rows: RowStore;
+  readonly #filterBytes: number;
   readonly #application: Pick<ApplicationPort, "clusterOf">;
   /** In the order of acceptance. */
   readonly #undecided = new Map<Digest, StoredBatch>();
@@ -98,12 +92,13 @@ export class ReplicaStore {
     this.#application = application;
     this.clusters = clusters;
     this.#rows = rows;
+    this.#filterBytes = memory.filterBytes ?? FILTER_BYTES;
     this.objects = new ObjectStore(hasher, memory, this.stateOf(0));
     this.#recent = new RecentlyUsed(memory.recordBytesMax, ({ digest }) => this.#recentByDigest.delete(digest));
   }
 
   stateOf(generation: number): VerifiedState {
-    return new VerifiedState(this.#hasher, this.#rows, generation);
+    return new VerifiedState(this.#hasher, this.#rows, generation, this.#filterBytes);
   }
 
   /** An empty state beside the current one, for {@link reset}. */
@@ -150,22 +145,27 @@ export class ReplicaStore {
   }
 
   /** The journal record of this number, if it is in memory. */
-  known(number: RecordNumber): KnownRecord | undefined {
+  inMemory(number: RecordNumber): ReadRecord | undefined {
     return this.pinned.get(number) ?? this.#recent.get(number);
   }
 
-  /** Converts a record read from disk to its in-memory form, and caches it if it is a change. */
-  adopt(number: RecordNumber, durable: StateReplicaDurable): KnownRecord {
-    if (durable.kind !== "accepted" && durable.kind !== "fetched") return durable;
-    const known = this.known(number);
-    if (isStoredBatch(known)) return known;
-    const batch = storedBatch(durable.batch, summarize(this.#hasher, durable.batch), {
-      number,
-      parents: durable.parents,
-    });
+  /** Like {@link inMemory}, but hashes and caches a batch that has just been read. */
+  known(number: RecordNumber): KnownRecord | undefined {
+    const record = this.inMemory(number);
+    if (!record || !("unhashed" in record)) return record;
+    const { unhashed, parents } = record;
+    const batch = storedBatch(unhashed, summarize(this.#hasher, unhashed), { number, parents });
     batch.status = "verified";
+    this.pinned.set(number, batch);
     this.#keep(number, batch);
     return batch;
+  }
+
+  /** The request's only verified batch, if it has just been read. Its receiver must check the digest. */
+  unhashedOf(requestId: RequestId): Batch | undefined {
+    const [number, other] = this.recordsOf(requestId);
+    const record = number === undefined || other !== undefined ? undefined : this.pinned.get(number);
+    return record && "unhashed" in record ? record.unhashed : undefined;
   }
 
   /** Evicts beyond the cache budgets at the end of a step. Until then, whatever the step found stays in memory. */
@@ -372,10 +372,4 @@ export class ReplicaStore {
     state.clearOfSurvivors = epoch;
     return false;
   }
-}
-
-function isFenceOf(record: Exclude<KnownRecord, StoredBatch>, requestId: RequestId): boolean {
-  if (record.kind === "fence") return record.requestId === requestId;
-  if (record.kind !== "applied") return false;
-  return record.slot.decisions.some((decision) => decision.kind === "closed" && decision.requestId === requestId);
 }

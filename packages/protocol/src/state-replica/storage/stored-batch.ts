@@ -50,7 +50,7 @@ export interface ChangeEntry {
 
 export function storedBatch(records: Batch, summary: DigestedSummary, place?: BatchPlace): StoredBatch {
   const entries: ChangeEntry[] = [];
-  const bytes = records.reduce((sum, record) => sum + bytesOfRecord(record), BATCH_BYTES);
+  const bytes = bytesOfBatch(records);
   const batch: StoredBatch = {
     digest: summary.digest,
     records,
@@ -115,3 +115,6 @@ const ITEM_BYTES = 384;
 /** Values are held twice: as text and in the batch's encoding. */
 const bytesOfRecord = (record: ChangeRecord): number =>
   RECORD_BYTES + (record.reads.length + record.writes.length) * ITEM_BYTES + 2 * sizeOfEntry(record);
+
+export const bytesOfBatch = (records: Batch): number =>
+  records.reduce((sum, record) => sum + bytesOfRecord(record), BATCH_BYTES);

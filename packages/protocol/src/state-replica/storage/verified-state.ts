@@ -2,6 +2,7 @@
  * A replica's rows in its store (ADR 0009):
  *
  *   <generation>o<name>         the object's newest verified version, its C2 and its journal record
+ *   <generation>n<page>         the hashes of all names, from which their filter is rebuilt
  *   <generation>r<request ID>   the records that may hold the outcome of a request whose ID begins like this
  *
  * A snapshot that will replace the state is loaded under a new generation, while the old one still serves.
@@ -19,6 +20,7 @@ import {
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
+import { NameFilter } from "../../store/name-filter.ts";
 import { type LazyRow, type RowStore, StoreDamagedError } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
 
@@ -100,20 +102,35 @@ export interface ObsoleteRows {
 
 export class VerifiedState {
   readonly generation: number;
-  /** The number of objects. */
-  size = 0;
   checksum = new StateChecksum();
   readonly #hasher: Hasher;
   readonly #rows: RowStore;
+  readonly #names: NameFilter;
   readonly #objects: string;
   readonly #requests: string;
 
-  constructor(hasher: Hasher, rows: RowStore, generation: number) {
+  constructor(hasher: Hasher, rows: RowStore, generation: number, filterBytes: number) {
     this.#hasher = hasher;
     this.#rows = rows;
     this.generation = generation;
+    this.#names = new NameFilter(rows, `${generation}n`, filterBytes);
     this.#objects = `${generation}o`;
     this.#requests = `${generation}r`;
+  }
+
+  /** The number of objects. */
+  get size(): number {
+    return this.#names.size;
+  }
+
+  /** Call on a new state whose rows hold this many objects. */
+  load(size: number): void {
+    this.#names.load(size);
+  }
+
+  /** False proves that the object has no version, without a read. */
+  mayHave(object: string): boolean {
+    return this.#names.mayHave(object);
   }
 
   headOf(object: string): Head | undefined {
@@ -123,7 +140,7 @@ export class VerifiedState {
 
   /** `before` is undefined for a new object. */
   replace(before: Head | undefined, head: Head): void {
-    if (!before) this.size++;
+    if (!before) this.#names.add(head.stored.object);
     this.checksum.replace(before?.c2, head.c2);
     this.#rows.set(this.#objects + head.stored.object, head);
   }
@@ -150,7 +167,9 @@ export class VerifiedState {
 
   /** Earlier generations, and the requests whose records all lie before `first`. */
   obsoleteRows(first: RecordNumber): ObsoleteRows[] {
-    const earlier = Array.from({ length: this.generation }, (_, generation) => [`${generation}o`, `${generation}r`]);
+    const earlier = Array.from({ length: this.generation }, (_, generation) =>
+      ["n", "o", "r"].map((table) => generation + table),
+    );
     return [
       ...earlier.flat().map((prefix) => ({ prefix, isObsolete: () => true })),
       { prefix: this.#requests, isObsolete: (_key, row) => decodeRecords(row).every((number) => number < first) },

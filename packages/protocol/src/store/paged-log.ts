@@ -1,5 +1,5 @@
 /** Numbered entries of one width, many to a row, because a store's cost is mostly per row. */
-import { type RowStore, StoreDamagedError } from "../../store/row-store.ts";
+import { type RowStore, StoreDamagedError } from "./row-store.ts";
 
 const PAGE_BYTES = 8_192;
 

@@ -1,9 +1,9 @@
 /**
- * A Bloom filter of fixed size over the objects' names, so that a new object seldom costs a read. Reads of absent keys
- * also make LevelDB compact far more often. A full filter only costs those reads. It is rebuilt from a log of hashes.
+ * A Bloom filter of fixed size over the objects' names, so that an object that does not exist seldom costs a read. A full
+ * filter only costs those reads. It is rebuilt from a log of hashes, whose keys begin with `prefix`.
  */
 import { PagedLog } from "./paged-log.ts";
-import { TABLES, type TableSpace } from "./table-space.ts";
+import type { RowStore } from "./row-store.ts";
 
 const HASH_BYTES = 4;
 
@@ -35,9 +35,9 @@ export class NameFilter {
   /** The number of names. */
   size = 0;
 
-  constructor({ rows, prefix }: TableSpace, bytes: number) {
+  constructor(rows: RowStore, prefix: string, bytes: number) {
     this.#words = new Int32Array(Math.ceil(bytes / Int32Array.BYTES_PER_ELEMENT));
-    this.#log = new PagedLog(rows, prefix + TABLES.nameHashes, HASH_BYTES);
+    this.#log = new PagedLog(rows, prefix, HASH_BYTES);
   }
 
   mayHave(name: string): boolean {
