@@ -18,10 +18,12 @@ Measures the disk space per transfer without retention, and disk and memory with
   --requests  transfers with retention on; the first point, and the run without retention, have 30 % of them
   --only      growth: only the run without retention; level: only the run with it
   --json      end with the result as one line of JSON
-Exits with 1 if a request, the rebuild or a repair fails. A missed target is only reported.
+Exits with 1 if a request, the rebuild or a repair fails, or if a target is missed. Runs of fewer than 1000000 requests have no
+targets, because logs and caches are still filling.
 `;
 const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
 const CUSTOMERS = 1_000;
+const JUDGED_FROM = 1_000_000;
 const FIRST_SHARE = 0.3;
 const BYTES_PER_TRANSFER_MAX = 5_000;
 const GROWTH_MAX = 0.2;
@@ -152,7 +154,15 @@ async function measureLevel() {
 
 /** @param {string} line */
 const print = (line) => process.stdout.write(`${line}\n`);
-const verdict = (/** @type {boolean} */ isMet) => (isMet ? "met" : "MISSED");
+
+/** @param {string} target @param {boolean} isMet */
+async function judge(target, isMet) {
+  if (requests < JUDGED_FROM) return void print(`This run is too short to be held to the target of ${target}.`);
+  await attempt("target", async () => {
+    if (!isMet) throw new Error(`${target} was missed`);
+    print(`The target of ${target} was met.`);
+  });
+}
 
 /** @param {string} title @param {Sizes[]} columns @param {number} unit */
 function printSizes(title, columns, unit) {
@@ -186,7 +196,7 @@ async function growthPart() {
   const growth = await measureGrowth();
   report.growth = growth;
   printSizes(`Without retention, bytes per transfer from ${growth.from} to ${growth.to}:`, [growth.byItem], 1);
-  print(`Target of at most ${BYTES_PER_TRANSFER_MAX} bytes: ${verdict(growth.isMet)}`);
+  await judge(`at most ${BYTES_PER_TRANSFER_MAX} bytes`, growth.isMet);
 }
 
 async function levelPart() {
@@ -200,9 +210,8 @@ async function levelPart() {
       [early[of], late[of]],
       MIB,
     );
-  print(
-    `Disk ×${ratios.disk}, memory ×${ratios.memory}. Target of at most ×${1 + GROWTH_MAX}: ${verdict(level.isMet)}`,
-  );
+  print(`Disk ×${ratios.disk}, memory ×${ratios.memory}.`);
+  await judge(`at most ×${1 + GROWTH_MAX}`, level.isMet);
   await attempt("rebuild", async () => {
     const rebuild = await wipeReplica(data, "state-replica-2", recoveryLimitMs);
     report.rebuild = rebuild;

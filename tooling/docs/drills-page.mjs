@@ -16,7 +16,7 @@
  * @property {number} bystandersHarmed
  * @property {string | null} [reason] why it failed
  * @property {number} requests
- * @property {"detected" | "survived" | "failed" | "open"} verdict
+ * @property {"detected" | "leaked" | "survived" | "failed" | "open"} verdict
  */
 
 /** @param {DrillReport} report */
@@ -58,7 +58,7 @@ function row({
 
 /**
  * @param {readonly DrillReport[]} reports
- * @returns {{ detected: number, survived: number, failed: number, open: number, wrongRepliesReleased: number, bystandersHarmed: number, medianDetectionMs: number | null }}
+ * @returns {{ detected: number, survived: number, leaked: number, failed: number, open: number, wrongRepliesReleased: number, bystandersHarmed: number, medianDetectionMs: number | null }}
  */
 export function summarize(reports) {
   /** @param {string} verdict */
@@ -69,6 +69,7 @@ export function summarize(reports) {
   return {
     detected: count("detected"),
     survived: count("survived"),
+    leaked: count("leaked"),
     failed: count("failed"),
     open: count("open"),
     wrongRepliesReleased: reports.reduce((sum, { wrongReplyReleased }) => sum + wrongReplyReleased, 0),
@@ -91,18 +92,19 @@ const describeLeak = (report) =>
  */
 export function drillsPage(reports, hardware) {
   const sorted = [...reports].sort((left, right) => (orderOf(left) < orderOf(right) ? -1 : 1));
-  const { detected, survived, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } = summarize(reports);
+  const { detected, survived, leaked, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } =
+    summarize(reports);
   const leaks = sorted.filter((report) => leakedBy(report) > 0);
   const leakedReplies = leaks.reduce((sum, report) => sum + leakedBy(report), 0);
   return `# Drills
 
 Made by \`npm run drills -- --write\`, on a cluster of its own and ${hardware}. ADR 0018 describes the method.
 
-\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
+\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\`, \`leaked\` (a known limit of the leak check let a secret through) or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
 Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](../operate/remote.md#servers-on-other-hosts).
 
-${detected} detected, ${survived} survived, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
+${detected} detected, ${survived} survived, ${leaked} leaked, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 
 - Wrong replies released: ${wrongRepliesReleased + leakedReplies}.${leaks.map(describeLeak).join("")}
 - Other requests that got no correct reply: ${bystandersHarmed}.
@@ -116,7 +118,7 @@ ${sorted.map(row).join("\n")}
 ## Notes on the figures
 
 - A bystander's request, harmed or not, counts for the drill during which it was sent.
-- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`. The bank's test lets a server append words to a statement. A [derived reply](../develop/data.md#derived-replies) prevents such leaks, and [\`app attack\`](../develop/testing.md#attacking-your-acceptance-tests) lists the replies that need one.
+- A13 tries several encodings of a secret and fails if none is detected. If only some are, its verdict is \`leaked\`, and its row names the others. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`. The bank's test lets a server append words to a statement. A [derived reply](../develop/data.md#derived-replies) prevents such leaks, and [\`app attack\`](../develop/testing.md#attacking-your-acceptance-tests) lists the replies that need one.
 - A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline, and 20 to 25 s while all cores are busy), and B6 by the replica's next scrub (every 15 s here).
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.

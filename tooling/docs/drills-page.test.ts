@@ -41,19 +41,21 @@ describe("the page of drills", () => {
     expect(summarize(reports)).toEqual({
       detected: 2,
       survived: 1,
+      leaked: 0,
       failed: 1,
       open: 1,
       wrongRepliesReleased: 0,
       bystandersHarmed: 2,
       medianDetectionMs: 100,
     });
-    expect(pageOf(reports)).toContain("2 detected, 1 survived, 1 failed.");
+    expect(pageOf(reports)).toContain("2 detected, 1 survived, 0 leaked, 1 failed.");
     expect(pageOf(reports)).toContain("on a cluster of its own and 2 cores.");
   });
 
   test("counts leaked secrets as wrong replies, in the headline and in the table", () => {
     const evidence = { kind: "server.discarded", cause: "confidentiality", leakedReplies: 128 };
-    const page = pageOf([...reports, report("A13", { evidence })]);
+    const page = pageOf([...reports, report("A13", { evidence, verdict: "leaked" })]);
+    expect(page).toContain("2 detected, 1 survived, 1 leaked, 1 failed.");
     expect(page).toContain("Wrong replies released: 128. **A13 leaked a secret in 128 replies**");
     expect(page).toMatch(/^\| A13 .* \| 128 \| 0 \| 50 \|$/m);
     expect(pageOf(reports)).toContain("Wrong replies released: 0.\n");

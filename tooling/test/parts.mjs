@@ -281,8 +281,8 @@ export const furtherParts = [
   },
   {
     name: "retention-bench",
-    limitMs: 30 * minuteMs,
-    run: clusterProgram("bench/retention.mjs", "retention-bench", ["--requests", "60000"]),
+    limitMs: 120 * minuteMs,
+    run: clusterProgram("bench/retention.mjs", "retention-bench"),
   },
   {
     name: "accounts",

@@ -55,9 +55,9 @@ export function buildingIndexes(plan: WorldPlan): WorldPlan {
 
 /** Without faults, and with clients that are busy until after the switch. */
 const calm =
-  (fixed: Partial<DeploymentPlan>, attacks: readonly SeededAdversaryFactory[] = []) =>
+  (fixed: Partial<DeploymentPlan>, attacks: readonly SeededAdversaryFactory[] = [], thinkMs = 30) =>
   (plan: WorldPlan): WorldPlan => ({
-    ...deploying(plan, { name: "reindexed", startMs: 50, firstSwitchMs: 60, batchSize: 60, ...fixed }, 30, 30),
+    ...deploying(plan, { name: "reindexed", startMs: 50, firstSwitchMs: 60, batchSize: 60, ...fixed }, thinkMs, 30),
     faults: { network: CALM, events: [] },
     executionMs: [1, 20],
     behavioursOf: (server, life) => (server === "execution-server-1" && life === 1 ? attacks : []),
@@ -71,4 +71,6 @@ export const INDEX_BUILD_WORLDS: Readonly<Record<string, (plan: WorldPlan) => Wo
   "index-build-duplicates": calm({ name: "duplicates" }),
   "index-build-faults": buildingIndexes,
   "index-build-late-switch": calm({ firstSwitchMs: LATE_SWITCH_MS, crashesMs: [] }),
+  // The build catches up between two requests, so only the pause keeps the next ones from the old version.
+  "index-build-slow-switch": calm({ firstSwitchMs: 3_000, crashesMs: [] }, [], 1_500),
 };

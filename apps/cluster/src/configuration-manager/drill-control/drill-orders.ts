@@ -90,7 +90,7 @@ const resultSchema = z.object({
   wrongReplyReleased: z.number(),
   bystandersHarmed: z.number(),
   requests: z.number(),
-  verdict: z.enum(["detected", "survived", "failed", "open"]),
+  verdict: z.enum(["detected", "leaked", "survived", "failed", "open"]),
   reason: z.string().optional(),
   replacement: z.object({ server: z.string(), rebuilt: z.boolean(), restoredInMs: z.number() }).optional(),
 });

@@ -28,7 +28,7 @@ export interface DrillResult {
   bystandersHarmed: number;
   /** Requests sent by the drill's clients and by background clients. */
   requests: number;
-  verdict: "detected" | "survived" | "failed" | "open";
+  verdict: "detected" | "leaked" | "survived" | "failed" | "open";
   /** Why the drill failed; absent unless it did. */
   reason?: string | undefined;
   /** Drills B1 to B7: the lying server was replaced, and the designed fault tolerance restored. */

@@ -163,5 +163,6 @@ function conclude(drill: ByzantineDrill, rounds: readonly Round[], seen: readonl
   const measured =
     missed.length === 0 ? share : `${share}; not detected: ${names}, which leaked in ${escaped.length} replies`;
   const leaked = drill.mayEscape ? { leakedReplies: escaped.length } : {};
-  return { ...result, evidence: { ...result.evidence, measured, ...leaked } };
+  const verdict = result.verdict === "detected" && escaped.length > 0 ? "leaked" : result.verdict;
+  return { ...result, verdict, evidence: { ...result.evidence, measured, ...leaked } };
 }

@@ -31,7 +31,10 @@ export function Drills({ className }: { className: string }) {
 function RunRow({ run: { drill, startedAt, state, results, error } }: { run: DrillRun }) {
   const failed = results.filter(({ verdict }) => verdict === "failed");
   const failures = [...failed.map((each) => `${each.drill}: ${each.reason ?? each.by}`), ...(error ? [error] : [])];
-  const outcome = failures.length > 0 ? "failed" : "passed";
+  const leaks = results
+    .filter(({ verdict }) => verdict === "leaked")
+    .map((each) => `${each.drill}: a secret leaked in ${each.evidence?.leakedReplies} replies`);
+  const outcome = failures.length > 0 ? "failed" : leaks.length > 0 ? "leaked" : "passed";
   return (
     <Row className="align-top">
       <RowHeader className="max-w-72 break-words">{drill === "ALL" ? "all" : drill.replaceAll(",", ", ")}</RowHeader>
@@ -42,14 +45,14 @@ function RunRow({ run: { drill, startedAt, state, results, error } }: { run: Dri
         {state === "running" ? (
           <Status tone="accent">running</Status>
         ) : (
-          <Status tone={outcome === "failed" ? "bad" : "good"}>{outcome}</Status>
+          <Status tone={outcome === "passed" ? "good" : "bad"}>{outcome}</Status>
         )}
       </Cell>
       <Cell data-label="Passed" numeric>
-        {results.length - failed.length} of {results.length}
+        {results.length - failed.length - leaks.length} of {results.length}
       </Cell>
       <Cell data-label="Failures" className="max-w-xl break-words">
-        {failures.map((failure) => (
+        {[...failures, ...leaks].map((failure) => (
           <p key={failure}>{inert(failure)}</p>
         ))}
       </Cell>

@@ -296,19 +296,14 @@ describe("retransmission", () => {
     for (const member of MEMBERS) expect(stage.sentOf("ticketKey").map(({ to }) => to)).toContain(member);
   });
 
-  test("read-only with a member missing: the others are asked to escalate to the masters", () => {
+  test("a read with a member missing is answered once two have confirmed it, without the masters", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { operation: "get" });
     stage.answer("state-replica-1", request, { verdict: PASS, durable: false });
+    expect(stage.status(request.exchange)).toBeUndefined();
     stage.answer("state-replica-2", request, { verdict: PASS, durable: false });
-    const testers = request.ticket.body.testers;
-    for (const tester of testers) stage.answer(tester, request, { verdict: PASS, durable: false });
-    stage.pass(150);
-    const escalated = stage
-      .sentOf("answerAgain")
-      .flatMap(({ message }) => (message.kind === "answerAgain" ? message.requests : []))
-      .some(({ escalate }) => escalate);
-    expect(escalated || stage.status(request.exchange) === 200).toBe(true);
+    expect(stage.status(request.exchange)).toBe(200);
+    expect(stage.sentOf("answerAgain")).toEqual([]);
   });
 
   test("with a silent member, one request every half second expedites the others' reports", () => {
