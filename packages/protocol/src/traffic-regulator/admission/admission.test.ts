@@ -296,14 +296,18 @@ describe("retransmission", () => {
     for (const member of MEMBERS) expect(stage.sentOf("ticketKey").map(({ to }) => to)).toContain(member);
   });
 
-  test("a read with a member missing is answered once two have confirmed it, without the masters", () => {
+  test("a read that one member does not confirm is repeated in a write batch, which the masters can verify", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { operation: "get" });
-    stage.answer("state-replica-1", request, { verdict: PASS, durable: false });
+    const { testers } = request.ticket.body;
+    expect(testers).toHaveLength(MEMBERS.length - 1);
+    for (const tester of testers) stage.answer(tester, request, { verdict: PASS, durable: false });
+    stage.pass(1_000);
+    expect([request.ticket.body, stage.dispatches.at(-1)?.ticket.body]).toMatchObject([
+      { attempt: 1, readOnly: true },
+      { attempt: 2, readOnly: false },
+    ]);
     expect(stage.status(request.exchange)).toBeUndefined();
-    stage.answer("state-replica-2", request, { verdict: PASS, durable: false });
-    expect(stage.status(request.exchange)).toBe(200);
-    expect(stage.sentOf("answerAgain")).toEqual([]);
   });
 
   test("with a silent member, one request every half second expedites the others' reports", () => {
