@@ -37,5 +37,12 @@ const FLAGS: Readonly<Record<Program, readonly string[]>> = {
 export const engineFlags = (program: Program): readonly string[] =>
   Number.parseInt(process.versions.node, 10) > NEWEST_TRIED ? [] : [...OF_ALL, ...FLAGS[program]];
 
-/** Makes glibc always return large freed buffers to the system, instead of raising its threshold after the first. */
-export const ALLOCATOR_ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: "262144", MALLOC_TRIM_THRESHOLD_: "1048576" } as const;
+/**
+ * Makes glibc always return large freed buffers to the system, instead of raising its threshold after the first. With an arena for
+ * each thread, every thread that has written to a store would keep the memory of a whole write buffer.
+ */
+export const ALLOCATOR_ENVIRONMENT = {
+  MALLOC_MMAP_THRESHOLD_: "262144",
+  MALLOC_TRIM_THRESHOLD_: "1048576",
+  MALLOC_ARENA_MAX: "1",
+} as const;
