@@ -66,6 +66,7 @@ export function narrowings(inner: JsonSchema, outer: JsonSchema, path = ""): Nar
     ...ofType(inner, outer, path),
     ...ofBounds(inner, outer, path),
     ...ofShape(inner, outer, path),
+    ...ofUnnamed(inner, outer, path),
     ...ofRest(inner, outer, path),
   ];
 }
@@ -125,7 +126,7 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
         reversed: Object.hasOwn(before, String(name)) ? "is now optional" : "was removed",
       });
   for (const [name, schema] of Object.entries(before)) {
-    const other = Object.hasOwn(after, name) ? after[name] : undefined;
+    const other = Object.hasOwn(after, name) ? after[name] : outer.additionalProperties;
     if (isFields(other)) found.push(...narrowings(schema as JsonSchema, other, `${path}/${name}`));
     else if (outer.additionalProperties === false)
       found.push({ path: `${path}/${name}`, message: "is no longer allowed", reversed: "was added" });
@@ -149,6 +150,22 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
             },
           ]),
     );
+  return found;
+}
+
+/** The values of records and catch-alls, and the items of a tuple that becomes an array. */
+function ofUnnamed(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
+  const { additionalProperties: others = {}, properties: named = {} } = inner;
+  const { additionalProperties: allowed, properties, items } = outer;
+  const found = isFields(others) && isFields(allowed) ? narrowings(others, allowed, `${path}/*`) : [];
+  // Fields that a schema ignores may be given a meaning later.
+  if (isFields(others) && Object.keys(others).length > 0 && isFields(properties))
+    for (const [name, schema] of Object.entries(properties))
+      if (!Object.hasOwn(named as Fields, name))
+        found.push(...narrowings(others, schema as JsonSchema, `${path}/${name}`));
+  if (isFields(items) && outer.prefixItems === undefined)
+    for (const [at, item] of listOf(inner.prefixItems).entries())
+      found.push(...narrowings(item as JsonSchema, items, `${path}/${at}`));
   return found;
 }
 
