@@ -1,8 +1,10 @@
 /** Connects repairs to the rest of the manager. */
+import { join } from "node:path";
 import { StoredData } from "@redoubt/application";
 import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
 import { AdministrationError } from "./api/actor.ts";
+import { currentValues } from "./data-export/current-values.ts";
 import type { Manager } from "./manager.ts";
 import type { Version } from "./repairs/planning/reexecution.ts";
 import { RepairStore } from "./repairs/repair-store.ts";
@@ -44,6 +46,7 @@ export function repairsOf(manager: Manager): Repairs {
     ports: {
       valuesAt: (objects, cursor) => history.valuesAt(objects, cursor),
       replay: (request) => regulator.replay(request),
+      upgrade: (hash, type, stored) => currentValues(join(manager.server.layout.applications, hash), type, stored),
       versionOf: (hash) => tryOr(() => load(hash), undefined),
     },
     checkServers() {

@@ -18,8 +18,9 @@ export interface Repair {
 export const run = async (place: Place, ...args: string[]) =>
   (await redoubtJson(place, args, { limitMs: LIMIT_MS })).value;
 
+/** These tests compare with a cluster that never saw the attack, and so never refused a request because of it. */
 export const plan = (place: Place, ...args: string[]): Promise<Repair> =>
-  run(place, "repair", ...args, "--limit", "10000");
+  run(place, "repair", ...args, "--run-refused", "--limit", "10000");
 
 export async function apply(place: Place, { id }: Pick<Repair, "id">): Promise<Repair> {
   const repair: Repair = await run(place, "repair", "apply", String(id), "--reason", "a test", "--include-later");

@@ -72,11 +72,14 @@ function printChanges(title: string, changes: Report["failed"], total: number): 
 function printReport({ id, version, counts, failed, unjudged, durationMs, droppedBefore }: Report): void {
   printChanges("Cannot be judged", unjudged, counts.unjudged);
   printChanges("Failed", failed, counts.failed);
-  const repaired = counts.repaired > 0 ? `, ${counts.repaired} already removed by a repair` : "";
+  const repaired = counts.repaired > 0 ? `, ${counts.repaired} already repaired` : "";
   print(
     `check ${id}: ${counts.checked} changes tested with version ${version.version} (${shortened(version.hash)}) in ${(durationMs / 1_000).toFixed(1)} s: ` +
       `${counts.passed} passed, ${counts.failed} failed, ${counts.unjudged} cannot be judged${repaired}`,
   );
   if (droppedBefore !== null) print(`retention has dropped the history before ${droppedBefore}`);
-  if (counts.failed > 0) print(`plan their removal with: redoubt repair plan --check ${id}`);
+  if (counts.failed > 0)
+    print(
+      `plan their removal with: redoubt repair plan --check ${id}\nor, if they were honest, run them again with: redoubt repair plan --check ${id} --redo`,
+    );
 }

@@ -7,6 +7,7 @@ type Values = Awaited<ReturnType<Administration["repairs"]["values"]["mutate"]>>
 
 const FATES: Readonly<Record<Repair["effects"][number]["fate"], string>> = {
   delivered: "delivered already; it cannot be recalled",
+  attempted: "attempted, and its receiver may have acted on it; it is dropped, so check there",
   dropped: "not delivered yet; it is dropped",
   reverted: "its scheduled operation is removed too",
   new: "new; it is sent only with --send-new-effects",
@@ -68,13 +69,17 @@ function printLists({ counts, requests, objects, callers, effects }: Repair): vo
 
 export function printRepair(repair: Repair): void {
   const { id, state, selection, counts, notice } = repair;
-  print(`Repair ${id} is ${state}. Selection: ${selection}.`);
+  print(`Repair ${id} is ${state}. Selection: ${selection}${repair.redo ? ", to be run again" : ""}.`);
   if (counts.examined > 0)
     print(
       `Changes examined: ${counts.examined}. Removed: ${counts.removed}. Re-executed: ${counts.reexecuted} ` +
         `(other outcome: ${counts.changedOutcomes}, conflicts: ${counts.conflicts}). Objects: ${counts.objects}.`,
     );
   printLists(repair);
+  if (counts.revertedAccounts)
+    print(
+      `\nWarning: this repair makes earlier passwords, tokens or codes valid again (users: ${counts.revertedAccounts}). They are the $credential, $revoked and $codes objects above.`,
+    );
   for (const text of [notice, nextStep(repair)]) if (text) print(`\n${text}`);
 }
 

@@ -16,6 +16,7 @@ interface ShowOptions extends CommonOptions {
 interface PlanOptions extends ShowOptions {
   readonly on?: string;
   readonly dropConflicts: boolean;
+  readonly runRefused: boolean;
 }
 
 interface DecisionOptions extends CommonOptions {
@@ -36,7 +37,8 @@ export function registerRepair(program: Command): void {
   const planning = (command: Command): Command =>
     showing(command)
       .option("--on <version>", "hash of the deployed version that re-executes requests (default: the current one)")
-      .option("--drop-conflicts", "also remove requests that fail when they are re-executed", false);
+      .option("--drop-conflicts", "also remove requests that fail when they are re-executed", false)
+      .option("--run-refused", "let requests that were refused take effect if they succeed now", false);
   planning(
     withFilterOptions(
       subcommand(
@@ -46,8 +48,9 @@ export function registerRepair(program: Command): void {
       ),
     ),
   )
-    .argument("[requestId...]", "requests to remove, by their IDs or the first 6 or more digits")
-    .option("--check <id>", "remove the changes that failed this check of history")
+    .argument("[requestId...]", "requests to select, by their IDs or the first 6 or more digits")
+    .option("--check <id>", "select the changes that failed this check of history")
+    .option("--redo", "run the selected requests again instead of removing them", false)
     .action(plan);
   subcommand(repair, "list", "list repairs, newest first").action(list);
   showing(numbered("show", "show the requests, objects, callers and effects that a repair affects")).action(show);
@@ -92,16 +95,16 @@ function report(repair: Repair, json: boolean, ...expected: readonly Repair["sta
   if (!expected.includes(repair.state)) throw new CommandFailure("");
 }
 
-async function planOptionsOf({ applications }: Administration, { on, dropConflicts }: PlanOptions) {
+async function planOptionsOf({ applications }: Administration, { on, dropConflicts, runRefused }: PlanOptions) {
   const version = on && fullVersionHash(on, (await applications.status.query()).versions, "--on");
-  return { version, dropConflicts };
+  return { version, dropConflicts, runRefused };
 }
 
 async function plan(
   given: string[],
-  options: PlanOptions & FilterOptions & { readonly check?: string },
+  options: PlanOptions & FilterOptions & { readonly check?: string; readonly redo: boolean },
 ): Promise<void> {
-  const { check } = options;
+  const { check, redo } = options;
   const repair = await administer(options.data, async (administration) => {
     const filter = filterOf(options);
     const hasFilter = Object.values(filter).some((value) => value !== undefined);
@@ -113,6 +116,7 @@ async function plan(
     const selection = check !== undefined ? { check } : hasFilter ? { filter } : { requestIds: given };
     const { id } = await administration.repairs.plan.mutate({
       selection,
+      redo,
       ...(await planOptionsOf(administration, options)),
     });
     return outcomeOf(administration, id, options.limit);

@@ -1,4 +1,4 @@
-/** After a repair, the state is that of a fresh cluster which was sent only the other requests, in the same order. */
+/** After a repair, the state is that of a fresh cluster which was sent only the other requests, in the same order, and without the refused ones unless the plan runs them. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { HistoryChange } from "../history/stream-types.ts";
@@ -64,7 +64,9 @@ class Run extends TestRepairs {
     const applied = await this.apply(plan, { includeLater: true });
     expect([applied.state, applied.notice, this.pausedFor]).toEqual(["applied", null, undefined]);
     const oracle = new MemoryCluster();
-    for (const { call, attack } of this.#stored) if (!removed.includes(attack)) await oracle.send(call);
+    for (const { call, attack, change } of this.#stored)
+      if (!removed.includes(attack) && (this.options.runRefused || JSON.parse(change.reply).status === 200))
+        await oracle.send(call);
     expect(this.cluster.objects()).toEqual(oracle.objects());
     return applied;
   }
@@ -72,8 +74,9 @@ class Run extends TestRepairs {
 
 test("500 random histories, with requests between plan and apply", { timeout: 180_000 }, async () => {
   const outcomes = new Set<string>();
-  const property = fc.asyncProperty(steps(10, 30, 1), steps(0, 8), async (history, later) => {
+  const property = fc.asyncProperty(steps(10, 30, 1), steps(0, 8), fc.boolean(), async (history, later, runRefused) => {
     const run = new Run();
+    run.options = { runRefused };
     await run.begin();
     await run.send(history);
     const plan = await run.planWithout(1);
@@ -90,8 +93,10 @@ test("repairs that overlap, and are undone in either order", { timeout: 180_000 
     steps(0, 6, 2),
     steps(0, 6),
     fc.boolean(),
-    async (history, between, later, isFirstUndoneFirst) => {
+    fc.boolean(),
+    async (history, between, later, isFirstUndoneFirst, runRefused) => {
       const run = new Run();
+      run.options = { runRefused };
       await run.begin();
       await run.send(history);
       await run.applyAndCompare(await run.planWithout(1), 1);

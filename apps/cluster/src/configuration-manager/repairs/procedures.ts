@@ -36,7 +36,7 @@ const selection = z.union(
   ],
   "expected one of requestIds, filter and check",
 );
-const planOptions = { version: hashInput.optional(), dropConflicts: flag };
+const planOptions = { version: hashInput.optional(), dropConflicts: flag, runRefused: flag };
 const decision = z.object({ id, reason: reasonInput });
 const applyInput = decision.extend({ revision: z.int().optional(), includeLater: flag, sendNewEffects: flag });
 const valuesInput = z.object({
@@ -63,7 +63,7 @@ export const repairProcedures = (repairs: Repairs) => ({
       throw new AdministrationError("invalid", "reason: expected why you need to read these values", "reason");
     return repairs.values(input);
   }),
-  plan: change("repair.plan", z.object({ selection, ...planOptions }), (input) => ({
+  plan: change("repair.plan", z.object({ selection, redo: flag, ...planOptions }), (input) => ({
     subject: describeSelection(input.selection),
   })).mutation(({ ctx, input }) => repairs.plan(input.selection, input, ctx.actor)),
   undo: change("repair.plan", z.object({ id, ...planOptions }), about).mutation(({ ctx, input }) =>
@@ -74,7 +74,7 @@ export const repairProcedures = (repairs: Repairs) => ({
     const { removed, objects } = repair.counts;
     const verb = repair.state === "awaiting-approval" ? "Ask for approval to apply" : "Apply";
     ctx.summarise(
-      `${verb} repair ${repair.id}, which removes ${repair.undoes === null ? `${removed} requests` : repair.selection} and changes ${objects} objects`,
+      `${verb} repair ${repair.id}, which ${repair.redo ? "redoes" : "removes"} ${repair.undoes === null && !repair.redo ? `${removed} requests` : repair.selection} and changes ${objects} objects`,
     );
     return repair;
   }),

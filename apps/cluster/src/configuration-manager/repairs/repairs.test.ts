@@ -1,3 +1,4 @@
+import { OUTBOX_PRINCIPAL } from "@redoubt/shared";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import type { Actor } from "../api/actor.ts";
 import type { RepairsParts } from "./repairs.ts";
@@ -35,6 +36,19 @@ const atSecondPart =
     return { request };
   };
 
+/** Re-executions make other writes, as those of another version would. */
+const rewriting =
+  (change) =>
+  ({ ports }: RepairsParts) => {
+    const replay = async (request) => {
+      const outcome = await ports.replay(request);
+      return outcome.kind === "passed"
+        ? { ...outcome, result: { ...outcome.result, writes: change(outcome.result.writes) } }
+        : outcome;
+    };
+    return { ports: { ...ports, replay } };
+  };
+
 afterEach(() => void vi.useRealTimers());
 
 describe("a plan", () => {
@@ -56,6 +70,37 @@ describe("a plan", () => {
       { object: "account/a", change: "changed", fields: [{ field: "/balance", before: "61", after: "11" }] },
     ]);
     expect(balances()).toEqual([{ balance: 61 }, { balance: 59 }]);
+  });
+
+  test.each([
+    [false, 110],
+    [true, 70],
+  ])("runs a refused request only if asked to (%s), and a later repair keeps that", async (runRefused, balance) => {
+    const { run, send, balances } = await attacked();
+    const other = await send("open", { id: "c" });
+    const theft = await send("pay", { from: "a", to: "b", amount: 110 });
+    await send("pay", { from: "a", to: "b", amount: 40 });
+    run.options = { runRefused };
+    await run.apply(await run.plan([theft]));
+    expect(balances()[0]).toEqual({ balance });
+    run.options = {};
+    await run.apply(await run.plan([other]));
+    expect(balances()).toEqual([{ balance }, { balance: 120 - balance }]);
+  });
+
+  test("can redo a request on a fixed version, which a later repair keeps and an undo reverts", async () => {
+    const fixed = rewriting((writes) =>
+      writes.map((write) => ({ ...write, after: write.after.replace("110", "109") })),
+    );
+    const { run, send, attack, balances } = await attacked(fixed);
+    const other = await send("mint", { to: "b", amount: 1 });
+    run.options = { redo: true };
+    expect((await run.apply(await run.plan([attack]))).counts).toMatchObject({ removed: 0, reexecuted: 1 });
+    run.options = {};
+    await run.apply(await run.plan([other]));
+    expect(balances()).toEqual([{ balance: 109 }, { balance: 10 }]);
+    await run.apply(await run.undo(1));
+    expect(balances()).toEqual([{ balance: 110 }, { balance: 10 }]);
   });
 
   test("leaves a request alone that only shares an index page", async () => {
@@ -139,7 +184,44 @@ describe("effects", () => {
     expect(fatesOf(plan)).toEqual(["receipt dropped", "receipt new"]);
     await run.apply(plan, { sendNewEffects });
     const receipts = sendNewEffects ? [{ payload: { amount: 10 } }] : [];
-    expect(run.cluster.values("$effect/")).toEqual([...receipts, { payload: { amount: 1, to: "a" } }]);
+    expect(run.cluster.values("$effect/")).toEqual([{ payload: { amount: 1, to: "a" } }, ...receipts]);
+  });
+
+  test("are not sent again if only their position changes", async () => {
+    const { run, send, attack } = await attacked(
+      rewriting((writes) => {
+        const ids = writes.flatMap(({ object }) => (object.startsWith("$effect/") ? [object.slice(8)] : []));
+        return JSON.parse(JSON.stringify(writes).replace(/[0-9a-f]{32}/g, (id) => ids[1 - ids.indexOf(id)] ?? id));
+      }),
+    );
+    await send("donate", { from: "a" });
+    await run.cluster.deliver();
+    expect(fatesOf(await run.plan([attack]))).toEqual(["receipt delivered", "receipt new"]);
+  });
+
+  test("with a corrected payload get a new key, and a later repair does not send them again", async () => {
+    const { run, send, attack } = await attacked();
+    const other = await send("mint", { to: "b", amount: 1 });
+    await send("donate", { from: "a" });
+    const [spent] = run.cluster.values("$outbox/") as { id: string }[];
+    await run.cluster.deliver();
+    await run.apply(await run.plan([attack]), { sendNewEffects: true });
+    expect(run.cluster.values("$outbox/")).toMatchObject([
+      { name: "receipt", id: expect.not.stringMatching(spent.id) },
+    ]);
+    await run.cluster.deliver();
+    await run.apply(await run.plan([other]), { sendNewEffects: true });
+    expect(run.cluster.values("$outbox/")).toEqual([]);
+  });
+
+  test("that were attempted are not called undelivered, and need another review", async () => {
+    const { run, send } = await attacked();
+    const plan = await run.plan([await send("donate", { from: "a" })]);
+    const [{ id }] = run.cluster.values("$outbox/") as { id: string }[];
+    const update = [{ id, state: "pending", due: 2_000, attempts: 1, error: "504", closedKeys: 0 }];
+    await send("$outbox-record", { remove: [], update, nonce: "" }, OUTBOX_PRINCIPAL);
+    const stopped = await run.apply(plan);
+    expect([stopped.state, fatesOf(stopped)]).toEqual(["planned", ["bonus dropped", "receipt attempted"]]);
   });
 });
 
@@ -177,6 +259,22 @@ describe("applying", () => {
     expect(run.pausedFor).toBe(1);
     await next.idle();
     expect([next.list()[0]?.state, run.pausedFor, run.cluster.objects()]).toEqual(["applied", undefined, repaired]);
+  });
+
+  test("is abandoned with an alert if a restore has lost its parts, and can be undone", async () => {
+    const { run, recorded } = await planLarge(
+      atSecondPart(async (send) => {
+        run.repairs.close();
+        return send();
+      }),
+    );
+    const backup = await run.store.planned(1);
+    await run.apply({ id: 1 });
+    await run.store.setDocument(1, backup);
+    await run.restart().idle();
+    expect([run.repairs.list()[0]?.state, run.pausedFor, run.incidents.size]).toEqual(["abandoned", undefined, 1]);
+    await run.apply(await run.undo(1));
+    expect(run.cluster.objects()).toEqual(recorded);
   });
 
   test("is rolled back with an alert if a part is refused", async () => {

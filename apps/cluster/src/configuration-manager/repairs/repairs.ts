@@ -29,7 +29,7 @@ import {
 } from "./selection.ts";
 import type { RepairAct, RepairDetails, RepairSummary, RepairValues } from "./types.ts";
 import { countsOf, detailsOf, NOTHING, summaryOf } from "./views.ts";
-import { reportRepair, type WritingParts, writeRepair } from "./writing.ts";
+import { abandon, type WritingParts, writeRepair } from "./writing.ts";
 
 export interface RepairsParts extends PreparingParts, WritingParts, SelectionSources {
   readonly log: Pick<Logger, "error">;
@@ -43,6 +43,8 @@ export interface PlanOptions {
   /** Default: the current one. */
   readonly version?: string | undefined;
   readonly dropConflicts: boolean;
+  readonly redo?: boolean;
+  readonly runRefused?: boolean;
 }
 
 type Start = (signal: AbortSignal) => Promise<{ readonly selected: readonly string[]; readonly from: HistoryCursor }>;
@@ -124,12 +126,12 @@ export class Repairs {
     };
   }
 
-  /** The requests that are removed at present, each with the repair that did it. */
+  /** The requests that are removed or redone at present, each with the repair that did it. */
   async removedBy(): Promise<Map<string, number>> {
     const { store } = this.#parts;
     const removed = new Map<string, number>();
     for (const { id } of store.records.filter(isInEffect))
-      for (const requestId of (await store.planned(id)).selected) removed.set(requestId, id);
+      for (const requestId of (await store.document(id))?.selected ?? []) removed.set(requestId, id);
     return removed;
   }
 
@@ -215,10 +217,8 @@ export class Repairs {
       if (this.#job?.record === record) this.#job.stop.abort();
       await store.update(record, { ...ended, state: "cancelled" });
     } else if (force) {
-      await store.update(record, { ...ended, state: "abandoned" });
+      await abandon(this.#parts, record, ended.notice);
       regulator.pauseFor(undefined);
-      const text = `Only some of its objects may have been written. "redoubt repair undo ${id}" plans to restore them.`;
-      reportRepair(this.#parts, id, `Repair ${id} was abandoned`, text);
     } else if (state === "applying") {
       const rollback = { parts: parts?.total ?? 0, ending: "cancelled" } as const;
       await store.update(record, { notice: ended.notice, state: "rolling-back", rollback });
@@ -256,7 +256,7 @@ export class Repairs {
     start: Start,
   ): Promise<RepairSummary> {
     const { store, applications, currentVersion } = this.#parts;
-    const { version = currentVersion().hash, dropConflicts } = options;
+    const { version = currentVersion().hash, dropConflicts, redo = false, runRefused = false } = options;
     if (!applications.deployed.includes(version))
       throw new AdministrationError("not-found", "version: no such version has been deployed.", "version");
     this.#checkIdle();
@@ -270,6 +270,8 @@ export class Repairs {
       state: "planning",
       version,
       dropConflicts,
+      redo,
+      runRefused,
       plannedBy: actor.name,
       plannedAt: new Date().toISOString(),
       revision: 1,

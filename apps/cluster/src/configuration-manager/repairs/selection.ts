@@ -3,7 +3,7 @@ import { AdministrationError } from "../api/actor.ts";
 import { compareCursors } from "../history/cursor.ts";
 import { type FilteredRange, type HistoryFilter, rangeOf } from "../history/filter.ts";
 import type { ChangeFacts, History, HistoryCursor } from "../history/stream-types.ts";
-import { AFFECTED_MAX, isOfApplication, type Plan } from "./planning/planner.ts";
+import { AFFECTED_MAX, isOfApplication, type PlanStart } from "./planning/planner.ts";
 import type { RepairRecord, RepairStore } from "./repair-store.ts";
 
 export type Selection =
@@ -76,21 +76,27 @@ export const isInEffect = ({ state }: RepairRecord): boolean => state === "appli
 
 /**
  * An earlier repair wrote values that were computed with the changes which are removed now. If a plan covers its writes, the
- * plan therefore begins where that repair's began, and removes its selection too.
+ * plan therefore begins where that repair's began, and keeps what that one removed, redid and ran.
  */
 export async function withEarlierRepairs(
   store: RepairStore,
-  { undoes }: RepairRecord,
+  { undoes, redo, runRefused }: RepairRecord,
   selected: readonly string[],
   start: HistoryCursor,
-): Promise<Pick<Plan, "removed" | "earlier" | "cursor">> {
+): Promise<Omit<PlanStart, "version">> {
   const written = store.records.flatMap((record) => (record.writtenAt ? [{ record, at: record.writtenAt }] : []));
-  const removed = new Set(selected);
+  const removed = new Set(redo ? [] : selected);
+  const redone = new Set(redo ? selected : []);
+  const run = new Set<string>();
   let cursor = start;
   for (const { record, at } of written.sort((one, other) => compareCursors(other.at, one.at))) {
     if (compareCursors(at, cursor) < 0 || !isInEffect(record) || record.id === undoes) continue;
     cursor = earliest([cursor, record.from ?? cursor]) ?? cursor;
-    for (const requestId of (await store.planned(record.id)).selected) removed.add(requestId);
+    const document = await store.planned(record.id);
+    for (const requestId of document.selected) (record.redo ? redone : removed).add(requestId);
+    for (const { requestId, status } of document.plan.requests)
+      if (status.before !== 200 && status.after === 200) run.add(requestId);
   }
-  return { removed: [...removed], earlier: written.map(({ record }) => record.id), cursor };
+  const earlier = written.map(({ record }) => record.id);
+  return { removed: [...removed], redone: [...redone], mayRun: runRefused ? "all" : [...run], earlier, cursor };
 }

@@ -13,7 +13,7 @@ export type RepairState =
   /** It has no effect on the state. */
   | "cancelled"
   | "failed"
-  /** An administrator resumed the service while it was partly written. Undoing it restores the earlier state. */
+  /** The service was resumed while it was partly written. Undoing it restores the earlier state. */
   | "abandoned"
   /** A later repair has undone it. */
   | "undone";
@@ -29,10 +29,12 @@ export interface RepairCounts {
   changedReplies: number;
   conflicts: number;
   objects: number;
-  /** Effects that cannot be recalled. */
+  /** Effects that cannot be recalled, including attempted ones. */
   deliveredEffects: number;
   droppedEffects: number;
   newEffects: number;
+  /** Users who get back an earlier password, token or code. Absent in plans of release 0.2.0. */
+  revertedAccounts?: number;
 }
 
 export interface RepairAct {
@@ -53,6 +55,10 @@ export interface RepairSummary {
   version: string;
   /** Requests that fail when they are re-executed are removed too. Otherwise the plan cannot be applied. */
   dropConflicts: boolean;
+  /** The selected requests are re-executed instead of removed. */
+  redo?: boolean;
+  /** Requests that were refused take effect if they succeed now. */
+  runRefused?: boolean;
   plannedBy: string;
   plannedAt: string;
   /** Rises when later requests have added something that needs a review. */
@@ -108,9 +114,10 @@ export interface AffectedEffect {
   requestId: string;
   /**
    * `delivered`: it has left the outbox and cannot be recalled. `dropped`: it will not be delivered. `reverted`: the
-   * operation that it scheduled is removed too. `new`: it is sent only on request.
+   * operation that it scheduled is removed too. `new`: it is sent only on request. `attempted`: it is dropped, but
+   * an earlier attempt may have reached its receiver.
    */
-  fate: "delivered" | "dropped" | "reverted" | "new";
+  fate: "delivered" | "attempted" | "dropped" | "reverted" | "new";
 }
 
 /** Each list is cut to the requested limit; `counts` has the totals. Requests with the same reply are cut first. */

@@ -1,4 +1,5 @@
 /** What administrators see of a plan. Pure. */
+import { CREDENTIAL, isAccountObject } from "@redoubt/application";
 import { isAbsent } from "@redoubt/shared";
 import { affectedEffects } from "./planning/effect-ledger.ts";
 import { objectRepairs } from "./planning/parts.ts";
@@ -13,6 +14,15 @@ export const NOTHING: Listed = { examined: 0, overlay: [], requests: [], effects
 const countOf = (requests: readonly AffectedRequest[], ...outcomes: readonly AffectedRequest["outcome"][]): number =>
   requests.filter(({ outcome }) => outcomes.includes(outcome)).length;
 
+/** An account that the repair deletes has nothing left that could be valid. */
+function revertedAccountsIn(overlay: Listed["overlay"]): number {
+  const userOf = (object: string): string => object.slice(object.indexOf("/") + 1);
+  const users = new Set(overlay.flatMap(([object]) => (isAccountObject(object) ? [userOf(object)] : [])));
+  for (const [object, { repaired }] of overlay)
+    if (object.startsWith(`${CREDENTIAL}/`) && isAbsent(repaired)) users.delete(userOf(object));
+  return users.size;
+}
+
 export function countsOf({ examined, overlay, requests, effects }: Listed): RepairCounts {
   const fates = affectedEffects(effects).map(({ fate }) => fate);
   const removed = countOf(requests, "removed");
@@ -24,17 +34,25 @@ export function countsOf({ examined, overlay, requests, effects }: Listed): Repa
     changedReplies: countOf(requests, "changed-outcome", "changed-reply"),
     conflicts: countOf(requests, "conflict"),
     objects: objectRepairs(overlay).length,
-    deliveredEffects: fates.filter((fate) => fate === "delivered").length,
+    deliveredEffects: fates.filter((fate) => fate === "delivered" || fate === "attempted").length,
     droppedEffects: fates.filter((fate) => fate === "dropped").length,
     newEffects: fates.filter((fate) => fate === "new").length,
+    revertedAccounts: revertedAccountsIn(overlay),
   };
 }
 
-const REVIEWED = ["changedOutcomes", "conflicts", "deliveredEffects", "droppedEffects", "newEffects"] as const;
+const REVIEWED = [
+  "changedOutcomes",
+  "conflicts",
+  "deliveredEffects",
+  "droppedEffects",
+  "newEffects",
+  "revertedAccounts",
+] as const;
 
 /** True if later requests have added consequences for callers, and not merely other values. */
 export const needsReview = (shown: RepairCounts, now: RepairCounts): boolean =>
-  REVIEWED.some((name) => now[name] > shown[name]);
+  REVIEWED.some((name) => (now[name] ?? 0) > (shown[name] ?? 0));
 
 export function summaryOf(record: RepairRecord): RepairSummary {
   const {

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { REPAIR_OPERATION, REPAIR_PRINCIPAL } from "@redoubt/shared";
 import { describeReply, type SystemRequests } from "../effects/system-requests.ts";
 import type { Incidents } from "../incidents/incidents.ts";
-import { inputOf, inverseOf, type Part } from "./planning/parts.ts";
+import { inputOf, inverseOf, type Part, probeOf } from "./planning/parts.ts";
 import type { RepairRecord, RepairStore } from "./repair-store.ts";
 
 export interface WritingParts {
@@ -25,7 +25,7 @@ const INVALID: ReadonlySet<number> = new Set([400, 404, 413]);
 
 export const incidentKey = (id: number): string => `repair:${id}`;
 
-export function reportRepair({ incidents }: WritingParts, id: number, title: string, text: string): void {
+function reportRepair({ incidents }: WritingParts, id: number, title: string, text: string): void {
   const about = { key: incidentKey(id), kind: "repair", subject: `repair ${id}`, evidence: {} };
   void incidents.report({ ...about, severity: "critical", title, text });
 }
@@ -52,6 +52,26 @@ async function writePart(
   return undefined;
 }
 
+/** An inverse that upgrades objects is refused if the part was never written, and then nothing is left to do. */
+async function rollBack(
+  parts: WritingParts,
+  id: number,
+  part: Part,
+  goesOn: () => boolean,
+): Promise<string | undefined> {
+  const refusal = await writePart(parts, id, inverseOf(part), goesOn);
+  if (refusal === undefined || part.every(({ restored }) => restored === undefined)) return refusal;
+  return (await writePart(parts, id, probeOf(part), goesOn)) && refusal;
+}
+
+/** Ends a repair that can be neither finished nor rolled back. */
+export async function abandon(parts: WritingParts, record: RepairRecord, notice: string): Promise<void> {
+  const { id } = record;
+  await parts.store.update(record, { notice, finishedAt: new Date().toISOString(), state: "abandoned" });
+  const text = `Only some of its objects may have been written. "redoubt repair undo ${id}" plans to restore them.`;
+  reportRepair(parts, id, `Repair ${id} was abandoned`, text);
+}
+
 /** Returns when the repair is completely written or rolled back, or has been abandoned. Its new state is stored by then. */
 export async function writeRepair(parts: WritingParts, record: RepairRecord, closed: AbortSignal): Promise<void> {
   const { store } = parts;
@@ -65,6 +85,8 @@ export async function writeRepair(parts: WritingParts, record: RepairRecord, clo
     // The decision to write is durable before the first write.
     await store.update(record, {});
     const all = await documentParts(store, record, closed);
+    if (all.length !== record.parts?.total && (isIn("applying")() || isIn("rolling-back")()))
+      return await abandon(parts, record, "The manager's database has lost its parts, for example in a restore.");
     for (const [index, part] of all.entries()) {
       const refusal = await writePart(parts, id, part, isIn("applying"));
       if (!isIn("applying")()) break;
@@ -79,7 +101,7 @@ export async function writeRepair(parts: WritingParts, record: RepairRecord, clo
     }
     if (isIn("applying")()) return await finish(parts, record, "applied");
     for (let left = record.rollback?.parts ?? 0; left > 0 && isIn("rolling-back")(); ) {
-      const refusal = await writePart(parts, id, inverseOf(all[left - 1] ?? []), isIn("rolling-back"));
+      const refusal = await rollBack(parts, id, all[left - 1] ?? [], isIn("rolling-back"));
       if (refusal === undefined) {
         stuck.refresh();
         left--;
@@ -97,8 +119,8 @@ export async function writeRepair(parts: WritingParts, record: RepairRecord, clo
 /** Waits for the database, because nothing else may end the pause. */
 async function documentParts(store: RepairStore, record: RepairRecord, closed: AbortSignal): Promise<readonly Part[]> {
   while (!closed.aborted && record.state !== "abandoned") {
-    const document = await store.document(record.id).catch(() => undefined);
-    if (document) return document.parts;
+    const document = await store.document(record.id).catch(() => null);
+    if (document !== null) return document?.parts ?? [];
     await sleep(ROLLBACK_RETRY_MS, undefined, { ref: false });
   }
   return [];

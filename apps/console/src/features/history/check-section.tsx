@@ -100,8 +100,8 @@ function Result({ check }: { check: Check }) {
       <Banner tone={counts.failed > 0 ? "bad" : counts.unjudged > 0 ? "warn" : "good"} title={titleOf(check)}>
         {formatCount(counts.passed)} of {plural(counts.checked, "change")} passed
         {counts.unjudged > 0 && `, ${formatCount(counts.unjudged)} cannot be judged`}
-        {counts.repaired > 0 && `, ${formatCount(counts.repaired)} already removed by a repair`}. Checked by{" "}
-        {inert(startedBy)} at <Time iso={startedAt} />
+        {counts.repaired > 0 && `, ${formatCount(counts.repaired)} already repaired`}. Checked by {inert(startedBy)} at{" "}
+        <Time iso={startedAt} />
         {from !== null && (
           <>
             , back to <Time iso={from} />
@@ -117,6 +117,9 @@ function Result({ check }: { check: Check }) {
             <PlanButton
               selection={{ check: id }}
             >{`Plan to remove ${plural(counts.failed, "failing change")}`}</PlanButton>
+            <PlanButton selection={{ check: id }} redo look="secondary">
+              Plan to run again instead
+            </PlanButton>
             {data.failed.length < counts.failed && (
               <p className="text-ink-faint text-xs">The first {data.failed.length} are listed.</p>
             )}

@@ -16,6 +16,8 @@ export function useShowPlan(): { onSuccess: (repair: { id: number }) => void } {
 
 interface PlanButtonProps {
   selection: Selection;
+  /** Runs the selected requests again instead of removing them. */
+  redo?: boolean;
   look?: ButtonLook;
   children: string;
 }
@@ -23,13 +25,13 @@ interface PlanButtonProps {
 /** Whether new plans also remove the requests that fail when they are executed again. */
 export const DropConflicts = createContext(false);
 
-export function PlanButton({ selection, look = "primary", children }: PlanButtonProps) {
+export function PlanButton({ selection, redo = false, look = "primary", children }: PlanButtonProps) {
   const plan = useMutation(useTRPC().repairs.plan.mutationOptions(useShowPlan()));
   const dropConflicts = use(DropConflicts);
   if (!usePermission("repair.plan")) return null;
   return (
     <>
-      <Button look={look} disabled={plan.isPending} onClick={() => plan.mutate({ selection, dropConflicts })}>
+      <Button look={look} disabled={plan.isPending} onClick={() => plan.mutate({ selection, redo, dropConflicts })}>
         {children}
       </Button>
       <ErrorText error={plan.error} />

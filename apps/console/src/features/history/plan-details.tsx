@@ -17,6 +17,7 @@ import type { Repair } from "./types";
 const NAMES_SHOWN = 30;
 const fates: Record<Repair["effects"][number]["fate"], string> = {
   delivered: "Already delivered, and cannot be recalled",
+  attempted: "Attempted, and dropped. Check whether its receiver acted on it",
   dropped: "Not delivered, and dropped",
   reverted: "The operation that it scheduled is removed too",
   new: "New, and sent only if you choose so",

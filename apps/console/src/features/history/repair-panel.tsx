@@ -82,6 +82,14 @@ export function RepairPanel({ id }: { id: number }) {
               .
             </Banner>
           )}
+          {!!repair.counts.revertedAccounts && (
+            <Banner
+              tone="warn"
+              title={`This repair reverts the credentials of ${plural(repair.counts.revertedAccounts, "user")}`}
+            >
+              It makes their earlier passwords, tokens or codes valid again. They are among the objects below.
+            </Banner>
+          )}
           <Facts wide facts={factsOf(repair)} />
           <PlanDetails repair={repair} />
         </div>
@@ -104,7 +112,7 @@ function factsOf(repair: Repair): Fact[] {
   const facts: (Fact | null)[] = [
     undoes === null
       ? [
-          "Removes",
+          repair.redo ? "Runs again" : "Removes",
           <span key="selection" className="[overflow-wrap:anywhere]">
             {inert(repair.selection)}
           </span>,

@@ -1,7 +1,7 @@
 /** Compares the effects that the recorded history has emitted with those that the repaired history emits. */
-import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE } from "@redoubt/application";
-import { computeRequestId, digestInput } from "@redoubt/protocol";
-import { isAbsent, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
+import { OUTBOX_TYPE, type OutboxEntry, PAYLOAD_TYPE, RESULT_TYPE } from "@redoubt/application";
+import { computeRequestId, digestInput, digestText } from "@redoubt/protocol";
+import { canonicalJson, isAbsent, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { createHasher } from "../../../runtime/hasher.ts";
 import { scheduledKey } from "../../effects/deliver.ts";
 import type { HistoryChange } from "../../history/stream-types.ts";
@@ -22,6 +22,8 @@ export interface TrackedEffect {
   emitted: StoredEffect | null;
   wanted: StoredEffect | null;
   isInOutbox: boolean;
+  /** A delivery has been tried, and may have reached its receiver. */
+  isAttempted?: boolean;
   /** The operation that it scheduled has run, and is removed. */
   isReverted: boolean;
 }
@@ -30,9 +32,12 @@ export interface ObjectRepair {
   readonly object: string;
   readonly before: Bytes;
   readonly after: Bytes;
+  /** What a rollback writes, if `before` has to be upgraded (`old-schemas.ts`). */
+  readonly restored?: string | undefined;
 }
 
 const hasher = createHasher();
+const ID_DIGITS = 32;
 const ENTRY_PREFIX = `${OUTBOX_TYPE}/`;
 
 /** The effects among these values, by ID. */
@@ -49,8 +54,15 @@ function effectsIn(values: readonly (readonly [object: string, bytes: Bytes])[])
 
 const entryOf = ({ entry }: StoredEffect): OutboxEntry => JSON.parse(entry) as OutboxEntry;
 
-const differs = ({ emitted, wanted }: TrackedEffect): boolean =>
-  emitted?.payload !== wanted?.payload || (emitted && entryOf(emitted).name) !== (wanted && entryOf(wanted).name);
+/** What its receiver gets. */
+const contentOf = (effect: StoredEffect | null): string | null => effect && `${entryOf(effect).name} ${effect.payload}`;
+
+const differs = ({ emitted, wanted }: TrackedEffect): boolean => contentOf(emitted) !== contentOf(wanted);
+
+const withId = (effect: StoredEffect, id: string): StoredEffect => ({
+  payload: effect.payload,
+  entry: canonicalJson({ ...entryOf(effect), id }),
+});
 
 export class EffectLedger {
   readonly #effects: Map<string, TrackedEffect>;
@@ -63,12 +75,36 @@ export class EffectLedger {
     return [...this.#effects.values()].map((effect) => ({ ...effect }));
   }
 
-  /** A request makes these writes instead of the recorded ones. */
+  /**
+   * A request makes these writes instead of the recorded ones. An effect's ID is its idempotency key, and follows from its
+   * position. So effects are matched by content, and one with new content gets an ID that follows from that content.
+   */
   replaced({ requestId, writes: recorded }: HistoryChange, writes: readonly Write[]): void {
     const emitted = effectsIn(recorded.map(({ object, after }) => [object, after]));
-    const wanted = effectsIn(writes.map(({ object, value }) => [object, value]));
-    for (const [id, effect] of new Map([...emitted, ...wanted]))
-      this.#track(id, entryOf(effect).name, requestId, emitted.get(id) ?? null, wanted.get(id) ?? null);
+    const wanted = [...effectsIn(writes.map(({ object, value }) => [object, value])).values()];
+    for (const [id, effect] of emitted) {
+      const at = wanted.findIndex((each) => contentOf(each) === contentOf(effect));
+      if (at >= 0) wanted.splice(at, 1);
+      this.#track(id, entryOf(effect).name, requestId, effect, at >= 0 ? effect : null);
+    }
+    for (const [at, effect] of wanted.entries()) {
+      const twins = wanted.slice(0, at).filter((each) => contentOf(each) === contentOf(effect)).length;
+      const id = digestText(hasher, "repaired-effect", `${requestId} ${twins} ${contentOf(effect)}`).slice(
+        0,
+        ID_DIGITS,
+      );
+      this.#track(id, entryOf(effect).name, requestId, null, withId(effect, id));
+    }
+  }
+
+  /** A repair of release 0.2.0 emitted new content under the ID of its position. That counts as the wanted effect. */
+  #takeUnsent(sent: StoredEffect | undefined): StoredEffect | undefined {
+    for (const { id, emitted, wanted } of sent ? this.#effects.values() : []) {
+      if (emitted || !sent || wanted?.payload !== sent.payload || withId(sent, id).entry !== wanted.entry) continue;
+      this.#effects.delete(id);
+      return sent;
+    }
+    return undefined;
   }
 
   /** An earlier repair is skipped. It may have dropped effects and emitted others. */
@@ -77,7 +113,7 @@ export class EffectLedger {
     const after = effectsIn(writes.map((write) => [write.object, write.after]));
     for (const [id, effect] of new Map([...before, ...after])) {
       const known = this.#effects.get(id);
-      const wanted = known ? known.wanted : (before.get(id) ?? null);
+      const wanted = known?.wanted ?? this.#takeUnsent(after.get(id)) ?? (known ? null : (before.get(id) ?? null));
       this.#track(id, entryOf(effect).name, known?.requestId ?? requestId, after.get(id) ?? null, wanted);
     }
   }
@@ -85,9 +121,12 @@ export class EffectLedger {
   /** The outcomes of deliveries were recorded. */
   attempted({ writes }: HistoryChange): void {
     for (const { object, after } of writes) {
-      if (!object.startsWith(ENTRY_PREFIX)) continue;
-      const effect = this.#effects.get(object.slice(ENTRY_PREFIX.length));
-      if (!effect?.emitted) continue;
+      const [type, id = ""] = object.split("/");
+      const effect = this.#effects.get(id);
+      if (!effect?.emitted || (type !== OUTBOX_TYPE && type !== RESULT_TYPE)) continue;
+      effect.isAttempted ||=
+        type === RESULT_TYPE || (!isAbsent(after) && (JSON.parse(after) as OutboxEntry).attempts > 0);
+      if (type === RESULT_TYPE) continue;
       if (isAbsent(after)) effect.isInOutbox = false;
       else effect.emitted = { ...effect.emitted, entry: after };
     }
@@ -127,8 +166,9 @@ export class EffectLedger {
 }
 
 export const affectedEffects = (effects: readonly TrackedEffect[]): AffectedEffect[] =>
-  effects.filter(differs).flatMap(({ id, name, requestId, emitted, wanted, isInOutbox, isReverted }) => {
-    const old = isReverted ? "reverted" : isInOutbox ? "dropped" : "delivered";
+  effects.filter(differs).flatMap(({ id, name, requestId, emitted, wanted, isInOutbox, isAttempted, isReverted }) => {
+    const waiting = isAttempted ? "attempted" : "dropped";
+    const old = isReverted ? "reverted" : isInOutbox ? waiting : "delivered";
     const fates = [...(emitted ? ([old] as const) : []), ...(wanted ? (["new"] as const) : [])];
     return fates.map((fate) => ({ id, name, requestId, fate }));
   });

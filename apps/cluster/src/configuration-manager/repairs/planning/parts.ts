@@ -6,6 +6,7 @@ import { isIndexObject, type RepairInput, repairWriteOf } from "@redoubt/applica
 import { canonicalJson, LIMITS, REPAIR_OPERATION } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { ObjectRepair } from "./effect-ledger.ts";
+import { upgradedForIndexes } from "./old-schemas.ts";
 import type { Plan, Planner } from "./planner.ts";
 import type { Version } from "./reexecution.ts";
 import type { Read, Write } from "./repaired-state.ts";
@@ -23,7 +24,10 @@ export const inputOf = (repair: number, part: Part): RepairInput => ({
 });
 
 export const inverseOf = (part: Part): Part =>
-  part.map(({ object, before, after }) => ({ object, before: after, after: before }));
+  part.map(({ object, before, after, restored }) => ({ object, before: after, after: restored ?? before }));
+
+/** Changes nothing, and is refused if the part has been written. */
+export const probeOf = (part: Part): Part => part.map(({ object, before }) => ({ object, before, after: before }));
 
 export const objectRepairs = (overlay: Iterable<Plan["overlay"][number]>): ObjectRepair[] =>
   [...overlay]
@@ -38,7 +42,7 @@ function groupsOf({ data }: Version, repairs: readonly ObjectRepair[]): Part[] {
   const groupOf = new Map<ObjectRepair, ObjectRepair[]>();
   for (const repair of repairs) {
     const group = [repair];
-    for (const value of [repair.before, repair.after]) {
+    for (const value of [repair.restored ?? repair.before, repair.after]) {
       const derived = data.deriveIndexWrites([{ object: repair.object, value: value ?? "null" }], () => null);
       for (const { object } of derived.kind === "derived" ? derived.writes : []) {
         if (!object.startsWith("$unique/")) continue;
@@ -82,10 +86,27 @@ const fitsInput = (repair: number, part: Part): boolean =>
     (each) => Buffer.byteLength(canonicalJson(inputOf(repair, each))) <= LIMITS.inputBytesMax,
   );
 
+async function upgradedRepairs({ state, upgrade }: Planner, version: Version): Promise<ObjectRepair[]> {
+  const repairs = objectRepairs(state.overlay);
+  const upgraded = (side: "before" | "after"): Promise<Map<string, string>> =>
+    upgradedForIndexes(
+      upgrade,
+      version,
+      repairs.map((repair) => [repair.object, repair[side]]),
+    );
+  const [restored, written] = [await upgraded("before"), await upgraded("after")];
+  return repairs.map(({ object, before, after }) => ({
+    object,
+    before,
+    after: written.get(object) ?? after,
+    restored: restored.get(object),
+  }));
+}
+
 /** @param version the one that serves now */
 export async function partsOf(planner: Planner, version: Version, repair: number, sendsNew: boolean): Promise<Part[]> {
   const { state, effects } = planner;
-  const groups = [...groupsOf(version, objectRepairs(state.overlay)), ...effects.repairs(sendsNew)];
+  const groups = [...groupsOf(version, await upgradedRepairs(planner, version)), ...effects.repairs(sendsNew)];
   const written = new Map<string, string>();
   const parts: Part[] = [];
   const add = async (chosen: readonly Part[]): Promise<void> => {

@@ -2,13 +2,21 @@
  * Computes the state that history would have led to without some of its changes (ADR 0048). It is a function of the changes
  * that it is given and of what its ports answer: it has no clock, and it stores and writes nothing.
  */
-import { type ContractJson, isIndexObject, operationOf, type RepairInput } from "@redoubt/application";
+import {
+  type ContractJson,
+  CREDENTIAL,
+  isAccountObject,
+  isIndexObject,
+  operationOf,
+  type RepairInput,
+} from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { isoTime, isSystemPrincipal, REPAIR_OPERATION, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
+import { isAbsent, isoTime, isSystemPrincipal, REPAIR_OPERATION, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { ChangeFacts, HistoryChange, HistoryCursor, HistoryPage } from "../../history/stream-types.ts";
 import type { AffectedRequest } from "../types.ts";
 import { EffectLedger, type TrackedEffect } from "./effect-ledger.ts";
+import { type Upgrade, upgradedForIndexes } from "./old-schemas.ts";
 import { compareReplies, statusOf } from "./outcomes.ts";
 import { ownWrites, Reexecutor, type Replay, type Version } from "./reexecution.ts";
 import { type Difference, RepairedState, type Side, type ValuesAt, type Write } from "./repaired-state.ts";
@@ -25,6 +33,10 @@ export interface Plan {
   /** The application version that re-executes requests. */
   readonly version: string;
   readonly removed: readonly string[];
+  /** Requests that are re-executed even if nothing that they read has changed. */
+  readonly redone?: readonly string[];
+  /** Refused requests that may succeed now: all, or those that an earlier repair has run. */
+  readonly mayRun?: "all" | readonly string[];
   /** Earlier repairs. Their writes are skipped, and computed again from `removed`. */
   readonly earlier: readonly number[];
   /** Everything before this has been examined. */
@@ -38,11 +50,14 @@ export interface Plan {
 export interface PlannerPorts {
   readonly valuesAt: ValuesAt;
   readonly replay: Replay;
+  readonly upgrade: Upgrade;
   /** Undefined if its bundle has been deleted. */
   readonly versionOf: (hash: string) => Version | undefined;
 }
 
-export const emptyPlan = (start: Pick<Plan, "version" | "removed" | "earlier" | "cursor">): Plan => ({
+export type PlanStart = Omit<Plan, "examined" | "overlay" | "requests" | "effects">;
+
+export const emptyPlan = (start: PlanStart): Plan => ({
   ...start,
   examined: 0,
   overlay: [],
@@ -60,23 +75,31 @@ const indexesOf = ({ objects }: ContractJson, type: string): string =>
 export class Planner {
   readonly state: RepairedState;
   readonly effects: EffectLedger;
+  readonly upgrade: Upgrade;
   cursor: HistoryCursor;
   examined: number;
-  readonly #start: Pick<Plan, "version" | "removed" | "earlier">;
+  readonly #start: Omit<PlanStart, "cursor">;
   readonly #removed: ReadonlySet<string>;
+  readonly #redone: ReadonlySet<string>;
+  readonly #mayRun: "all" | ReadonlySet<string>;
   readonly #requests: AffectedRequest[];
   readonly #versionOf: PlannerPorts["versionOf"];
   readonly #chosen: Version;
   readonly #reexecutor: Reexecutor;
+  /** Of the last request. */
+  #serving = "";
 
-  constructor(plan: Plan, { valuesAt, replay, versionOf }: PlannerPorts) {
-    const { version, removed, earlier } = plan;
+  constructor(plan: Plan, { valuesAt, replay, upgrade, versionOf }: PlannerPorts) {
+    const { version, removed, earlier, redone = [], mayRun = [] } = plan;
     const chosen = versionOf(version);
     if (!chosen)
       throw new AdministrationError("refused", "The plan's application version is gone. Plan the repair again.");
     this.#chosen = chosen;
     this.#versionOf = versionOf;
-    this.#start = { version, removed, earlier };
+    this.#start = { version, removed, earlier, redone, mayRun };
+    this.upgrade = upgrade;
+    this.#redone = new Set(redone);
+    this.#mayRun = mayRun === "all" ? mayRun : new Set(mayRun);
     this.#removed = new Set(removed);
     this.#requests = [...plan.requests];
     this.cursor = plan.cursor;
@@ -110,6 +133,7 @@ export class Planner {
   }
 
   async #takeRequest(change: HistoryChange): Promise<void> {
+    if (change.applicationVersion !== this.#serving) await this.#enterVersion(change);
     const effect = this.effects.revert(change);
     const isTouched = ({ object }: { readonly object: string }): boolean => this.state.overlay.has(object);
     if (effect || this.#removed.has(change.requestId)) {
@@ -118,8 +142,31 @@ export class Planner {
         ? [{ requestId: effect.requestId, object: `$effect/${effect.id}` }]
         : this.#edges(change, []);
       this.#affect(change, { outcome: "removed", description, dependsOn });
-    } else if (!change.reads.some(isTouched) && !change.writes.some(isTouched)) this.state.pass(change);
+      return;
+    }
+    this.#keepCredentials(change);
+    if (this.#redone.has(change.requestId)) await this.#reexecute(change);
+    else if (!change.reads.some(isTouched) && !change.writes.some(isTouched)) this.state.pass(change);
     else if (!(await this.#stands(change))) await this.#reexecute(change);
+  }
+
+  async #enterVersion(change: HistoryChange): Promise<void> {
+    this.#serving = change.applicationVersion;
+    const version = this.#recordedVersion(change);
+    const values = [...this.state.overlay].map(([object, { repaired }]) => [object, repaired] as const);
+    const upgraded = await upgradedForIndexes(this.upgrade, version, values);
+    if (upgraded.size > 0) await this.#rebuildIndexes(version, upgraded);
+  }
+
+  /**
+   * A request that set a password proved its right with the password or code of its time, so it sees those as recorded.
+   * Otherwise removing a thief's change would undo the owner's reset, and the stolen password would work again.
+   */
+  #keepCredentials({ reads, writes }: HistoryChange): void {
+    const written = writes.find(({ object }) => object.startsWith(`${CREDENTIAL}/`));
+    const difference = written && this.state.overlay.get(written.object);
+    if (!written || isAbsent(written.before) || (difference && isAbsent(difference.repaired))) return;
+    for (const { object } of [...reads, ...writes]) if (isAccountObject(object)) this.state.forget(object);
   }
 
   /**
@@ -146,8 +193,17 @@ export class Planner {
   async #reexecute(change: HistoryChange): Promise<void> {
     const run = await this.#reexecutor.run(this.#versionFor(change), change);
     const dependsOn = this.#edges(change, run.scope);
-    if (run.kind === "conflict") this.#affect(change, { outcome: "conflict", description: run.why, dependsOn });
+    if (this.#staysRefused(change) && (run.kind === "conflict" || statusOf(run.reply) === 200)) {
+      const description = `stays refused${run.kind === "passed" ? ", although it would succeed now" : ""}`;
+      this.#affect(change, { outcome: "same-reply", description, dependsOn }, { reply: change.reply, writes: [] });
+    } else if (run.kind === "conflict") this.#affect(change, { outcome: "conflict", description: run.why, dependsOn });
     else this.#affect(change, { ...compareReplies(change.reply, run.reply), dependsOn }, run);
+  }
+
+  /** A caller who was refused may have sent another request in its place. */
+  #staysRefused({ requestId, principal, reply }: HistoryChange): boolean {
+    const mayRun = this.#mayRun === "all" || this.#mayRun.has(requestId) || this.#redone.has(requestId);
+    return statusOf(reply) !== 200 && principal !== SCHEDULER_PRINCIPAL && !mayRun;
   }
 
   /** Without a result, the request has no effect in the repaired history. */
@@ -193,14 +249,14 @@ export class Planner {
   }
 
   /** An index was built from recorded values, so the repaired indexes are derived from the recorded ones again. */
-  async #rebuildIndexes({ data }: Version): Promise<void> {
+  async #rebuildIndexes({ data }: Version, upgraded?: ReadonlyMap<string, string>): Promise<void> {
     const { state } = this;
     const objects = [...state.overlay].filter(([object]) => !isIndexObject(object));
     for (const object of [...state.overlay.keys()]) state.forget(object);
     // All objects are taken out first, so that they can exchange unique values.
     for (const isRemoval of [true, false])
       for (const [object, { repaired, by }] of objects) {
-        const own = [{ object, value: isRemoval ? "null" : (repaired ?? "null") }];
+        const own = [{ object, value: isRemoval ? "null" : (upgraded?.get(object) ?? repaired ?? "null") }];
         const { result } = await state.evaluate("repaired", (read) => data.deriveIndexWrites(own, read));
         if (result.kind === "failed")
           throw new AdministrationError("refused", `The repaired state does not fit a later index: ${result.detail}.`);
@@ -219,6 +275,11 @@ export class Planner {
     const operation = operationOf(contract, change.operation);
     const hasSameIndexes = (type: string): boolean => indexesOf(contract, type) === indexesOf(recorded.contract, type);
     const fits = operation && (!operation.scoped || Object.keys(recorded.contract.objects).every(hasSameIndexes));
+    if (!fits && this.#redone.has(change.requestId))
+      throw new AdministrationError(
+        "refused",
+        `Request ${change.requestId} cannot be redone on version ${contract.version}, which lacks its operation or has other indexes than its own version had. Choose another version.`,
+      );
     return fits ? this.#chosen : recorded;
   }
 }

@@ -3,7 +3,7 @@ import type { IncidentFact } from "@redoubt/protocol";
 import type { Actor } from "../../api/actor.ts";
 import type { HistoryChange } from "../../history/stream-types.ts";
 import { type RepairDatabase, RepairStore } from "../repair-store.ts";
-import { Repairs, type RepairsParts } from "../repairs.ts";
+import { type PlanOptions, Repairs, type RepairsParts } from "../repairs.ts";
 import type { RepairDetails } from "../types.ts";
 import { contract } from "./market.test-support.ts";
 import { MemoryCluster, VERSION } from "./memory-cluster.test-support.ts";
@@ -13,6 +13,8 @@ export const ADMIN: Actor = { name: "ada", role: "admin", via: "console" };
 export class TestRepairs {
   readonly cluster = new MemoryCluster();
   readonly incidents = new Map<string, IncidentFact>();
+  /** Of the next plans. */
+  options: Partial<PlanOptions> = {};
   pausedFor: number | undefined;
   repairs: Repairs;
   store: RepairStore | undefined;
@@ -40,11 +42,11 @@ export class TestRepairs {
 
   plan(removed: readonly (HistoryChange | undefined)[], dropConflicts = false): Promise<RepairDetails> {
     this.#selected = removed.filter((change) => change !== undefined);
-    return this.outcomeOf(this.repairs.plan({ check: "test" }, { dropConflicts }, ADMIN));
+    return this.outcomeOf(this.repairs.plan({ check: "test" }, { dropConflicts, ...this.options }, ADMIN));
   }
 
   undo(id: number): Promise<RepairDetails> {
-    return this.outcomeOf(this.repairs.undo(id, { dropConflicts: true }, ADMIN));
+    return this.outcomeOf(this.repairs.undo(id, { dropConflicts: true, ...this.options }, ADMIN));
   }
 
   apply(
