@@ -10,14 +10,16 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { bytesOfRow, type Row, StoreDamagedError } from "@redoubt/protocol";
 import { ClassicLevel } from "classic-level";
+import { openWithLowPriority } from "./compaction-thread.ts";
 
 const [ROW, CHECKSUM, WRITE] = ["r", "c", "!"];
 /** Only the first write has it. */
 const FORMAT = { key: "#", value: "redoubt store 1" };
 /** Sorts after any key with the same prefix that occurs in practice. */
 const AFTER = "\u{10ffff}";
-const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8" } as const;
-const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
+/** The cores cache what is hot, and the operating system caches the files, so a block cache would only churn. */
+const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8", fillCache: false } as const;
+const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer", fillCache: false } as const;
 /** The default, because a `put` with options costs several times as much. The binding takes text as well as bytes. */
 const AS_GIVEN = {
   name: "as-given",
@@ -25,15 +27,14 @@ const AS_GIVEN = {
   encode: (value: unknown) => value as Buffer,
   decode: (value: Buffer) => value,
 } as const;
-/** One changed row in this many is probed. */
-const PROBE_EVERY = 8;
 /** Characters of a key. Keys are object names or digests behind a short prefix. */
 const KEY_MAX = 4_096;
 /** Rows that are encoded in one turn of the event loop. */
 const ROWS_PER_TURN = 256;
 /** A page takes several turns, so small pages would make a scan slower than the writes of a busy server. */
 const PAGE_ROWS = 2_048;
-const CACHE_BYTES_MAX = 8 * 1024 * 1024;
+/** The binding frees an iterator's last page only in a full garbage collection, but an open one keeps replaced files on disk. */
+const PAGES_PER_ITERATOR = 64;
 const PAGE_BYTES = 256 * 1024;
 
 export type Entry = readonly [key: string, row: Buffer];
@@ -43,6 +44,15 @@ type Level = ClassicLevel<string, Uint8Array | string>;
 export type LevelSnapshot = ReturnType<Level["snapshot"]>;
 
 const checksumOf = (key: string, row: Uint8Array): string => (crc32(row, crc32(key)) | 0).toString(32);
+
+function checked(rows: readonly Entry[], checksums: readonly (readonly [string, string])[]): Entry[] {
+  const entries = rows.map(([key, row]): Entry => [key.slice(1), row]);
+  const isIntact = entries.every(
+    ([key, row], index) => checksums[index]?.[0] === CHECKSUM + key && checksums[index][1] === checksumOf(key, row),
+  );
+  if (!isIntact || checksums.length !== rows.length) throw new StoreDamagedError("a row does not match its checksum");
+  return entries;
+}
 
 export function causeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
@@ -60,19 +70,20 @@ export class CheckedLevel {
 
   /**
    * Reads make LevelDB merge each flushed write buffer into the files that it overlaps, which for random keys is most of
-   * them. Large buffers keep that rare, and the operating system caches the files anyway.
-   * @param memoryBytes for the block cache and the two write buffers
+   * them. Large buffers keep that rare.
+   * @param memoryBytes for the two write buffers
    */
   static async open(directory: string, memoryBytes: number): Promise<CheckedLevel> {
-    const cacheSize = Math.ceil(Math.min(CACHE_BYTES_MAX, memoryBytes / 3));
     const level = new ClassicLevel<string, Uint8Array | string>(directory, {
       valueEncoding: AS_GIVEN,
-      cacheSize,
-      writeBufferSize: Math.ceil((memoryBytes - cacheSize) / 2),
+      writeBufferSize: Math.ceil(memoryBytes / 2),
       maxFileSize: 8 * 1024 * 1024,
       blockSize: 2_048,
     });
-    await level.open();
+    await openWithLowPriority(
+      () => level.open(),
+      () => level.compactRange(" ", " "),
+    );
     try {
       // The binding truncates a key whose last character straddles the end of its buffer, so make that large enough.
       level.getSync(" ".repeat(3 * KEY_MAX), AS_TEXT);
@@ -110,7 +121,6 @@ export class CheckedLevel {
         const bytes = bytesOfRow(row);
         batch.put(ROW + key, bytes).put(CHECKSUM + key, checksumOf(key, bytes));
       }
-      if (count % PROBE_EVERY === 0) this.#probe(key);
       if (++count % ROWS_PER_TURN === 0) await nextTurn();
     }
     if (this.#writes === 0) batch.put(FORMAT.key, FORMAT.value);
@@ -118,36 +128,38 @@ export class CheckedLevel {
     await batch.write();
   }
 
-  /**
-   * LevelDB merges overlapping files only once reads have passed through them. Without these reads, a bulk load would
-   * leave all of that work to slow down the first requests after it.
-   */
-  #probe(key: string): void {
-    this.#level.getSync(ROW + key);
-    this.#level.getSync(CHECKSUM + key);
-  }
-
   snapshot(): LevelSnapshot {
     return this.#level.snapshot();
   }
 
-  /** The next rows with this prefix, in key order; none at the end. Without a snapshot, no write may be running. */
-  async page(prefix: string, after: string | undefined, snapshot?: LevelSnapshot): Promise<Entry[]> {
-    const read = async <Value>(range: string, limit: number, encoding: object): Promise<[string, Value][]> => {
-      const from = after === undefined ? { gte: range + prefix } : { gt: range + after };
-      const highWaterMarkBytes = range === ROW ? PAGE_BYTES : PAGE_ROWS * 4 * KEY_MAX;
-      const options = { ...encoding, ...from, lt: range + prefix + AFTER, highWaterMarkBytes, snapshot };
-      const iterator = this.#level.iterator<string, Value>(options);
-      return await iterator.nextv(limit).finally(() => iterator.close());
+  /** The rows with this prefix, in key order. Without a snapshot, take only one page, while no write is running. */
+  async *pages(prefix: string, from: string | undefined, snapshot?: LevelSnapshot): AsyncGenerator<Entry[], undefined> {
+    let after = from;
+    const open = <Value>(range: string, encoding: object, highWaterMarkBytes: number) => {
+      const first = after === undefined ? { gte: range + prefix } : { gt: range + after };
+      return this.#level.iterator<string, Value>({
+        ...encoding,
+        ...first,
+        lt: range + prefix + AFTER,
+        highWaterMarkBytes,
+        snapshot,
+      });
     };
-    const rows = await read<Buffer>(ROW, PAGE_ROWS, AS_BYTES);
-    const checksums = await read<string>(CHECKSUM, Math.max(1, rows.length), AS_TEXT);
-    const entries = rows.map(([key, row]): Entry => [key.slice(1), row]);
-    const isIntact = entries.every(
-      ([key, row], index) => checksums[index]?.[0] === CHECKSUM + key && checksums[index][1] === checksumOf(key, row),
-    );
-    if (!isIntact || checksums.length !== rows.length) throw new StoreDamagedError("a row does not match its checksum");
-    return entries;
+    for (;;) {
+      const rows = open<Buffer>(ROW, AS_BYTES, PAGE_BYTES);
+      const checksums = open<string>(CHECKSUM, AS_TEXT, PAGE_ROWS * 4 * KEY_MAX);
+      try {
+        for (let count = 0; count < PAGES_PER_ITERATOR; count++) {
+          const read = await rows.nextv(PAGE_ROWS);
+          const page = checked(read, await checksums.nextv(Math.max(1, read.length)));
+          if (page.length === 0) return;
+          after = page.at(-1)?.[0];
+          yield page;
+        }
+      } finally {
+        await Promise.all([rows.close(), checksums.close()]);
+      }
+    }
   }
 
   /** Moves the write buffer to a file, which still holds the rows that were overwritten within the buffer. */

@@ -191,3 +191,12 @@ test("a flipped bit in the filter or index of a table is found before any row is
   await open();
   expect(store.label).toBeUndefined();
 });
+
+test("a scan that outlasts its iterators returns each row once", async () => {
+  const keys = KEYS.slice(0, 70).sort();
+  for (const key of keys) store.set(key, Buffer.alloc(300_000));
+  await commit("large");
+  const scanned: string[][] = [];
+  for await (const page of store.scan("order/")) scanned.push(page.map(([key]) => key));
+  expect(scanned).toEqual(keys.map((key) => [key]));
+});

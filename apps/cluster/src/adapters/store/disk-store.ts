@@ -170,8 +170,13 @@ export class DiskStore implements RowStore {
     return error;
   }
 
-  #page(...range: Parameters<CheckedLevel["page"]>): Promise<Entry[]> {
-    return this.#level.page(...range).catch((error) => Promise.reject(this.#unreadable(error)));
+  async #page(prefix: string, after: string | undefined): Promise<Entry[]> {
+    try {
+      for await (const page of this.#level.pages(prefix, after)) return page;
+      return [];
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
   }
 
   /**
@@ -187,9 +192,10 @@ export class DiskStore implements RowStore {
     const snapshot = await taken;
     if (snapshot instanceof Error) throw snapshot;
     try {
-      let page = await this.#page(prefix, undefined, snapshot);
-      for (; page.length > 0; page = await this.#page(prefix, page.at(-1)?.[0], snapshot))
+      for await (const page of this.#level.pages(prefix, undefined, snapshot))
         yield page.filter(([key]) => key !== LABEL);
+    } catch (error) {
+      throw this.#unreadable(error);
     } finally {
       await snapshot.close();
     }
