@@ -36,13 +36,15 @@ const atSecondPart =
     return { request };
   };
 
+type Writes = readonly { object: string; before: string | null; after: string }[];
+
 /** Re-executions make other writes, as those of another version would. */
 const rewriting =
-  (change) =>
+  (change: (writes: Writes) => Writes) =>
   ({ ports }: RepairsParts) => {
-    const replay = async (request) => {
+    const replay: typeof ports.replay = async (request) => {
       const outcome = await ports.replay(request);
-      return outcome.kind === "passed"
+      return outcome.kind === "passed" && outcome.result
         ? { ...outcome, result: { ...outcome.result, writes: change(outcome.result.writes) } }
         : outcome;
     };
@@ -203,7 +205,7 @@ describe("effects", () => {
     const { run, send, attack } = await attacked();
     const other = await send("mint", { to: "b", amount: 1 });
     await send("donate", { from: "a" });
-    const [spent] = run.cluster.values("$outbox/") as { id: string }[];
+    const [spent] = run.cluster.values("$outbox/") as [{ id: string }];
     await run.cluster.deliver();
     await run.apply(await run.plan([attack]), { sendNewEffects: true });
     expect(run.cluster.values("$outbox/")).toMatchObject([
@@ -217,7 +219,7 @@ describe("effects", () => {
   test("that were attempted are not called undelivered, and need another review", async () => {
     const { run, send } = await attacked();
     const plan = await run.plan([await send("donate", { from: "a" })]);
-    const [{ id }] = run.cluster.values("$outbox/") as { id: string }[];
+    const [{ id }] = run.cluster.values("$outbox/") as [{ id: string }];
     const update = [{ id, state: "pending", due: 2_000, attempts: 1, error: "504", closedKeys: 0 }];
     await send("$outbox-record", { remove: [], update, nonce: "" }, OUTBOX_PRINCIPAL);
     const stopped = await run.apply(plan);
@@ -268,9 +270,9 @@ describe("applying", () => {
         return send();
       }),
     );
-    const backup = await run.store.planned(1);
+    const backup = await run.store?.planned(1);
     await run.apply({ id: 1 });
-    await run.store.setDocument(1, backup);
+    if (backup) await run.store?.setDocument(1, backup);
     await run.restart().idle();
     expect([run.repairs.list()[0]?.state, run.pausedFor, run.incidents.size]).toEqual(["abandoned", undefined, 1]);
     await run.apply(await run.undo(1));

@@ -15,7 +15,7 @@ const SCHEMAS = LEAVES.flatMap((leaf) => [
   z.object({}).catchall(leaf),
   z.object({ a: leaf.optional() }).catchall(z.number()),
 ]);
-const jsonOf = (schema) => z.toJSONSchema(schema, { io: "input" });
+const jsonOf = (schema: z.ZodType) => z.toJSONSchema(schema, { io: "input" });
 
 test("a schema that is said to include another accepts all of its generated values", () => {
   const scalar = fc.constantFrom("a", "b", "long", 1, 0.5, null);
@@ -32,7 +32,7 @@ test("a schema that is said to include another accepts all of its generated valu
     accepts: values.map((value) => schema.safeParse(value).success),
   }));
   const included = judged.flatMap((inner) =>
-    judged.filter((outer) => narrowings(inner.json, outer.json).length === 0).map((outer) => [inner, outer]),
+    judged.filter((outer) => narrowings(inner.json, outer.json).length === 0).map((outer) => [inner, outer] as const),
   );
   const wrong = included.filter(([inner, outer]) =>
     inner.accepts.some((isAccepted, at) => isAccepted && !outer.accepts[at]),
@@ -42,7 +42,7 @@ test("a schema that is said to include another accepts all of its generated valu
 });
 
 test("the values of a record may widen, but not change their type", () => {
-  const record = (value) => jsonOf(z.record(z.string(), value));
+  const record = (value: z.ZodType) => jsonOf(z.record(z.string(), value));
   expect(narrowings(record(z.int()), record(z.number()))).toEqual([]);
   expect(narrowings(record(z.string()), record(z.number()))).toMatchObject([
     { path: "/*", message: "string became number" },

@@ -1,28 +1,30 @@
-import { StoredData } from "@redoubt/application";
+import { type ObjectContract, StoredData } from "@redoubt/application";
 import { composeStored, parseStored } from "@redoubt/shared";
 import { expect, test } from "vitest";
+import type { HistoryChange } from "../../history/stream-types.ts";
 import { MemoryCluster, VERSION } from "../testing/memory-cluster.test-support.ts";
 import { countsOf } from "../views.ts";
 import { inverseOf, partsOf } from "./parts.ts";
-import { emptyPlan, Planner } from "./planner.ts";
+import { emptyPlan, Planner, type PlannerPorts } from "./planner.ts";
 
-async function planWithout(removed, later, ports) {
+async function planWithout(removed: HistoryChange, later: HistoryChange[], ports: PlannerPorts) {
   const start = { version: VERSION.hash, removed: [removed.requestId], earlier: [], cursor: removed.position };
   const planner = new Planner(emptyPlan(start), ports);
   await planner.take({ changes: [removed, ...later], cursor: "9.0" });
   return planner;
 }
 
-const setting = (requestId, before, after) => ({
-  requestId,
-  position: "1.0",
-  operation: "password",
-  principal: "user:ada",
-  now: 0,
-  reply: '{"status":200}',
-  reads: [],
-  writes: [{ object: "$credential/ada", before, after }],
-});
+const setting = (requestId: string, before: string | null, after: string) =>
+  ({
+    requestId,
+    position: "1.0",
+    operation: "password",
+    principal: "user:ada",
+    now: 0,
+    reply: '{"status":200}',
+    reads: [],
+    writes: [{ object: "$credential/ada", before, after }],
+  }) as unknown as HistoryChange;
 
 test("a password that the owner has reset stays, and one that would be valid again is counted", async () => {
   const { ports } = new MemoryCluster();
@@ -35,18 +37,19 @@ test("a password that the owner has reset stays, and one that would be valid aga
 
 test("after an index of upgraded values was built, a repair and its rollback write the new schema", async () => {
   const cluster = new MemoryCluster();
-  const send = (operation, input) => cluster.send({ key: operation, principal: "client", operation, input });
+  const send = (operation: string, input: unknown) =>
+    cluster.send({ key: operation, principal: "client", operation, input });
   await send("open", { id: "a" });
   const attack = await send("mint", { to: "a", amount: 5 });
   const { objects } = VERSION.contract;
   const contract = {
     ...VERSION.contract,
-    objects: { ...objects, account: { ...objects.account, version: 2, recordedBuilds: { 1: 2 } } },
+    objects: { ...objects, account: { ...(objects.account as ObjectContract), version: 2, recordedBuilds: { 1: 2 } } },
   };
-  const upgrade = async (_version, _type, stored) =>
+  const upgrade: PlannerPorts["upgrade"] = async (_version, _type, stored) =>
     new Map(stored.map(([object, bytes]) => [object, { balance: 100 * JSON.parse(parseStored(bytes).text).balance }]));
-  const planner = await planWithout(attack, [], { ...cluster.ports, upgrade });
-  const [part] = await partsOf(planner, { hash: "cents", contract, data: new StoredData(contract) }, 1, false);
+  const planner = await planWithout(attack as HistoryChange, [], { ...cluster.ports, upgrade });
+  const [part = []] = await partsOf(planner, { hash: "cents", contract, data: new StoredData(contract) }, 1, false);
   expect(part).toMatchObject([{ before: '{"balance":15}', after: composeStored(2, '{"balance":1000}') }]);
   expect(inverseOf(part)).toMatchObject([{ after: composeStored(2, '{"balance":1500}') }]);
 });
