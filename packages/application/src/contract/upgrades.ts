@@ -5,7 +5,7 @@
  * whether that is safe.
  */
 
-import { differsIn } from "../data/indexes/index-entries.ts";
+import { differsIn, ownValue } from "../data/indexes/index-entries.ts";
 import { buildOf, partsOf } from "../data/indexes/stored-names.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
@@ -21,15 +21,10 @@ export const defineUpgrades = (upgrades: Upgrades): Upgrades => upgrades;
 type Step = (value: unknown) => unknown;
 
 export function stepOf(upgrades: unknown, type: string, version: number): Step | undefined {
-  const ofType = own(upgrades, type);
-  const step = own(ofType, String(version));
+  const ofType = ownValue(upgrades, type);
+  const step = ownValue(ofType, String(version));
   return typeof step === "function" ? (step as Step) : undefined;
 }
-
-const own = (value: unknown, key: string): unknown =>
-  typeof value === "object" && value !== null && Object.hasOwn(value, key)
-    ? (value as Readonly<Record<string, unknown>>)[key]
-    : undefined;
 
 /** Converts a value to this contract's schema version. Throws when a step is missing, throws or departs from what is indexed. */
 export function valueNow(

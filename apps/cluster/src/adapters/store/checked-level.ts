@@ -20,7 +20,7 @@ const AFTER = "\u{10ffff}";
 /** The cores cache what is hot, and the operating system caches the files, so a block cache would only churn. */
 const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8", fillCache: false } as const;
 const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer", fillCache: false } as const;
-/** The default, because a `put` with options costs several times as much. The binding takes text as well as bytes. */
+/** The default, because a `put` copies any options that it is given. The binding takes text as well as bytes. */
 const AS_GIVEN = {
   name: "as-given",
   format: "buffer",

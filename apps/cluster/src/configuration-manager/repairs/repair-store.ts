@@ -109,8 +109,10 @@ export class RepairStore {
           notice: "Retention has dropped the history that it was planned on.",
         });
       else if (writtenAt !== null && finishedAt !== null) {
-        const { selected, plan } = await this.planned(id);
-        await this.setDocument(id, { selected, plan: { ...plan, overlay: [], effects: [] }, parts: [] });
+        // A restore may have lost it.
+        const document = await this.document(id);
+        if (document)
+          await this.setDocument(id, { ...document, plan: { ...document.plan, overlay: [], effects: [] }, parts: [] });
         await this.update(record, { isErased: true });
       }
     }

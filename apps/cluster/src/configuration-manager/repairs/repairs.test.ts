@@ -105,6 +105,16 @@ describe("a plan", () => {
     expect(balances()).toEqual([{ balance: 110 }, { balance: 10 }]);
   });
 
+  test("that redoes requests leaves the refused ones among them refused", async () => {
+    const { run, send, balances } = await attacked();
+    const theft = await send("pay", { from: "a", to: "b", amount: 110 });
+    const refused = await send("pay", { from: "a", to: "b", amount: 40 });
+    await run.apply(await run.plan([theft]));
+    run.options = { redo: true };
+    expect((await run.apply(await run.plan([refused]))).state).toBe("applied");
+    expect(balances()).toEqual([{ balance: 110 }, { balance: 10 }]);
+  });
+
   test("leaves a request alone that only shares an index page", async () => {
     const { run, send } = await attacked();
     const attack = await send("offer", { id: "1", name: "p", owner: "a", price: 1 });

@@ -17,7 +17,7 @@ const SCHEMAS = LEAVES.flatMap((leaf) => [
 ]);
 const jsonOf = (schema: z.ZodType) => z.toJSONSchema(schema, { io: "input" });
 
-test("a schema that is said to include another accepts all of its generated values", () => {
+test("if no narrowing is reported, the new schema accepts every generated value of the old one", () => {
   const scalar = fc.constantFrom("a", "b", "long", 1, 0.5, null);
   const values = fc.sample(
     fc.oneof(

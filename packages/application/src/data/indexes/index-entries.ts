@@ -20,7 +20,7 @@ export function fieldValue(value: unknown, path: string): unknown {
   return path.includes(".") ? path.split(".").reduce(ownValue, value) : ownValue(value, path);
 }
 
-const ownValue = (value: unknown, name: string): unknown =>
+export const ownValue = (value: unknown, name: string): unknown =>
   typeof value === "object" && value !== null && Object.hasOwn(value, name)
     ? (value as Readonly<Record<string, unknown>>)[name]
     : undefined;

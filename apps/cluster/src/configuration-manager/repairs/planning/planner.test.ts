@@ -14,6 +14,8 @@ async function planWithout(removed: HistoryChange, later: HistoryChange[], ports
   return planner;
 }
 
+const credential = (password: string) => JSON.stringify({ verifier: `scrypt$1$key$salt$${password}` });
+
 const setting = (requestId: string, before: string | null, after: string) =>
   ({
     requestId,
@@ -21,18 +23,39 @@ const setting = (requestId: string, before: string | null, after: string) =>
     operation: "password",
     principal: "user:ada",
     now: 0,
+    input: "{}",
     reply: '{"status":200}',
     reads: [],
-    writes: [{ object: "$credential/ada", before, after }],
+    writes: [{ object: "$credential/ada", before: before && credential(before), after: credential(after) }],
   }) as unknown as HistoryChange;
 
 test("a password that the owner has reset stays, and one that would be valid again is counted", async () => {
   const { ports } = new MemoryCluster();
-  const [theft, reset] = [setting("theft", '"stolen"', '"thief"'), setting("reset", '"thief"', '"new"')];
+  const [theft, reset] = [setting("theft", "stolen", "thief"), setting("reset", "thief", "new")];
   expect(countsOf((await planWithout(theft, [reset], ports)).plan)).toMatchObject({ objects: 0, revertedAccounts: 0 });
   expect(countsOf((await planWithout(theft, [], ports)).plan)).toMatchObject({ objects: 1, revertedAccounts: 1 });
-  const registered = await planWithout(setting("register", null, '"own"'), [], ports);
+  const registered = await planWithout(setting("register", null, "own"), [], ports);
   expect(countsOf(registered.plan)).toMatchObject({ objects: 1, revertedAccounts: 0 });
+});
+
+test.each([
+  ["logs out everywhere", "thief$fingerprint", []],
+  ["is refused without the theft", "other", [{ object: "account/ada", number: 0, bytes: "2" }]],
+])("a removed password is not kept by a later request that %s", async (_, after, reads) => {
+  const result = { reply: '{"status":401}', writes: [], omittedWrites: 0 };
+  const replay: PlannerPorts["replay"] = async () => ({
+    kind: "passed",
+    result,
+    server: "",
+    incarnation: "",
+    testers: [],
+    ms: 0,
+  });
+  const theft = setting("theft", "own", "thief");
+  const writes = [...theft.writes, { object: "account/ada", number: 0, before: "1", after: "2" }];
+  const later = { ...setting("later", "thief", after), reads };
+  const { state } = await planWithout({ ...theft, writes }, [later], { ...new MemoryCluster().ports, replay });
+  expect(state.overlay.get("$credential/ada")?.repaired).toBe(credential("own"));
 });
 
 test("after an index of upgraded values was built, a repair and its rollback write the new schema", async () => {

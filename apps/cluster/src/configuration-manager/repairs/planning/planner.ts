@@ -9,6 +9,7 @@ import {
   isIndexObject,
   operationOf,
   type RepairInput,
+  withoutFingerprint,
 } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import { isAbsent, isoTime, isSystemPrincipal, REPAIR_OPERATION, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
@@ -71,6 +72,10 @@ export const isOfApplication = ({ operation, principal }: Pick<ChangeFacts, "ope
 
 const indexesOf = ({ objects }: ContractJson, type: string): string =>
   JSON.stringify([objects[type]?.indexes, objects[type]?.unique]);
+
+/** Logging out everywhere also writes the credential, but changes only its fingerprint. */
+const passwordIn = (credential: string | null): string =>
+  withoutFingerprint((JSON.parse(credential ?? "null") as { readonly verifier: string } | null)?.verifier ?? "");
 
 export class Planner {
   readonly state: RepairedState;
@@ -144,10 +149,11 @@ export class Planner {
       this.#affect(change, { outcome: "removed", description, dependsOn });
       return;
     }
-    this.#keepCredentials(change);
+    const settleCredentials = this.#keepCredentials(change);
     if (this.#redone.has(change.requestId)) await this.#reexecute(change);
     else if (!change.reads.some(isTouched) && !change.writes.some(isTouched)) this.state.pass(change);
     else if (!(await this.#stands(change))) await this.#reexecute(change);
+    settleCredentials?.();
   }
 
   async #enterVersion(change: HistoryChange): Promise<void> {
@@ -161,12 +167,26 @@ export class Planner {
   /**
    * A request that set a password proved its right with the password or code of its time, so it sees those as recorded.
    * Otherwise removing a thief's change would undo the owner's reset, and the stolen password would work again.
+   * Call the result afterwards: if the request no longer sets its password, the repaired credentials apply after all.
    */
-  #keepCredentials({ reads, writes }: HistoryChange): void {
+  #keepCredentials({ reads, writes }: HistoryChange): (() => void) | undefined {
+    const { state } = this;
     const written = writes.find(({ object }) => object.startsWith(`${CREDENTIAL}/`));
-    const difference = written && this.state.overlay.get(written.object);
-    if (!written || isAbsent(written.before) || (difference && isAbsent(difference.repaired))) return;
-    for (const { object } of [...reads, ...writes]) if (isAccountObject(object)) this.state.forget(object);
+    if (!written || isAbsent(written.before) || passwordIn(written.before) === passwordIn(written.after))
+      return undefined;
+    const difference = state.overlay.get(written.object);
+    if (difference && isAbsent(difference.repaired)) return undefined;
+    const differences = new Map(
+      [...reads, ...writes]
+        .filter(({ object }) => isAccountObject(object))
+        .map(({ object }) => [object, state.overlay.get(object)]),
+    );
+    for (const object of differences.keys()) state.forget(object);
+    return () => {
+      if (state.overlay.get(written.object)?.repaired !== written.before) return;
+      for (const [object, each] of differences)
+        if (each) state.replace({ writes: [] }, [{ object, value: each.repaired ?? "null" }], each.by);
+    };
   }
 
   /**
@@ -202,7 +222,7 @@ export class Planner {
 
   /** A caller who was refused may have sent another request in its place. */
   #staysRefused({ requestId, principal, reply }: HistoryChange): boolean {
-    const mayRun = this.#mayRun === "all" || this.#mayRun.has(requestId) || this.#redone.has(requestId);
+    const mayRun = this.#mayRun === "all" || this.#mayRun.has(requestId);
     return statusOf(reply) !== 200 && principal !== SCHEDULER_PRINCIPAL && !mayRun;
   }
 
