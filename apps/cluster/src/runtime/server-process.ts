@@ -376,10 +376,12 @@ export class ServerProcess {
 
 /** Shuts down gracefully on SIGTERM and SIGINT, and exits immediately on an uncaught error. */
 export function handleSignals(server: ServerProcess): void {
+  let stopping: Promise<void> | undefined;
   const end = (): void => {
-    server.stop().finally(() => process.exit(0));
+    stopping ??= server.stop().finally(() => process.exit(0));
   };
-  process.once("SIGTERM", end);
+  // An agent repeats the signal with each new order, which must not cut the last checkpoint short.
+  process.on("SIGTERM", end);
   process.once("SIGINT", end);
   process.on("uncaughtException", (error) => {
     server.log.fatal({ error: error.stack }, "uncaught exception");
