@@ -376,9 +376,10 @@ export class ServerProcess {
 
 /** Shuts down gracefully on SIGTERM and SIGINT, and exits immediately on an uncaught error. */
 export function handleSignals(server: ServerProcess): void {
-  let stopping: Promise<void> | undefined;
+  let isStopping = false;
   const end = (): void => {
-    stopping ??= server.stop().finally(() => process.exit(0));
+    if (!isStopping) void server.stop().finally(() => process.exit(0));
+    isStopping = true;
   };
   // An agent repeats the signal with each new order, which must not cut the last checkpoint short.
   process.on("SIGTERM", end);
