@@ -1,6 +1,7 @@
 /**
  * Imports in apps/cluster/src point down the list of layers, and in the manager from the root to the subjects to the
  * base. No folders with the same parent import each other, directly or through others. Types count too.
+ * The manager's sections only sort its subjects, so all subjects count as having the same parent.
  */
 import { posix } from "node:path";
 import { clusterLayers, managerBase } from "../boundary-table.mjs";
@@ -34,12 +35,23 @@ function upwardProblem({ file, target }) {
 }
 
 /**
+ * The folders that lead to a file. A section of the manager and a subject in it count as one.
+ * @param {string} path
+ */
+function foldersOf(path) {
+  const folders = posix.dirname(path).split("/");
+  if (!path.startsWith(manager) || managerRankOf(path) !== 1) return folders;
+  const at = manager.split("/").length - 1;
+  return [...folders.slice(0, at), folders.slice(at, at + 2).join("/"), ...folders.slice(at + 2)];
+}
+
+/**
  * The two folders in which the paths part; undefined if either is a file at that point.
  * @param {Edge} edge
  * @returns {[string, string] | undefined}
  */
 function siblingsOf({ file, target }) {
-  const [from, to] = [posix.dirname(file).split("/"), posix.dirname(target).split("/")];
+  const [from, to] = [foldersOf(file), foldersOf(target)];
   const depth = from.findIndex((name, index) => name !== to[index]);
   if (depth === -1 || depth >= to.length) return undefined;
   return [from.slice(0, depth + 1).join("/"), to.slice(0, depth + 1).join("/")];

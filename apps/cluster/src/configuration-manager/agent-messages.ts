@@ -1,14 +1,14 @@
 /** Routes the control messages of node agents to the manager's parts. */
 import type { ControlMessage, HealthReportMessage } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";
-import type { Detectors } from "./detectors/detectors.ts";
-import type { HealthHistory } from "./health/health-history.ts";
+import type { Detectors } from "./incidents/detectors/detectors.ts";
+import type { HealthHistory } from "./overview/health/health-history.ts";
 import type { BaseParts } from "./links/base-parts.ts";
 import type { CertificateIssuer } from "./membership/certificates.ts";
-import { invalidField } from "./nodes/agent-reports.ts";
-import type { Agents } from "./nodes/agents.ts";
-import type { NodeRecords } from "./nodes/node-records.ts";
-import type { ProcessControl } from "./servers/process-control.ts";
+import { invalidField } from "./cluster/nodes/agent-reports.ts";
+import type { Agents } from "./cluster/nodes/agents.ts";
+import type { NodeRecords } from "./cluster/nodes/node-records.ts";
+import type { ProcessControl } from "./cluster/servers/process-control.ts";
 
 export interface AgentMessageParts extends BaseParts<"registry" | "membership" | "regulator"> {
   readonly server: Pick<ServerProcess, "log">;

@@ -7,11 +7,11 @@
  */
 import { existsSync } from "node:fs";
 import { inStep } from "../runtime/in-step.ts";
-import { restartProblemOf } from "./rejuvenation/restart-check.ts";
-import { RestartGuard } from "./rejuvenation/restart-guard.ts";
+import { restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
+import { RestartGuard } from "./cluster/rejuvenation/restart-guard.ts";
 import type { Manager } from "./manager.ts";
 import type { MemoryFile } from "./storage/memory.ts";
-import { Convictions } from "./convictions/convictions.ts";
+import { Convictions } from "./incidents/convictions/convictions.ts";
 
 const STEP_MS = 500;
 

@@ -4,12 +4,12 @@ import { isAlive as isProcessAlive, readProcessRecord } from "../adapters/superv
 import { drillAction } from "../node-agent/requests/drill-helper.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
-import { ClusterView } from "./overview/cluster-view.ts";
+import { ClusterView } from "./overview/summary/cluster-view.ts";
 import type { Manager } from "./manager.ts";
 import type { DrillLeft } from "./storage/drill-record.ts";
 import type { MemoryFile } from "./storage/memory.ts";
-import { parseMessages, readMessages, messagesPath } from "./drill-control/drill-ledger.ts";
-import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-control/drill-runs.ts";
+import { parseMessages, readMessages, messagesPath } from "./incidents/drill-control/drill-ledger.ts";
+import { DrillRuns, type DrillRunsParts, type DrillTools } from "./incidents/drill-control/drill-runs.ts";
 
 const PROCESS = "drill";
 /** Copying a database takes longest. */

@@ -1,7 +1,7 @@
 /** Connects the intake of the regulator's events (facts) to the rest of the manager. */
 import type { Manager } from "./manager.ts";
-import { FactIntake } from "./quarantine/facts.ts";
-import { writersOf } from "./quarantine/writers.ts";
+import { FactIntake } from "./quarantine/review/facts.ts";
+import { writersOf } from "./quarantine/review/writers.ts";
 
 export function factIntakeOf(manager: Manager): FactIntake {
   const { database, feed, incidents, regulator, membership, registry, quarantine, server } = manager;

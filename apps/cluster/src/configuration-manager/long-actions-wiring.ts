@@ -1,6 +1,6 @@
 /** Lists the manager's long actions. Effects and drills have time limits and incidents of their own. */
-import { LongActions, type RunningAction } from "./long-actions/long-actions.ts";
-import { withTasks } from "./long-actions/task-actions.ts";
+import { LongActions, type RunningAction } from "./cluster/long-actions/long-actions.ts";
+import { withTasks } from "./cluster/long-actions/task-actions.ts";
 import type { Manager } from "./manager.ts";
 import { working } from "./membership/waits.ts";
 

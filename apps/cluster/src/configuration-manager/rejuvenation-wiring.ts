@@ -1,8 +1,8 @@
 /** Connects rejuvenation to the other parts of the manager. */
 import type { Manager } from "./manager.ts";
-import { AgentRenewal } from "./rejuvenation/agent-renewal.ts";
-import { Rejuvenation, REJUVENATION_PERIOD_MS } from "./rejuvenation/rejuvenation.ts";
-import { restartProblemOf } from "./rejuvenation/restart-check.ts";
+import { AgentRenewal } from "./cluster/rejuvenation/agent-renewal.ts";
+import { Rejuvenation, REJUVENATION_PERIOD_MS } from "./cluster/rejuvenation/rejuvenation.ts";
+import { restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 
 export function rejuvenationOf(manager: Manager, memory: MemoryFile): Rejuvenation {

@@ -4,11 +4,11 @@ import { StoredData } from "@redoubt/application";
 import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
 import { AdministrationError } from "./api/actor.ts";
-import { currentValues } from "./data-export/current-values.ts";
+import { currentValues } from "./application/data-export/current-values.ts";
 import type { Manager } from "./manager.ts";
-import type { Version } from "./repairs/planning/reexecution.ts";
-import { RepairStore } from "./repairs/repair-store.ts";
-import { Repairs } from "./repairs/repairs.ts";
+import type { Version } from "./application/repairs/planning/reexecution.ts";
+import { RepairStore } from "./application/repairs/repair-store.ts";
+import { Repairs } from "./application/repairs/repairs.ts";
 
 /** Execution servers are left out, because a compromised one could block every repair by what it reports. */
 const TRUSTED = ["traffic-regulator", "state-replica", "acceptance-test-server"] as const;

@@ -1,8 +1,8 @@
 /** Connects the rotation of secrets to the other parts of the manager. */
-import { lostWithout } from "./degrees/node-loss.ts";
+import { lostWithout } from "./replication/degrees/node-loss.ts";
 import type { Manager } from "./manager.ts";
-import { restartProblemOf } from "./rejuvenation/restart-check.ts";
-import { Rotation } from "./rotation/rotation.ts";
+import { restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
+import { Rotation } from "./cluster/rotation/rotation.ts";
 import type { ApiParts } from "./router.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 

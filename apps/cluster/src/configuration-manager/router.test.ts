@@ -4,8 +4,8 @@ import { recordedApi, recordingPort } from "../../fixtures/recording-port.ts";
 import { type Actor, AdministrationError, type Role, roles, UnconfirmedOrder } from "./api/actor.ts";
 import { eventPermissions, maySeeEvent, permissions } from "./api/permissions.ts";
 import type { ProcedureMeta } from "./api/trpc.ts";
-import { decideRelease } from "./quarantine/release-policy.ts";
-import type { QuarantineItem } from "./quarantine/types.ts";
+import { decideRelease } from "./quarantine/review/release-policy.ts";
+import type { QuarantineItem } from "./quarantine/review/types.ts";
 
 const requestId = "ab".repeat(32);
 const person = (role: Role, name = `${role}@example.org`): Actor => ({ name, role, via: "console" });

@@ -3,12 +3,12 @@ import { messageOf } from "../archive/file-errors.ts";
 import { submitFlags } from "../runtime/calls/setting-operations.ts";
 import type { AuditTrail } from "./api/actor.ts";
 import type { Manager } from "./manager.ts";
-import { restartProblemOf } from "./rejuvenation/restart-check.ts";
-import { RemotePort } from "./remote/remote-port.ts";
-import { ClusterSettings } from "./settings/cluster-settings.ts";
-import { checkOnHosts } from "./settings/host-checks.ts";
-import { Rollout } from "./settings/rollout.ts";
-import { takeFlags } from "./settings/submitted-flags.ts";
+import { restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
+import { RemotePort } from "./cluster/remote/remote-port.ts";
+import { ClusterSettings } from "./cluster/settings/cluster-settings.ts";
+import { checkOnHosts } from "./cluster/settings/host-checks.ts";
+import { Rollout } from "./cluster/settings/rollout.ts";
+import { takeFlags } from "./cluster/settings/submitted-flags.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 
 const STEP_MS = 1_000;

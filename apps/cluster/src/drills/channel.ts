@@ -2,13 +2,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { FeedEvent } from "@redoubt/shared";
 import { z } from "zod";
-import { appendMessage } from "../configuration-manager/drill-control/drill-ledger.ts";
+import { appendMessage } from "../configuration-manager/incidents/drill-control/drill-ledger.ts";
 import type {
   DrillAssignment,
   DrillOrder,
   FromDrill,
   ToDrill,
-} from "../configuration-manager/drill-control/drill-orders.ts";
+} from "../configuration-manager/incidents/drill-control/drill-orders.ts";
 
 const POLL_MS = 10;
 /** All waiters share one status, which is fetched from the manager at most this often. */

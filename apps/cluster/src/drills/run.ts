@@ -1,6 +1,6 @@
 /** The process for one run of drills. The manager starts it on an audited command, and it reports over the channel and exits. */
-import type { DrillAssignment } from "../configuration-manager/drill-control/drill-orders.ts";
-import type { DrillResult } from "../configuration-manager/drill-control/types.ts";
+import type { DrillAssignment } from "../configuration-manager/incidents/drill-control/drill-orders.ts";
+import type { DrillResult } from "../configuration-manager/incidents/drill-control/types.ts";
 import { type Drill, DRILLS } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
 import { ClientRelay } from "./hosts/client-relay.ts";

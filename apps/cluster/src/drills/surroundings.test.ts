@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { DrillResult } from "../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../configuration-manager/incidents/drill-control/types.ts";
 import type { Stage } from "./stage.ts";
 import { afterRestoring } from "./surroundings.ts";
 

@@ -2,7 +2,7 @@
  * Injects link, clock and disk faults into the server that has a role. A restart would lose the role, so processes of faulty.ts are
  * installed first, and stay for later faults.
  */
-import type { DrillResult } from "../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../configuration-manager/incidents/drill-control/types.ts";
 import { serversOf } from "./channel.ts";
 import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer } from "./choices.ts";
 import { becomeHolder, compromise } from "./compromise.ts";

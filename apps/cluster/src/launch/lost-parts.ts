@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { parsePeerIdentity } from "../adapters/certificates/index.ts";
-import { keyProblems } from "../configuration-manager/resources/keys.ts";
+import { keyProblems } from "../configuration-manager/overview/resources/keys.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";

@@ -5,7 +5,7 @@
 
 import { LIMITS, SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { z } from "zod";
-import { checkPeriods } from "../configuration-manager/settings/values.ts";
+import { checkPeriods } from "../configuration-manager/cluster/settings/values.ts";
 import { UsageError } from "../runtime/command-errors.ts";
 import { idempotencyWindowOf, WINDOW_MS_MIN } from "../runtime/configuration/idempotency-window.ts";
 import { listenerOptionsSchema } from "../runtime/configuration/listener-file.ts";

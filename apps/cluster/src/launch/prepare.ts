@@ -30,11 +30,11 @@ import { portsOf } from "../runtime/ports.ts";
 import { DATA_FORMAT } from "./data-format.ts";
 import { withHost } from "./join/host-options.ts";
 import { sharesSettings } from "./join/start-flags.ts";
-import { listenerOf } from "../configuration-manager/settings/listener-options.ts";
+import { listenerOf } from "../configuration-manager/cluster/settings/listener-options.ts";
 import { refuseLostKeys } from "./lost-parts.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
-import { remoteOf } from "../configuration-manager/settings/remote-options.ts";
+import { remoteOf } from "../configuration-manager/cluster/settings/remote-options.ts";
 
 export const MEMBERSHIP_KEY = "membership-key.pem";
 

@@ -1,7 +1,7 @@
 /**
  * Upgrades a running cluster to this build. Agents go first, because they start everything else, and the manager is next.
  * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
- * (configuration-manager/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies.
+ * (configuration-manager/cluster/rejuvenation/rejuvenation.ts). Otherwise they all restart together, which pauses replies.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { rmSync } from "node:fs";
@@ -16,7 +16,7 @@ import {
   readProcessRecord,
   stop,
 } from "../adapters/supervisor/index.ts";
-import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
+import type { ServerAge } from "../configuration-manager/cluster/rejuvenation/types.ts";
 import { agentStart } from "../node-agent/agent-start.ts";
 import { announceRestart, DEFERRAL_MAX_MS, endRestart } from "../node-agent/planned-restart.ts";
 import { RefusedError } from "../runtime/command-errors.ts";

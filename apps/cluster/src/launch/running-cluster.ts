@@ -1,8 +1,8 @@
 /** The launcher's calls to the configuration manager of a running cluster. */
 import { readFileSync } from "node:fs";
 import { ProgressWatch } from "@redoubt/shared";
-import type { ClusterStatus } from "../configuration-manager/overview/types.ts";
-import type { ServerAge } from "../configuration-manager/rejuvenation/types.ts";
+import type { ClusterStatus } from "../configuration-manager/overview/summary/types.ts";
+import type { ServerAge } from "../configuration-manager/cluster/rejuvenation/types.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";

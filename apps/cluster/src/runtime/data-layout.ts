@@ -22,7 +22,7 @@ export const dataLayout = (data: string) => ({
   adminToken: join(data, "secrets", "admin-token"),
   /** Regulators derive from it the keys for end users' tokens, passwords and other secrets. */
   userKey: join(data, "secrets", "user-key"),
-  /** Which keys this host has used: configuration-manager/resources/key-records.ts. Not in backups. */
+  /** Which keys this host has used: configuration-manager/overview/resources/key-records.ts. Not in backups. */
   keyRecords: join(data, "key-records.json"),
   /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),

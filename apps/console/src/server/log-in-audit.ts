@@ -1,7 +1,7 @@
 /**
  * Records in the audit log who logged in, who was refused and why, and changes that users made to their own
  * credentials. The manager reads the events from the login database
- * (apps/cluster/src/configuration-manager/people/log-in-audit.ts). Typed input is never recorded, because users type
+ * (apps/cluster/src/configuration-manager/access/people/log-in-audit.ts). Typed input is never recorded, because users type
  * passwords into any field.
  */
 import { getIP } from "@better-auth/core/utils/ip";

@@ -10,7 +10,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import type { CallMessage, CallReplyMessage } from "@redoubt/shared";
 import { isStopped } from "../../adapters/supervisor/process-identity.ts";
-import { relayBackupCall } from "../../configuration-manager/backups/backup-relay.ts";
+import { relayBackupCall } from "../../configuration-manager/cluster/backups/backup-relay.ts";
 import { answerBackups } from "../../node-agent/requests/backup-session.ts";
 import { Calls } from "../../runtime/calls/calls.ts";
 import type { Operation } from "../../runtime/calls/operation.ts";

@@ -6,7 +6,7 @@ import { LeaseStore } from "@redoubt/database";
 import { type Stamp, StampStore } from "@redoubt/database/examine";
 import { migrateDeploy, migrationsDirectory } from "@redoubt/database/migrate";
 import { startPostgres } from "../../adapters/postgres/index.ts";
-import { StateSeal } from "../../configuration-manager/failover/sealed-state.ts";
+import { StateSeal } from "../../configuration-manager/replication/failover/sealed-state.ts";
 import { readMembershipKey } from "../../configuration-manager/membership/certificates.ts";
 import { runningAgents } from "../../launch/start.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";

@@ -7,7 +7,7 @@ import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { readArchive } from "../../archive/archive-reader.ts";
 import { collect } from "../../archive/byte-reader.ts";
 import { type About, ROWS_FOLDER } from "../../archive/format.ts";
-import { keyProblems } from "../../configuration-manager/resources/keys.ts";
+import { keyProblems } from "../../configuration-manager/overview/resources/keys.ts";
 import { RefusedError } from "../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";

@@ -1,5 +1,5 @@
 /** The incidents of one effect: deliveries that have failed, deliveries that are still retried after minutes, and attempts that hang. */
-import type { Incidents } from "../incidents/incidents.ts";
+import type { Incidents } from "../incidents/records/incidents.ts";
 import type { AttemptResults, OutboxCounts } from "./dispatcher.ts";
 
 const KIND = "effects-undelivered";

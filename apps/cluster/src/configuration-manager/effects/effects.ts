@@ -11,10 +11,10 @@ import {
 import { secretProblem } from "../../adapters/webhook/index.ts";
 import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { AdministrationError } from "../api/actor.ts";
-import type { ApplicationVersions } from "../applications/application-versions.ts";
-import type { Incidents } from "../incidents/incidents.ts";
+import type { ApplicationVersions } from "../application/versions/application-versions.ts";
+import type { Incidents } from "../incidents/records/incidents.ts";
 import type { BaseParts } from "../links/base-parts.ts";
-import type { MailServer } from "../senders/mail-server.ts";
+import type { MailServer } from "../alerts/senders/mail-server.ts";
 import { failedCall } from "./call-provider.ts";
 import { type CodeMailParts, CodeMails } from "./code-mails.ts";
 import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";

@@ -2,7 +2,7 @@ import type { ServerReport } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { loadedBy } from "../applications/loading.ts";
+import { loadedBy } from "../application/versions/loading.ts";
 import { Registry } from "../membership/registry.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { ExecutionList } from "./execution-list.ts";

@@ -7,7 +7,7 @@ import { DEFAULT_FRAME_BYTES_MAX } from "../../adapters/link/frames.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "../../runtime/wire.ts";
 import { Registry } from "./registry.ts";
-import { invalidField } from "../nodes/agent-reports.ts";
+import { invalidField } from "../cluster/nodes/agent-reports.ts";
 import { MemoryFile } from "../storage/memory.ts";
 import { CertificateIssuer } from "./certificates.ts";
 import { Membership } from "./membership.ts";

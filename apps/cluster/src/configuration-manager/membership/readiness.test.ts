@@ -2,11 +2,11 @@ import type { ServerComponent } from "@redoubt/protocol";
 import type { ServerHealthMessage } from "@redoubt/shared";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { Degrees, type DegreesParts } from "../degrees/degrees.ts";
-import { awaitSpare, toleratedWith } from "../degrees/spare.ts";
-import { type ReadinessParts, readyProcessOf } from "../kubernetes/pod-readiness.ts";
-import { toMastersStatus } from "../masters/masters.ts";
-import { readyServers } from "../placement/move-readiness.ts";
+import { Degrees, type DegreesParts } from "../replication/degrees/degrees.ts";
+import { awaitSpare, toleratedWith } from "../replication/degrees/spare.ts";
+import { type ReadinessParts, readyProcessOf } from "../cluster/kubernetes/pod-readiness.ts";
+import { toMastersStatus } from "../replication/masters/masters.ts";
+import { readyServers } from "../replication/placement/move-readiness.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Registry } from "./registry.ts";
 

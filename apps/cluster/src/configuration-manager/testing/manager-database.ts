@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createLogger } from "../../adapters/logging/index.ts";
 import { startPostgres } from "../../adapters/postgres/index.ts";
 import { makeFastTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
-import { Incidents } from "../incidents/incidents.ts";
+import { Incidents } from "../incidents/records/incidents.ts";
 import { ManagerDatabase } from "../storage/database.ts";
 import { ManagerFeed } from "../storage/feed.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import type { DrillAssignment, DrillOrder } from "../../configuration-manager/drill-control/drill-orders.ts";
+import type { DrillAssignment, DrillOrder } from "../../configuration-manager/incidents/drill-control/drill-orders.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { Hosts } from "./hosts.ts";
 import { enterTunnel, openTunnel } from "./tunnel.ts";

@@ -1,8 +1,8 @@
 /** Drills of calls and incoming webhooks, on a cluster that serves examples/billing and is set up with its mock provider. */
 import { randomUUID } from "node:crypto";
 import { z } from "zod";
-import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillAssignment } from "../../configuration-manager/incidents/drill-control/drill-orders.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { Destinations } from "../../configuration-manager/effects/destinations.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import type { ByzantineDrill } from "../catalogue.ts";

@@ -1,6 +1,6 @@
 /** Finds the manager's event that proves a server's misbehaviour was detected, and extracts the evidence. Pure. */
 import type { FeedEvent } from "@redoubt/shared";
-import type { DrillEvidence } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillEvidence } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { Expectation } from "../catalogue.ts";
 
 export interface Found {

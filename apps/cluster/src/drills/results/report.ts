@@ -3,7 +3,7 @@
  * milliseconds on one machine.
  */
 import type { FeedEvent, FeedEventOf } from "@redoubt/shared";
-import type { DrillEvidence, DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillEvidence, DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { Drill } from "../catalogue.ts";
 import type { Fault } from "../faults.ts";
 import type { SeenRequest } from "../load/lanes.ts";

@@ -1,7 +1,7 @@
 /** Follows the replacement of a lying server, and checks its outcome against the cluster's status. */
 import { replacementStates } from "@redoubt/shared";
 import { z } from "zod";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import { type ManagerChannel, until } from "../channel.ts";
 import type { Compromised } from "../compromise.ts";

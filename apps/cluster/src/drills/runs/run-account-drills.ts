@@ -1,8 +1,8 @@
 /** The drill of reset codes, on a cluster that serves examples/accounts. */
 import { randomUUID } from "node:crypto";
 import { titleOfDrill } from "@redoubt/adversary";
-import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillAssignment } from "../../configuration-manager/incidents/drill-control/drill-orders.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { ByzantineDrill } from "../catalogue.ts";
 import type { ManagerChannel } from "../channel.ts";
 import type { SeenRequest } from "../load/lanes.ts";

@@ -1,5 +1,5 @@
 /** One drill of a compromised execution server: compromise, hand over the leases, let it begin, watch, clean up. */
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { ByzantineDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import {

@@ -3,7 +3,7 @@
  * succeeded and its attack was quarantined under its real address.
  */
 import type { Client } from "@redoubt/client";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { type ClientDrill, type CustomerPair, customersOf } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import { flood, type Parties, poison, REAL_ADDRESS, replay, smuggle, squat } from "../load/hostile-client.ts";

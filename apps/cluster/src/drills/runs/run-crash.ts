@@ -1,5 +1,5 @@
 /** A crash drill: kill the processes, watch for detection, and wait until they are replaced. */
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { CrashDrill } from "../catalogue.ts";
 import { type DrillServer, type DrillStatus, isWhole, type ManagerChannel, serversOf, until } from "../channel.ts";
 import type { DrillTraffic } from "../load/traffic.ts";

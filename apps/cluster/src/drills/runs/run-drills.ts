@@ -2,8 +2,8 @@
  * Runs drills under bystander load, one at a time, so that no drill sees what another one did. Compromised execution servers come
  * first, then compromised replicas, then the hostile client and the faults, and the manager's crash comes last.
  */
-import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillAssignment } from "../../configuration-manager/incidents/drill-control/drill-orders.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { customersOf, type Drill, type ReplicaDrill } from "../catalogue.ts";
 import { isWhole, type ManagerChannel, until } from "../channel.ts";
 import { FAULTS } from "../faults.ts";

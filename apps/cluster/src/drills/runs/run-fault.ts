@@ -2,7 +2,7 @@
  * A fault drill injects its faults in turn under load. It is survived if clients are served during each fault (where that is
  * possible) and after it, every reply is correct, and the final balances are exact. Detection is reported but not required.
  */
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { FaultDrill } from "../catalogue.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import { isWhole, until } from "../channel.ts";

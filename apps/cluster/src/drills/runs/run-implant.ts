@@ -4,7 +4,7 @@
  */
 import { IMPLANT_TRIGGER } from "@redoubt/adversary";
 import type { Client } from "@redoubt/client";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { ImplantDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import { becomeHolder, begin, compromise, type Compromised } from "../compromise.ts";

@@ -2,7 +2,7 @@
  * The drill that kills the manager. Clients keep sending requests, and the manager that takes over receives the result and cleans
  * up.
  */
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { RunningCluster } from "../../launch/running-cluster.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ManagerCrashDrill } from "../catalogue.ts";

@@ -2,7 +2,7 @@
  * Drills of a compromised state replica or acceptance test server. It lies until the cluster replaces it. A lying tester
  * needs wrong results to approve, so for those drills execution servers are compromised too.
  */
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ReplicaDrill } from "../catalogue.ts";
 import { isWhole, serversOf, until } from "../channel.ts";

@@ -1,7 +1,7 @@
 /** Drills of queries, indexes, identities, credentials and effects, one after the other, on a cluster that serves examples/conduit. */
 import { titleOfDrill } from "@redoubt/adversary";
-import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
-import type { DrillResult } from "../../configuration-manager/drill-control/types.ts";
+import type { DrillAssignment } from "../../configuration-manager/incidents/drill-control/drill-orders.ts";
+import type { DrillResult } from "../../configuration-manager/incidents/drill-control/types.ts";
 import type { ByzantineDrill, Expectation } from "../catalogue.ts";
 import type { ManagerChannel } from "../channel.ts";
 import { type ConduitStep, registerAuthor, startConduitTraffic } from "../load/conduit-traffic.ts";

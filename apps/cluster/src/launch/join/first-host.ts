@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { type MembershipMessage, tasksOf } from "@redoubt/shared";
-import type { ClusterStatus } from "../../configuration-manager/overview/types.ts";
+import type { ClusterStatus } from "../../configuration-manager/overview/summary/types.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { RunningCluster } from "../running-cluster.ts";

@@ -5,8 +5,13 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { AdministrationError } from "../../configuration-manager/api/actor.ts";
-import { supersededFlags } from "../../configuration-manager/settings/superseded.ts";
-import { isSameValue, valuesIn, withoutSettings, withValues } from "../../configuration-manager/settings/values.ts";
+import { supersededFlags } from "../../configuration-manager/cluster/settings/superseded.ts";
+import {
+  isSameValue,
+  valuesIn,
+  withoutSettings,
+  withValues,
+} from "../../configuration-manager/cluster/settings/values.ts";
 import { lastOrders } from "../../configuration-manager/storage/memory.ts";
 import { addressProblem, certificateProblem } from "../../node-agent/requests/setting-checks.ts";
 import { UsageError } from "../../runtime/command-errors.ts";

@@ -7,10 +7,10 @@ import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvi
 import { UsageError } from "../../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile, writeClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { settleDatabases } from "../external-databases.ts";
-import { listenerOf } from "../../configuration-manager/settings/listener-options.ts";
+import { listenerOf } from "../../configuration-manager/cluster/settings/listener-options.ts";
 import { checkOptions, type LaunchOptions } from "../options.ts";
 import { firstAdministrator, prepareCluster } from "../prepare.ts";
-import { remoteOf } from "../../configuration-manager/settings/remote-options.ts";
+import { remoteOf } from "../../configuration-manager/cluster/settings/remote-options.ts";
 import { POD_PORT_BASE, type PodSettings } from "./pod-settings.ts";
 
 const EXAMPLE = join(import.meta.dirname, "..", "..", "..", "..", "..", "examples", "bank");

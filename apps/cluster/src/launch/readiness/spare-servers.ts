@@ -1,5 +1,5 @@
 /** Which servers the first reply after a restart of all servers does not need. */
-import type { ServerAge } from "../../configuration-manager/rejuvenation/types.ts";
+import type { ServerAge } from "../../configuration-manager/cluster/rejuvenation/types.ts";
 
 /** A change that was being written may be on any one replica, so the regulator may need all of them. */
 const SPARED = ["state-master", "execution-server"] as const;

@@ -1,4 +1,4 @@
-/** Changes of cluster settings (configuration-manager/settings/), as they are stored and sent. */
+/** Changes of cluster settings (configuration-manager/cluster/settings/), as they are stored and sent. */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { replaceFile } from "../../adapters/disk/replace-file.ts";

@@ -1,0 +1,205 @@
+/** The audit log: an entry is durable before the action it records may begin (I12). */
+import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
+import {
+  AdministrationError,
+  type AuditCompletion,
+  auditOutcomes,
+  type AuditRecord,
+  type AuditTrail,
+  completionOf,
+  type OpenEntry,
+} from "../../api/actor.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import { csvOf } from "./audit-export.ts";
+import type { AuditHead } from "./audit-head.ts";
+import { summaryOf } from "./audit-summary.ts";
+import type { AuditEntry, AuditExport, AuditFilter, AuditPage, AuditVerification, SignedAuditHead } from "./types.ts";
+
+const DAMAGED_HEAD =
+  "audit-head.json in the data folder was changed or damaged; verify against a copy of it, then remove it";
+const EXPORTED_MAX = 100_000;
+const EXPORT_PAGE = 1_000;
+
+/** For an action that no procedure audits: records it, runs it, and records how it ended. */
+export async function audited<Answer>(
+  log: AuditTrail,
+  record: AuditRecord,
+  act: () => Promise<Answer>,
+): Promise<Answer> {
+  const entry = await log.append(record);
+  try {
+    const answer = await act();
+    await entry.finish({ outcome: "succeeded" });
+    return answer;
+  } catch (error) {
+    await entry.finish(completionOf(error));
+    throw error;
+  }
+}
+
+type AuditParts = BaseParts<"database" | "feed">;
+
+export class AuditLog {
+  readonly #parts: AuditParts;
+
+  readonly #head: AuditHead;
+  #signing: Promise<void> = Promise.resolve();
+
+  constructor(parts: AuditParts, head: AuditHead) {
+    this.#parts = parts;
+    this.#head = head;
+  }
+
+  /** Resolves when the entry is durable; a rejection means that the change must not happen. */
+  async append(record: AuditRecord): Promise<OpenEntry> {
+    const { actor, action, subject, reason, detail, at = new Date() } = record;
+    const { database, feed } = this.#parts;
+    const row = await database.answering((store) =>
+      store.audit.append({
+        at,
+        actor: actor.name,
+        role: actor.role,
+        via: actor.via,
+        action,
+        subject,
+        reason,
+        detail,
+      }),
+    );
+    const finish = (completion: AuditCompletion): Promise<void> =>
+      this.#setResult(row, { ...completion, summary: completion.summary ?? record.summary }).catch(() => undefined);
+    if (record.outcome !== undefined || record.summary !== undefined)
+      await finish({ outcome: record.outcome ?? "unknown" });
+    void this.#signEnd();
+    void feed.record({
+      kind: "audit.appended",
+      severity: "info",
+      entry: Number(row.sequence),
+      actor: actor.name.slice(0, 200),
+      action,
+      subject: subject.slice(0, 200) || "cluster",
+    });
+    return { finish };
+  }
+
+  async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditCompletion): Promise<void> {
+    const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
+    await this.#parts.database.answering((store) =>
+      store.audit.setResult(result, (stored) => this.#head.seal(sealedFields(row, stored))),
+    );
+  }
+
+  /** The oldest entry whose result this cluster did not write. */
+  async #firstAlteredResult(): Promise<number | null> {
+    let altered: number | null = null;
+    for (let before: bigint | undefined; ; ) {
+      const rows = await this.#parts.database.answering((store) => store.audit.list({ limit: EXPORT_PAGE, before }));
+      for (const row of rows)
+        if (row.result && !this.#head.isSealed(sealedFields(row, row.result), row.result.seal, row.at))
+          altered = Number(row.sequence);
+      if (rows.length < EXPORT_PAGE) return altered;
+      before = rows.at(-1)?.sequence;
+    }
+  }
+
+  /**
+   * Signs the head, one call at a time, and only if the log extends the previous head: a truncated log keeps the
+   * signature that exposes it. A failed write blocks nothing; verification then reports the older time.
+   */
+  #signEnd(): Promise<void> {
+    const work = async () => {
+      const known = this.#head.read();
+      if (known === "forged") return;
+      const end = await this.#parts.database.answering((store) => store.audit.endAfter(known && endIn(known)));
+      if (end !== undefined && Number(end.sequence) > (known?.entry ?? 0))
+        this.#head.sign(Number(end.sequence), hex(end.hash), new Date());
+    };
+    this.#signing = this.#signing.then(work).catch(() => undefined);
+    return this.#signing;
+  }
+
+  async list({ limit, before, ...filter }: AuditFilter & { limit: number; before?: number }): Promise<AuditPage> {
+    const which = whichRows(filter);
+    const [rows, total] = await this.#parts.database.answering((store) =>
+      Promise.all([
+        store.audit.list({ limit, before: before === undefined ? undefined : BigInt(before), ...which }),
+        store.audit.count(which),
+      ]),
+    );
+    return { asOf: new Date().toISOString(), total, entries: rows.map(toEntry) };
+  }
+
+  /** Newest first. */
+  async export({ format, ...filter }: AuditFilter & { format: "csv" | "json" }): Promise<AuditExport> {
+    const which = whichRows(filter);
+    const entries: AuditEntry[] = [];
+    let before: bigint | undefined;
+    for (;;) {
+      const rows = await this.#parts.database.answering((store) =>
+        store.audit.list({ limit: EXPORT_PAGE, before, ...which }),
+      );
+      entries.push(...rows.map(toEntry));
+      before = rows.at(-1)?.sequence;
+      const isWhole = rows.length < EXPORT_PAGE;
+      if (!isWhole && entries.length < EXPORTED_MAX) continue;
+      const text = format === "csv" ? csvOf(entries) : `${JSON.stringify(entries, null, 2)}\n`;
+      return { entries: entries.length, isWhole, text };
+    }
+  }
+
+  /** @param copy a signed head that was stored elsewhere; defaults to the one in the data folder */
+  async verify(copy?: SignedAuditHead): Promise<AuditVerification> {
+    if (copy !== undefined && !this.#head.isSigned(copy))
+      throw new AdministrationError("invalid", "expected an unmodified head that this cluster signed", "head");
+    const known = copy ?? this.#head.read();
+    const at = new Date().toISOString();
+    if (known === "forged") return { at, intact: false, entries: 0, firstBadEntry: null, sentence: DAMAGED_HEAD };
+    const { intact, entries, firstBad, sentence } = await this.#parts.database.answering((store) =>
+      store.audit.verify(known && endIn(known)),
+    );
+    const altered = intact ? await this.#firstAlteredResult() : null;
+    if (altered !== null) {
+      const sentence = `the outcome of entry ${altered} was changed after it was written`;
+      return { at, intact: false, entries: altered - 1, firstBadEntry: altered, sentence };
+    }
+    if (intact) await this.#signEnd();
+    const signed = intact && known !== undefined ? `, and none is missing since ${known.at}` : "";
+    const firstBadEntry = firstBad === null ? null : Number(firstBad);
+    return { at, intact, entries, firstBadEntry, sentence: `${sentence}${signed}` };
+  }
+}
+
+const sealedFields = (
+  { hash }: AuditRow,
+  { outcome, summary, error }: Omit<AuditResult, "seal">,
+): (string | null)[] => [hex(hash), outcome, summary, error];
+
+const endIn = ({ entry, hash }: SignedAuditHead) => ({ sequence: BigInt(entry), hash: Buffer.from(hash, "hex") });
+
+const whichRows = ({ from, to, ...words }: AuditFilter): AuditSearch => ({
+  ...words,
+  from: from === undefined ? undefined : new Date(from),
+  to: to === undefined ? undefined : new Date(to),
+});
+
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+
+function toEntry(row: AuditRowWithResult): AuditEntry {
+  const { sequence, at, actor, role, via, action, subject, reason, detail, previousHash, hash } = row;
+  return {
+    number: Number(sequence),
+    at: at.toISOString(),
+    actor,
+    role,
+    via: via === "console" || via === "token" ? via : "local",
+    action,
+    subject,
+    reason,
+    detail,
+    previousHash: hex(previousHash),
+    hash: hex(hash),
+    summary: row.result?.summary ?? summaryOf(row),
+    outcome: auditOutcomes.find((outcome) => outcome === row.result?.outcome) ?? "unknown",
+    error: row.result?.error ?? null,
+  };
+}

@@ -1,0 +1,119 @@
+/** Console users: applies administrators' changes to the login database. */
+import { isTransient } from "@redoubt/database";
+import { type AuthClient, AuthPeople, type ChangeOutcome, type PersonRow } from "@redoubt/database/auth";
+import { type Actor, AdministrationError, type Role, roles } from "../../api/actor.ts";
+import type { PasswordLink, Person } from "./types.ts";
+
+export interface PeopleParts {
+  /** Undefined until the login database is created. */
+  readonly client: () => AuthClient | undefined;
+  /** The console's URL for users. */
+  readonly consoleUrl: () => string;
+}
+
+export class People {
+  readonly #parts: PeopleParts;
+
+  constructor(parts: PeopleParts) {
+    this.#parts = parts;
+  }
+
+  async list(): Promise<Person[]> {
+    const rows = await this.#asking((people) => people.list(new Date()));
+    return rows.map(personOf);
+  }
+
+  async invite(person: { email: string; name: string; role: Role }, forMs: number): Promise<PasswordLink> {
+    const email = addressOf(person.email);
+    const isNew = await this.#asking((people) => people.add({ ...person, email }));
+    if (!isNew)
+      throw new AdministrationError("conflict", `${email} already has an account; create a new link instead`, "email");
+    return this.openLink(email, forMs);
+  }
+
+  async openLink(address: string, forMs: number): Promise<PasswordLink> {
+    const email = addressOf(address);
+    const until = new Date(Date.now() + forMs);
+    const token = await this.#asking((people) => people.openLink(email, until));
+    if (token === undefined) throw unknown(email);
+    // The token is in the URL fragment, which reaches neither server logs nor proxy logs.
+    return { email, link: `${this.#parts.consoleUrl()}/join#${token}`, until: until.toISOString() };
+  }
+
+  setRole(address: string, role: Role): Promise<Person> {
+    return this.#change(address, (people, email) => people.setRole(email, role));
+  }
+
+  async disable(address: string, reason: string, { name }: Actor): Promise<Person> {
+    if (addressOf(address) === name)
+      throw new AdministrationError("refused", "You would lock yourself out. Ask another administrator to do this.");
+    return this.#change(address, (people, email) => people.disable(email, reason));
+  }
+
+  enable(address: string): Promise<Person> {
+    return this.#change(address, (people, email) => people.enable(email));
+  }
+
+  removeSecondFactor(address: string): Promise<Person> {
+    return this.#change(address, (people, email) => people.removeSecondFactor(email));
+  }
+
+  async endSessions(address: string, sessionId?: string): Promise<{ ended: number }> {
+    const email = addressOf(address);
+    const ended = await this.#asking((people) => people.endSessions(email, sessionId));
+    if (ended === undefined) throw unknown(email);
+    return { ended };
+  }
+
+  revokeLogins(): Promise<void> {
+    return this.#asking((people) => people.revokeLogins());
+  }
+
+  async #change(address: string, work: (people: AuthPeople, email: string) => Promise<ChangeOutcome>): Promise<Person> {
+    const email = addressOf(address);
+    const outcome = await this.#asking((people) => work(people, email));
+    if (outcome === "unknown") throw unknown(email);
+    if (outcome === "last-administrator")
+      throw new AdministrationError("refused", `${email} is the only administrator who can log in.`);
+    const person = (await this.list()).find((each) => each.email === email);
+    if (person === undefined) throw unknown(email);
+    return person;
+  }
+
+  async #asking<Value>(work: (people: AuthPeople) => Promise<Value>): Promise<Value> {
+    const client = this.#parts.client();
+    const unavailable = "The login database is unavailable; try again in a moment.";
+    if (client === undefined) throw new AdministrationError("unavailable", unavailable);
+    try {
+      return await work(new AuthPeople(client));
+    } catch (error) {
+      if (isTransient(error)) throw new AdministrationError("unavailable", unavailable);
+      throw error;
+    }
+  }
+}
+
+/** better-auth stores addresses in lower case. */
+const addressOf = (typed: string): string => typed.trim().toLowerCase();
+
+const unknown = (email: string): AdministrationError =>
+  new AdministrationError("not-found", `No user has the address ${email}.`, "email");
+
+function personOf(row: PersonRow): Person {
+  return {
+    email: row.email,
+    name: row.name,
+    role: roles.find((role) => role === row.role) ?? "viewer",
+    state: row.isDisabled ? "disabled" : row.hasJoined ? "active" : "invited",
+    hasSecondFactor: row.hasSecondFactor,
+    since: row.createdAt.toISOString(),
+    linkUntil: row.linkUntil?.toISOString() ?? null,
+    sessions: row.sessions.map(({ id, ipAddress, userAgent, createdAt, expiresAt }) => ({
+      sessionId: id,
+      address: ipAddress === "" ? null : ipAddress,
+      browser: userAgent === "" ? null : userAgent,
+      since: createdAt.toISOString(),
+      until: expiresAt.toISOString(),
+    })),
+  };
+}

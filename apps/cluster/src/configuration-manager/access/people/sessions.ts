@@ -1,0 +1,84 @@
+/**
+ * The manager's view of console sessions: the public keys that verify their tokens, and which sessions are revoked.
+ * Both are read from the login database. Losing that database stops only logins; until it is back, tokens simply
+ * expire.
+ */
+import {
+  type AuthClient,
+  AuthReader,
+  createAuthClient,
+  listenForLogIns,
+  LogInEvents,
+  type LogInListener,
+} from "@redoubt/database/auth";
+import type { JSONWebKeySet } from "jose";
+import { type Actor, roles } from "../../api/actor.ts";
+import type { JwksProvider } from "../../api/authentication.ts";
+import type { SessionDirectory } from "../../api/feed.ts";
+
+export class ConsoleSessions implements JwksProvider, SessionDirectory {
+  readonly #url: () => string | undefined;
+  #client: AuthClient | undefined;
+
+  /** @param url the database's URL; undefined until it is created */
+  constructor(url: () => string | undefined) {
+    this.#url = url;
+  }
+
+  async keys(): Promise<JSONWebKeySet> {
+    const reader = this.#reader();
+    if (!reader) return { keys: [] };
+    const keys = await reader.verificationKeys();
+    return {
+      keys: keys.map(({ id, publicKey, algorithm }) => ({
+        ...(JSON.parse(publicKey) as JSONWebKeySet["keys"][number]),
+        kid: id,
+        alg: algorithm ?? "EdDSA",
+      })),
+    };
+  }
+
+  async revoked(sessionIds: readonly string[]): Promise<ReadonlySet<string>> {
+    const reader = this.#reader();
+    if (!reader) return new Set();
+    const now = new Date();
+    const found = await Promise.all(sessionIds.map((id) => reader.findSessionById(id, now)));
+    return new Set(sessionIds.filter((_id, index) => found[index] === null));
+  }
+
+  /** Undefined for an unknown or banned user, and until the database is created. */
+  async actorOf(email: string): Promise<Actor | undefined> {
+    const found = await this.#reader()?.findRoles(email, new Date());
+    const role = roles.find((each) => each === found?.[0]);
+    return role && { name: email, role, via: "console" };
+  }
+
+  async close(): Promise<void> {
+    await this.#client?.$disconnect();
+  }
+
+  /** Undefined until the database is created. */
+  get client(): AuthClient | undefined {
+    const url = this.#url();
+    if (url === undefined) return undefined;
+    this.#client ??= createAuthClient(url);
+    return this.#client;
+  }
+
+  /** Undefined until the database is created. */
+  get events(): LogInEvents | undefined {
+    const { client } = this;
+    return client && new LogInEvents(client);
+  }
+
+  /** Resolves with a function that stops listening, or with undefined until the database is created. */
+  async listen(listener: LogInListener): Promise<(() => Promise<void>) | undefined> {
+    const url = this.#url();
+    return url === undefined ? undefined : listenForLogIns(url, listener);
+  }
+
+  #reader(): AuthReader | undefined {
+    const { client } = this;
+    return client && new AuthReader(client);
+  }
+}

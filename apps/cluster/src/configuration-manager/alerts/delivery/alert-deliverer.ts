@@ -1,0 +1,274 @@
+/** Drains the alert outbox: claims due deliveries, sends them, and records the receiving server's response. */
+import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
+import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
+import type { WebhookOutcome } from "../../../adapters/webhook/index.ts";
+import { messageOf } from "../../../archive/file-errors.ts";
+import { withTimeout } from "../../../runtime/async/promises.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { AlertSenders } from "./alert-senders.ts";
+import type { DeadChannels } from "./dead-channels.ts";
+
+/** An outbox message. E-mail uses the subject and text; a webhook gets all fields. */
+export type AlertContent = {
+  readonly purpose: "verification" | "test" | "event";
+  readonly subject: string;
+  readonly text: string;
+  readonly code?: string;
+  readonly signingKey?: string;
+  readonly event?: FeedEvent;
+  readonly incident?: AlertedIncident;
+  /** Set by the outbox when the message had failed and is sent again after the channel has recovered. */
+  readonly resent?: true;
+  /** A critical alert that bypassed the outbox. Its messages share the id. */
+  readonly direct?: { readonly id: string; readonly isResolved: boolean };
+};
+
+export interface AlertedIncident {
+  readonly id: string;
+  readonly stage: "opened" | "worse" | "over";
+  readonly severity: FeedSeverity;
+  readonly title: string;
+  /** The action required of the reader, if any. */
+  readonly asks: string | null;
+  /** The console page. */
+  readonly path: string;
+  readonly causes: readonly { readonly number: number; readonly at: string; readonly text: string }[];
+}
+
+export interface DelivererParts extends BaseParts<"log" | "database" | "feed"> {
+  readonly senders: AlertSenders;
+  readonly channels: DeadChannels;
+  /** Whether the subscriber got this message while the outbox was unavailable. */
+  readonly wasSentDirectly?: (delivery: ClaimedDelivery) => Promise<boolean>;
+}
+
+const SENDING_MAX = 64;
+/** A claim expires after this long unless the sender renews it. */
+const CLAIM_MS = 60_000;
+const KEEP_MS = CLAIM_MS / 4;
+/** How long a manager that is shutting down waits for responses. */
+const END_MS = 2_000;
+/** Failed attempts before the subscription is flagged and others are alerted: two and a half minutes. */
+const DEAD_ATTEMPTS = 6;
+const POLL_MS = 30_000;
+/** How often a postponed escalation checks whether its problem has returned. */
+const RECURRENCE_CHECK_MS = 2_000;
+const RETRY_FIRST_MS = 5_000;
+const RETRY_MAX_MS = 15 * 60_000;
+/** The cap on a retry delay that a receiver requests. */
+const ASKED_MAX_MS = 24 * 3_600_000;
+/** About a day with the back-off above. */
+const ATTEMPTS_MAX = 100;
+/** An XMPP server reports that it cannot reach another one only after its own timeout, usually 90 s. */
+const BOUNCE_WINDOW_MS = 150_000;
+
+const claimEnd = (): Date => new Date(Date.now() + CLAIM_MS);
+
+/** Never sooner than the receiver asked for. */
+export const retryDelayMs = (attempts: number, askedMs = 0): number =>
+  Math.max(Math.min(askedMs, ASKED_MAX_MS), Math.min(RETRY_MAX_MS, RETRY_FIRST_MS * 2 ** Math.max(0, attempts - 1)));
+
+export class AlertDeliverer {
+  readonly #parts: DelivererParts;
+  readonly #name = `manager-${process.pid}`;
+  /** Sends in progress, by delivery ID. */
+  readonly #sending = new Map<string, Promise<void>>();
+  /** XMPP subscriptions that count as healthy unless a message bounces before the timer ends. */
+  readonly #unconfirmed = new Map<string, NodeJS.Timeout>();
+  #keeping: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isWorking = false;
+  #again = false;
+  #closed = false;
+
+  constructor(parts: DelivererParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#keeping = setInterval(() => void this.#keepClaims(), KEEP_MS);
+    this.wake();
+  }
+
+  /** Stops sending. Resolves when the sends in progress are recorded, or after a timeout. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+    await withTimeout(Promise.all(this.#sending.values()), END_MS, []);
+    clearInterval(this.#keeping);
+    for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
+  }
+
+  /** Records a failed attempt for an XMPP message that counted as sent but then bounced. */
+  async bounced(deliveryId: string, attempt: WebhookOutcome): Promise<void> {
+    try {
+      await this.#sending.get(deliveryId);
+      const delivery = await this.#parts.database.persistently((store) =>
+        store.outbox.reclaim(deliveryId, "xmpp", this.#name, claimEnd()),
+      );
+      if (delivery === null) return;
+      await this.#record(delivery, { ...attempt, reply: `bounced: ${attempt.reply}` });
+      this.wake();
+    } catch (error) {
+      this.#waits(error);
+    }
+  }
+
+  /** Signals that there is something to send. */
+  wake(): void {
+    if (this.#isWorking) this.#again = true;
+    else void this.#work();
+  }
+
+  async #work(): Promise<void> {
+    if (this.#closed) return;
+    clearTimeout(this.#timer);
+    this.#isWorking = true;
+    let nextAt = Date.now() + POLL_MS;
+    try {
+      for (let count = 1; count > 0 && !this.#closed; ) {
+        this.#again = false;
+        count = await this.#sendDue();
+      }
+      const due = await this.#parts.database.persistently((store) => store.outbox.nextDue());
+      if (due !== null) nextAt = Math.min(nextAt, due.getTime());
+    } catch (error) {
+      this.#waits(error);
+    } finally {
+      this.#isWorking = false;
+    }
+    if (this.#closed) return;
+    this.#timer = setTimeout(() => void this.#work(), this.#again ? 0 : Math.max(100, nextAt - Date.now()));
+  }
+
+  /** Starts the due sends concurrently, so that one slow server does not delay other messages. */
+  async #sendDue(): Promise<number> {
+    const capacity = SENDING_MAX - this.#sending.size;
+    if (capacity <= 0) return 0;
+    const now = new Date();
+    const claimed = await this.#parts.database.persistently((store) =>
+      store.outbox.claim(this.#name, capacity, now, claimEnd()),
+    );
+    for (const delivery of claimed) {
+      if (this.#sending.has(delivery.id)) continue;
+      const sending = this.#deliver(delivery)
+        .catch((error: unknown) => this.#waits(error))
+        .finally(() => {
+          this.#sending.delete(delivery.id);
+          this.wake();
+        });
+      this.#sending.set(delivery.id, sending);
+    }
+    return claimed.length;
+  }
+
+  async #keepClaims(): Promise<void> {
+    const ids = [...this.#sending.keys()];
+    if (ids.length === 0) return;
+    await this.#parts.database
+      .persistently((store) => store.outbox.keep(this.#name, ids, claimEnd()))
+      .catch((error: unknown) => this.#waits(error));
+  }
+
+  #waits(error: unknown): void {
+    if (!this.#closed) this.#parts.log.warn({ error: messageOf(error) }, "the alert outbox is unavailable; retrying");
+  }
+
+  async #deliver(delivery: ClaimedDelivery): Promise<void> {
+    const action = await this.#actionFor(delivery);
+    if (action !== "send") {
+      await this.#parts.database.persistently(({ outbox }) =>
+        action === "drop"
+          ? outbox.drop(delivery.id, this.#name)
+          : outbox.postpone(delivery.id, this.#name, new Date(Date.now() + RECURRENCE_CHECK_MS)),
+      );
+      return;
+    }
+    if (await this.#isSuperseded(delivery)) {
+      const outcome = { kind: "failed", reply: "not retried: a later message of this incident was delivered" } as const;
+      await this.#complete(delivery, outcome);
+      return;
+    }
+    if (await this.#parts.wasSentDirectly?.(delivery))
+      await this.#complete(delivery, { kind: "sent", reply: "sent directly, while the database was unavailable" });
+    else await this.#record(delivery, await this.#parts.senders.send(delivery));
+  }
+
+  /** Test messages and verification codes take this path too, so their results hold for real alerts. */
+  async #record(delivery: ClaimedDelivery, attempt: WebhookOutcome): Promise<void> {
+    const { subscription, attempts, purpose } = delivery;
+    const { database, channels } = this.#parts;
+    const outcome = outcomeOf(attempt, attempts);
+    if (outcome.kind !== "sent") {
+      clearTimeout(this.#unconfirmed.get(subscription.id));
+      this.#unconfirmed.delete(subscription.id);
+      if (outcome.kind === "failed" || attempts >= DEAD_ATTEMPTS) await channels.failed(subscription, outcome.reply);
+    } else {
+      if (purpose === "test")
+        await database.persistently((store) => store.outbox.retryNow({ id: subscription.id }, new Date()));
+      if (subscription.channel === "xmpp") this.#confirmLater(subscription.id);
+      else await channels.succeeded(subscription.id);
+    }
+    await this.#complete(delivery, outcome);
+  }
+
+  /** Otherwise every retry would close the incident about the channel, and every bounce would open a new one. */
+  #confirmLater(subscriptionId: string): void {
+    if (this.#closed || this.#unconfirmed.has(subscriptionId)) return;
+    const confirm = (): void => {
+      this.#unconfirmed.delete(subscriptionId);
+      this.#parts.channels.succeeded(subscriptionId).then(
+        () => this.wake(),
+        (error: unknown) => this.#waits(error),
+      );
+    };
+    this.#unconfirmed.set(subscriptionId, setTimeout(confirm, BOUNCE_WINDOW_MS));
+  }
+
+  async #complete(delivery: ClaimedDelivery, outcome: DeliveryOutcome): Promise<void> {
+    const { database, feed } = this.#parts;
+    await database.persistently((store) => store.outbox.complete(delivery.id, this.#name, outcome, new Date()));
+    void feed.record({
+      kind: "alert.delivery",
+      severity: outcome.kind === "failed" ? "warning" : "info",
+      deliveryId: delivery.id,
+      subscriptionId: delivery.subscriptionId,
+      channel: delivery.subscription.channel,
+      state: outcome.kind === "sent" ? "sent" : outcome.kind === "retry" ? "delayed" : "failed",
+      detail: outcome.reply.slice(0, 500),
+    });
+  }
+
+  /** A message that bounced or had failed must not arrive after a later one: "opened" would follow "resolved". */
+  async #isSuperseded({ id, subscriptionId, incidentId, attempts }: ClaimedDelivery): Promise<boolean> {
+    if (incidentId === null || attempts === 1) return false;
+    const history = await this.#parts.database.persistently((store) =>
+      store.outbox.history(subscriptionId, incidentId),
+    );
+    return history.slice(history.findIndex((each) => each.id === id) + 1).some(({ state }) => state === "sent");
+  }
+
+  /** An escalation is sent only for an unacknowledged problem that lasts, its resolution only to those notified. */
+  async #actionFor(delivery: ClaimedDelivery): Promise<"send" | "wait" | "drop"> {
+    const { incidentId, subscriptionId, subscription, message, createdAt } = delivery;
+    if (incidentId === null || subscription.afterMinutes === 0) return "send";
+    const { incident } = message as unknown as AlertContent;
+    const dueAt = new Date(createdAt.getTime() + subscription.afterMinutes * 60_000);
+    return this.#parts.database.persistently(async (store) => {
+      if (incident?.stage !== "over") return store.incidentGroups.escalation(incidentId, dueAt);
+      return (await store.outbox.wasReported(subscriptionId, incidentId)) ? "send" : "drop";
+    });
+  }
+}
+
+function outcomeOf(attempt: WebhookOutcome, attempts: number): DeliveryOutcome {
+  if (attempt.kind === "sent") return { kind: "sent", reply: attempt.reply };
+  if (attempt.kind === "failed") return { kind: "failed", reply: attempt.reply };
+  if (attempts >= ATTEMPTS_MAX)
+    return { kind: "failed", reply: `given up after ${attempts} attempts: ${attempt.reply}` };
+  return {
+    kind: "retry",
+    reply: attempt.reply,
+    nextAttemptAt: new Date(Date.now() + retryDelayMs(attempts, attempt.afterMs)),
+  };
+}

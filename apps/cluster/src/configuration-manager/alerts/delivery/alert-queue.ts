@@ -1,0 +1,234 @@
+/**
+ * Moves feed events into the alert outbox. Events are grouped into incidents (packages/protocol, incident-groups).
+ * Their notifications are queued in the same transaction that advances the feed cursor. Subscribers to specific event
+ * kinds get each such event instead.
+ */
+import { randomUUID } from "node:crypto";
+import type { AlertSubscription, NewDelivery } from "@redoubt/database";
+import {
+  type GroupNotice,
+  type IncidentGroup,
+  IncidentGrouping,
+  messageOf,
+  resolvedAtOf,
+  type Silence,
+} from "@redoubt/protocol";
+import { type FeedEvent, feedSeverities, type FeedSeverity } from "@redoubt/shared";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { AlertContent } from "./alert-deliverer.ts";
+import { alertText } from "./alert-text.ts";
+
+export const CURSOR = "alerts.through";
+const BATCH_MAX = 200;
+const RETRY_MS = 5_000;
+
+export interface AlertQueueParts extends BaseParts<"log" | "database" | "feed"> {
+  readonly clusterName: string;
+  readonly console: { readonly url: string };
+  readonly silence: Silence;
+  readonly hasSeveralMachines: () => boolean;
+  /** Called when deliveries have been queued. */
+  readonly onQueued: () => void;
+}
+
+interface Batch {
+  readonly notices: readonly GroupNotice[];
+  readonly changed: ReadonlySet<IncidentGroup>;
+  readonly deliveries: readonly NewDelivery[];
+}
+
+export class AlertQueue {
+  readonly #parts: AlertQueueParts;
+  #unsubscribe: (() => void) | undefined;
+  /** Undefined until loaded, and again after a failed save. */
+  #grouping: IncidentGrouping | undefined;
+  #through = 0;
+  #isWorking = false;
+  /** More events arrived during the last read. */
+  #hasMore = false;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(parts: AlertQueueParts) {
+    this.#parts = parts;
+  }
+
+  /** Resumes after the last event that was read. */
+  open(through: number): void {
+    this.#through = through;
+    this.#unsubscribe = this.#parts.feed.subscribe(() => void this.#work());
+    void this.#work();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#unsubscribe?.();
+    clearTimeout(this.#timer);
+  }
+
+  /** The conditions that keep incidents open; undefined while the incidents cannot be read. */
+  get awaited(): string[] | undefined {
+    return this.#grouping?.open.flatMap(({ holds }) => holds);
+  }
+
+  /** Sends the alerts that a silence suppressed, if they are still open. */
+  notifySilenced(): void {
+    this.#grouping?.endSilences(Date.now());
+    void this.#work();
+  }
+
+  async #work(): Promise<void> {
+    this.#hasMore = true;
+    if (this.#isWorking || this.#isClosed) return;
+    this.#isWorking = true;
+    clearTimeout(this.#timer);
+    const { feed, log } = this.#parts;
+    let nextInMs: number | undefined;
+    try {
+      while (this.#hasMore) {
+        this.#hasMore = false;
+        const events = await feed.since(this.#through, BATCH_MAX);
+        if (events.length > 0) this.#hasMore = true;
+        await this.#advance(events);
+      }
+      const nextAtMs = this.#grouping?.nextAtMs ?? null;
+      if (nextAtMs !== null) nextInMs = Math.max(10, nextAtMs - Date.now());
+    } catch (error) {
+      this.#grouping = undefined;
+      nextInMs = RETRY_MS;
+      if (!this.#isClosed)
+        log.warn({ error: error instanceof Error ? error.message : error }, "alerts could not be queued; retrying");
+    } finally {
+      this.#isWorking = false;
+    }
+    if (nextInMs !== undefined && !this.#isClosed) this.#timer = setTimeout(() => void this.#work(), nextInMs);
+  }
+
+  /** With no events, this only advances time. */
+  async #advance(events: readonly FeedEvent[]): Promise<void> {
+    const { database, onQueued } = this.#parts;
+    this.#grouping ??= await this.#readGrouping();
+    const subscriptions = await database.persistently((store) => store.subscriptions.active());
+    const now = new Date();
+    const { notices, changed, deliveries } = this.#group(this.#grouping, events, subscriptions, now);
+    const through = events.at(-1)?.number ?? this.#through;
+    if (through === this.#through && changed.size === 0) return;
+    const groups = [...changed];
+    const progress = {
+      saved: groups.filter(({ partOf }) => partOf === null).map(toSaved),
+      removed: groups.flatMap(({ id, partOf }) => (partOf === null ? [] : [id])),
+      deliveries,
+      cursor: { key: CURSOR, value: through },
+    };
+    await database.persistently((store) => store.incidentGroups.advance(progress, now));
+    this.#through = through;
+    if (deliveries.length > 0) onQueued();
+    if (notices.length > 0)
+      this.#parts.log.info({ incidents: notices.map(({ key }) => key) }, "subscribers were notified");
+  }
+
+  async #readGrouping(): Promise<IncidentGrouping> {
+    const rows = await this.#parts.database.persistently((store) => store.incidentGroups.unfinished());
+    const open = rows.map(({ state }) => state as unknown as IncidentGroup);
+    return new IncidentGrouping(open, this.#parts.hasSeveralMachines);
+  }
+
+  #group(
+    grouping: IncidentGrouping,
+    events: readonly FeedEvent[],
+    subscriptions: readonly AlertSubscription[],
+    now: Date,
+  ): Batch {
+    const notices: GroupNotice[] = [];
+    const changed = new Set<IncidentGroup>();
+    const deliveries: NewDelivery[] = [];
+    const note = (step: ReturnType<IncidentGrouping["pass"]>): void => {
+      notices.push(...step.notices);
+      for (const group of step.changed) changed.add(group);
+      // Built now, because the incident keeps changing.
+      for (const notice of step.notices) deliveries.push(...this.#noticeDeliveries(notice, subscriptions, now));
+    };
+    const { silence } = this.#parts;
+    for (const event of events) {
+      note(grouping.take(event, Date.parse(event.at), silence));
+      deliveries.push(...this.#eventDeliveries(event, subscriptions, now));
+    }
+    if (events.length === 0) note(grouping.pass(now.getTime(), silence));
+    return { notices, changed, deliveries };
+  }
+
+  #noticeDeliveries(notice: GroupNotice, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
+    const { clusterName, console } = this.#parts;
+    const { url } = console;
+    const { group, stage, key } = notice;
+    const { subject, text, path } = messageOf(notice);
+    const { id, severity, headline, causes, event } = group;
+    // The link opens a page with a button, because programs also follow links.
+    const takeOn = stage === "over" ? [] : [`Acknowledge: ${url}/incidents/${id}`];
+    const body = [text, `cluster: ${clusterName}`, `${url}${path}`, ...takeOn, ""].join("\n");
+    const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
+    const message = { purpose: "event", subject, text: body, event, incident } satisfies AlertContent;
+    return subscriptions
+      .filter((subscription) => isNotifiedOf(subscription, group))
+      .map((subscription) => ({
+        id: randomUUID(),
+        subscriptionId: subscription.id,
+        purpose: "event",
+        eventNumber: event.number,
+        incidentId: id,
+        dedupeKey: `${subscription.id}:incident:${key}`,
+        subject,
+        message,
+        // Escalations are delayed, and checked again for an acknowledgement when they are due.
+        notBefore: stage === "over" ? now : new Date(now.getTime() + subscription.afterMinutes * 60_000),
+        createdAt: now,
+      }));
+  }
+
+  #eventDeliveries(event: FeedEvent, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
+    const { clusterName, console } = this.#parts;
+    const wanted = subscriptions.filter((subscription) => matches(subscription, event));
+    if (wanted.length === 0) return [];
+    const { subject, text } = alertText(event, clusterName, console.url);
+    const message = { purpose: "event", subject, text, event } satisfies AlertContent;
+    return wanted.map((subscription) => ({
+      id: randomUUID(),
+      subscriptionId: subscription.id,
+      purpose: "event",
+      eventNumber: event.number,
+      dedupeKey: `${subscription.id}:${event.number}`,
+      subject,
+      message,
+      notBefore: now,
+      createdAt: now,
+    }));
+  }
+}
+
+function toSaved(group: IncidentGroup) {
+  const resolvedAtMs = resolvedAtOf(group);
+  const closedAt = resolvedAtMs === null ? null : new Date(resolvedAtMs);
+  return { id: group.id, state: group, openedAt: new Date(group.openedAtMs), closedAt };
+}
+
+const rank = (severity: string): number => feedSeverities.indexOf(severity as FeedSeverity);
+
+type SubscriptionFilter = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
+
+/** Subscribers notified of an opening are also notified of the resolution, whatever happens in between. */
+function isNotifiedOf(
+  { events, minimumSeverity, verifiedAt }: SubscriptionFilter,
+  { severity, openedAtMs }: IncidentGroup,
+): boolean {
+  if (events.length > 0 || verifiedAt === null || openedAtMs < verifiedAt.getTime()) return false;
+  return rank(severity) >= rank(minimumSeverity);
+}
+
+/** Whether a subscription to specific event kinds matches this event. */
+export function matches({ events, minimumSeverity, verifiedAt }: SubscriptionFilter, event: FeedEvent): boolean {
+  // Events from before the address was verified are not sent.
+  if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
+  // Alerts about deliveries would cause a feedback loop.
+  if (event.kind === "alert.delivery" || !events.includes(event.kind)) return false;
+  return rank(event.severity) >= rank(minimumSeverity);
+}

@@ -1,0 +1,66 @@
+/**
+ * Resends open incidents to every subscribed Alertmanager periodically, because it drops alerts when it restarts or
+ * they are not refreshed.
+ */
+import type { AlertSubscription } from "@redoubt/database";
+import { messageOf } from "../../../archive/file-errors.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { AlertmanagerSender } from "./alertmanager-sender.ts";
+import type { DeadChannels } from "./dead-channels.ts";
+
+export interface ResenderParts extends BaseParts<"log" | "database"> {
+  readonly sender: AlertmanagerSender;
+  readonly channels: DeadChannels;
+}
+
+const RESEND_MS = 30_000;
+/** Failures in a row after which the subscription is flagged: two and a half minutes, as for other messages. */
+const DEAD_FAILURES = 5;
+
+export class AlertResender {
+  readonly #parts: ResenderParts;
+  #failures = new Map<string, number>();
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(parts: ResenderParts) {
+    this.#parts = parts;
+  }
+
+  /** Starts immediately, because after a failover the alerts have not been refreshed for a while. */
+  start(intervalMs = RESEND_MS): void {
+    void this.#resendAll()
+      .catch((error: unknown) => {
+        if (!this.#isClosed) this.#parts.log.warn({ error: messageOf(error) }, "alerts could not be re-sent");
+      })
+      .then(() => {
+        if (!this.#isClosed) this.#timer = setTimeout(() => this.start(intervalMs), intervalMs);
+      });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  async #resendAll(): Promise<void> {
+    const all = await this.#parts.database.persistently((store) => store.subscriptions.active());
+    const subscriptions = all.filter(({ channel }) => channel === "alertmanager");
+    const counted = subscriptions.map(async (each) => [each.id, await this.#resend(each)] as const);
+    this.#failures = new Map(await Promise.all(counted));
+  }
+
+  /** Returns how many re-sends in a row have failed. */
+  async #resend(subscription: AlertSubscription): Promise<number> {
+    const { sender, channels } = this.#parts;
+    const outcome = this.#isClosed ? undefined : await sender.resend(subscription);
+    if (outcome === undefined) return 0;
+    if (outcome.kind === "sent") {
+      if (subscription.flaggedAt !== null) await channels.succeeded(subscription.id);
+      return 0;
+    }
+    const failures = (this.#failures.get(subscription.id) ?? 0) + 1;
+    if (failures === DEAD_FAILURES) await channels.failed(subscription, outcome.reply);
+    return failures;
+  }
+}

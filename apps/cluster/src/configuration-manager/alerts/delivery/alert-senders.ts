@@ -1,0 +1,112 @@
+/** Sends one message to one address, in the format of its channel. */
+import type { ClaimedDelivery } from "@redoubt/database";
+import { inert } from "@redoubt/shared";
+import { smsText } from "../../../adapters/sms/index.ts";
+import {
+  deriveWebhookKey,
+  MESSENGERS,
+  plainMessage,
+  postWebhook,
+  sendToMessenger,
+  type WebhookOutcome,
+} from "../../../adapters/webhook/index.ts";
+import type { XmppAnswer, XmppBounce } from "../../../adapters/xmpp/index.ts";
+import { MailServer } from "../senders/mail-server.ts";
+import { SmsSender } from "../senders/sms-sender.ts";
+import type { Senders } from "../senders/types.ts";
+import { XmppSender } from "../senders/xmpp-sender.ts";
+import type { ManagerDatabase } from "../../storage/database.ts";
+import type { AlertContent } from "./alert-deliverer.ts";
+import { AlertmanagerSender } from "./alertmanager-sender.ts";
+import { unsubscribeHeaders, unsubscribeUrl } from "./unsubscribe.ts";
+
+export interface AlertSenderParts {
+  readonly database: ManagerDatabase;
+  /** DATA/secrets. */
+  readonly secretsFolder: string;
+  /** The cluster secret from which webhook keys are derived. */
+  readonly webhookKey: string;
+  readonly clusterName: string;
+  /** The base URL for links, which may change. */
+  readonly console: { readonly url: string };
+}
+
+/** Limited for readability; servers accept more. */
+const XMPP_TEXT_MAX = 4_000;
+/**
+ * A server that restarts, or a proxy in front of it, answers with these for a while, and credentials can be corrected. Only 410 means
+ * that an address is gone.
+ */
+const MAY_PASS = new Set([301, 302, 303, 307, 308, 401, 402, 403, 404, 405, 407, 409, 423]);
+
+export class AlertSenders {
+  readonly #parts: AlertSenderParts;
+  readonly mail: MailServer;
+  readonly xmpp: XmppSender;
+  readonly sms: SmsSender;
+  readonly alertmanager: AlertmanagerSender;
+
+  constructor(parts: AlertSenderParts, answer: XmppAnswer, onBounce?: XmppBounce) {
+    const { database, secretsFolder } = parts;
+    this.#parts = parts;
+    this.mail = new MailServer(database, secretsFolder);
+    this.xmpp = new XmppSender(secretsFolder, answer, onBounce);
+    this.sms = new SmsSender(secretsFolder);
+    this.alertmanager = new AlertmanagerSender(parts);
+  }
+
+  async show(): Promise<Senders> {
+    return { mail: await this.mail.show(), xmpp: this.xmpp.show(), sms: this.sms.show() };
+  }
+
+  async send(delivery: ClaimedDelivery): Promise<WebhookOutcome> {
+    const outcome = await this.#send(delivery);
+    const mayPass = outcome.kind === "failed" && MAY_PASS.has(outcome.status ?? 0);
+    return mayPass ? { kind: "retry", reply: outcome.reply } : outcome;
+  }
+
+  async #send(delivery: ClaimedDelivery): Promise<WebhookOutcome> {
+    const { subscription, message, attempts, createdAt, id } = delivery;
+    const content = message as unknown as AlertContent;
+    const { incident } = content;
+    // Parts come from requests, so neutralize characters that could reorder or hide text.
+    const subject = inert(content.subject);
+    const { channel, address: to } = subscription;
+    const lateMinutes = attempts > 1 ? Math.round((Date.now() - createdAt.getTime()) / 60_000) : 0;
+    const late = lateMinutes > 0 ? `\n(delayed by ${lateMinutes} min)\n` : "";
+    const text = inert(content.text) + late;
+    const messenger = MESSENGERS.find((each) => each === channel);
+    if (messenger) return sendToMessenger(messenger, to, { id, subject, text });
+    switch (channel) {
+      case "webhook": {
+        const key = deriveWebhookKey(this.#parts.webhookKey, subscription.id);
+        return postWebhook(to, key, { deliveryId: id, subscriptionId: subscription.id, ...content });
+      }
+      case "alertmanager":
+        return this.alertmanager.send(delivery);
+      case "xmpp": {
+        const order = incident && incident.stage !== "over" ? `\nOr reply: ack R-${incident.id}\n` : "";
+        return this.xmpp.send({ id, to, text: plainMessage({ subject, text: text + order }, XMPP_TEXT_MAX) });
+      }
+      case "sms": {
+        // The shortest link, because an SMS has few characters.
+        const link = incident && `${this.#parts.console.url}/incidents/${incident.id}`;
+        return this.sms.send({ id, to, text: smsText(content.purpose === "verification" ? text : subject, link) });
+      }
+      default:
+        return this.#sendMail(subscription.id, { id, to, subject, text }, content);
+    }
+  }
+
+  #sendMail(
+    subscriptionId: string,
+    mail: { readonly id: string; readonly to: string; readonly subject: string; readonly text: string },
+    { purpose, incident }: AlertContent,
+  ): Promise<WebhookOutcome> {
+    const { console, webhookKey } = this.#parts;
+    const link = unsubscribeUrl(console.url, webhookKey, subscriptionId);
+    const headers = purpose === "verification" ? undefined : unsubscribeHeaders(link);
+    const thread = incident === undefined ? undefined : `incident-${incident.id}`;
+    return this.mail.send({ ...mail, thread, headers });
+  }
+}

@@ -1,0 +1,78 @@
+/** Keeps each subscribed Alertmanager in step with the open incidents: it gets every change, and all firing alerts again regularly. */
+import type { AlertSubscription, ClaimedDelivery } from "@redoubt/database";
+import { inert } from "@redoubt/shared";
+import { type AlertmanagerAlert, AlertmanagerClient, type WebhookOutcome } from "../../../adapters/webhook/index.ts";
+import type { ManagerDatabase } from "../../storage/database.ts";
+import type { AlertContent } from "./alert-deliverer.ts";
+
+export interface AlertmanagerSenderParts {
+  readonly database: ManagerDatabase;
+  readonly clusterName: string;
+  readonly console: { readonly url: string };
+}
+
+type Message = Pick<ClaimedDelivery, "id" | "message" | "createdAt">;
+
+interface Target {
+  readonly client: AlertmanagerClient;
+  /** One request at a time: a re-send must not overtake the message that resolves its alert. */
+  tail: Promise<unknown>;
+}
+
+export class AlertmanagerSender {
+  readonly #parts: AlertmanagerSenderParts;
+  readonly #targets = new Map<string, Target>();
+
+  constructor(parts: AlertmanagerSenderParts) {
+    this.#parts = parts;
+  }
+
+  /** Also resolves the alerts that the incident had at other severities. */
+  async send(delivery: ClaimedDelivery): Promise<WebhookOutcome> {
+    const { subscription, incidentId } = delivery;
+    const history = incidentId
+      ? await this.#parts.database.persistently((store) => store.outbox.history(subscription.id, incidentId))
+      : [];
+    const attempted = history.filter(({ attempts }) => attempts > 0).map((message) => this.#alertOf(message));
+    const alert = this.#alertOf(delivery);
+    const others = new Set(attempted.map(({ severity }) => severity).filter((severity) => severity !== alert.severity));
+    const replaced = [...others].map((severity) => ({ ...alert, severity, isResolved: true }));
+    const current = { ...alert, startedAtMs: attempted[0]?.startedAtMs ?? alert.startedAtMs };
+    return this.#inOrder(subscription, (client) => client.send([current, ...replaced]));
+  }
+
+  /** Sends the alerts of all open incidents again. Undefined when there are none. */
+  resend(subscription: AlertSubscription): Promise<WebhookOutcome | undefined> {
+    return this.#inOrder(subscription, async (client) => {
+      const latest = await this.#parts.database.persistently((store) => store.outbox.ofOpenIncidents(subscription.id));
+      const firing = latest.map((message) => this.#alertOf(message)).filter(({ isResolved }) => !isResolved);
+      return firing.length === 0 ? undefined : client.send(firing);
+    });
+  }
+
+  forget(subscriptionId: string): void {
+    this.#targets.delete(subscriptionId);
+  }
+
+  #inOrder<Result>({ id, address }: AlertSubscription, work: (client: AlertmanagerClient) => Promise<Result>) {
+    const target = this.#targets.get(id) ?? { client: new AlertmanagerClient(address), tail: Promise.resolve() };
+    this.#targets.set(id, target);
+    const result = target.tail.then(() => work(target.client));
+    target.tail = result.catch(() => undefined);
+    return result;
+  }
+
+  #alertOf({ id, message, createdAt }: Message): AlertmanagerAlert {
+    const { incident, event, direct, subject, text } = message as unknown as AlertContent;
+    return {
+      id: incident?.id ?? direct?.id ?? id,
+      cluster: this.#parts.clusterName,
+      severity: incident?.severity ?? event?.severity ?? (direct ? "critical" : "info"),
+      isResolved: incident?.stage === "over" || direct?.isResolved === true,
+      subject: inert(subject),
+      text: inert(text),
+      link: `${this.#parts.console.url}${incident?.path ?? ""}`,
+      startedAtMs: createdAt.getTime(),
+    };
+  }
+}

@@ -1,0 +1,94 @@
+/** The mail server that alerts are sent through, and its last response. */
+import { join } from "node:path";
+import {
+  checkMailServer,
+  type MailMessage,
+  type MailOutcome,
+  type MailSettings,
+  mailSettingsSchema,
+  sendMail,
+} from "../../../adapters/mail/index.ts";
+import type { ManagerDatabase } from "../../storage/database.ts";
+import { SecretSettings } from "../../storage/secret-settings.ts";
+import type { MailServer as MailServerView, NewMailServer } from "./types.ts";
+
+const FILE = "smtp.json";
+/** Settings without a password may also be stored under this database key. */
+const SETTING = "alerts.smtp";
+
+export class MailServer {
+  readonly #database: ManagerDatabase;
+  readonly #file: SecretSettings<MailSettings>;
+  /** Why the last mail was not sent; null if it was. */
+  #problem: string | null = null;
+
+  constructor(database: ManagerDatabase, secretsFolder: string) {
+    this.#database = database;
+    this.#file = new SecretSettings(join(secretsFolder, FILE), mailSettingsSchema);
+  }
+
+  /** @param from replaces the configured sender */
+  async send(message: MailMessage, from?: string): Promise<MailOutcome> {
+    const settings = await this.#settings();
+    if (settings === undefined) return { kind: "retry", reply: "no mail server is set up" };
+    if (typeof settings === "string")
+      return { kind: "retry", reply: `the mail server's settings are wrong: ${settings}` };
+    const outcome = await sendMail({ ...settings, from: from ?? settings.from }, message);
+    this.#problem = outcome.kind === "retry" ? outcome.reply : null;
+    return outcome;
+  }
+
+  /** Null if not configured. */
+  async show(): Promise<MailServerView | null> {
+    const settings = await this.#settings();
+    if (settings === undefined) return null;
+    if (typeof settings === "string") return { ...NOTHING, problem: settings };
+    const {
+      host,
+      port,
+      secure,
+      requireTls,
+      withoutTls,
+      from,
+      user = null,
+      authorityPem = null,
+      certificateName,
+    } = settings;
+    const security = secure ? "tls" : requireTls ? "starttls" : withoutTls ? "none" : "offered";
+    return { host, port, security, from, user, authorityPem, certificateName, problem: this.#problem };
+  }
+
+  /** Saves the settings even if the test login fails, and reports its result. An omitted password is kept. */
+  async set(given: NewMailServer | null): Promise<void> {
+    const before = await this.#settings();
+    if (given === null) this.#file.write(undefined);
+    else {
+      const { host, port, security, from, user, authorityPem, certificateName } = given;
+      const known = typeof before === "object" && before.host === host && before.user === user ? before : undefined;
+      const password = given.password ?? known?.password;
+      const settings: MailSettings = {
+        host,
+        port,
+        from,
+        secure: security === "tls",
+        requireTls: security === "starttls",
+        ...(security === "none" && { withoutTls: true }),
+        certificateName,
+        ...(typeof before === "object" && { clientName: before.clientName }),
+        ...(user !== null && { user, ...(password !== undefined && { password }) }),
+        ...(authorityPem !== null && { authorityPem }),
+      };
+      this.#file.write(settings);
+      this.#problem = await checkMailServer(settings);
+    }
+  }
+
+  async #settings(): Promise<MailSettings | string | undefined> {
+    const fromFile = this.#file.read();
+    if (fromFile !== undefined) return fromFile;
+    const stored = await this.#database.persistently((store) => store.settings.get(SETTING));
+    return stored === undefined ? undefined : this.#file.check(stored);
+  }
+}
+
+const NOTHING = { host: "", port: 587, security: "starttls", from: "", user: null, authorityPem: null } as const;

@@ -1,0 +1,72 @@
+/** The rows of an export: an object's name, the parts of its key, and its fields without secrets. Pure. */
+import { alternativesOf, fieldNamesOf, fieldSchemas, type ObjectContract, typesOf } from "@redoubt/application";
+import { csvLines, EXPLICIT_NULL } from "../../../adapters/csv-writer.ts";
+import { tryOr } from "../../../adapters/try-or.ts";
+import { AdministrationError } from "../../api/actor.ts";
+
+export type ExportFormat = "jsonl" | "csv";
+type Row = Readonly<Record<string, unknown>>;
+
+const OBJECT_COLUMN = "$object";
+/** Holds a value that is not an object with named fields. */
+const VALUE_COLUMN = "$value";
+/** A password's verifier, which a handler may have copied from its input into an object. */
+const VERIFIER = /scrypt\$\d+(?:p\d)?\$[0-9a-f]{8}\$[\w-]{22}\$[\w-]{43}(?:\$[\w-]{16})?/g;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+export const withoutVerifiers = (json: string): string => json.replace(VERIFIER, "(omitted)");
+
+export class ExportRows {
+  readonly #type: ObjectContract;
+  readonly #omitted: readonly string[];
+  readonly #hasFields: boolean;
+  readonly #keyParts: readonly string[];
+  readonly #columns: readonly string[];
+  /** Columns in which an empty cell would not tell null from absent. */
+  readonly #nullish: ReadonlySet<string>;
+
+  constructor(type: ObjectContract, omitted: readonly string[]) {
+    this.#type = type;
+    this.#omitted = omitted;
+    const { schema } = type;
+    const fields = fieldNamesOf(schema);
+    this.#hasFields = fields.length > 0 && alternativesOf(schema).every((each) => each.type === "object");
+    this.#keyParts = type.key.split("/").map((part) => part.slice(1, -1));
+    const names = [OBJECT_COLUMN, ...this.#keyParts, ...(this.#hasFields ? fields : [VALUE_COLUMN])];
+    this.#columns = [...new Set(names)].filter((name) => !omitted.includes(name));
+    const required: unknown[] = Array.isArray(schema.required) ? schema.required : [];
+    const nullish = [...fieldSchemas(schema)].filter(
+      ([name, each]) => !required.includes(name) && typesOf(each).has("null"),
+    );
+    this.#nullish = new Set(nullish.map(([name]) => name));
+  }
+
+  header(format: ExportFormat): string {
+    return format === "csv" ? csvLines([this.#columns]) : "";
+  }
+
+  text(format: ExportFormat, values: ReadonlyMap<string, unknown>): string {
+    const rows = [...values].map(([object, value]) => this.#rowOf(object, value));
+    if (format === "csv") return csvLines(rows.map((row) => this.#cellsOf(row)));
+    return rows.map((row) => `${JSON.stringify(row)}\n`).join("");
+  }
+
+  #rowOf(object: string, value: unknown): Row {
+    const parts = object.slice(this.#type.type.length + 1).split("/");
+    // A long key is stored as a hash, which cannot be decoded.
+    const key = this.#keyParts.map((name, at) => [name, tryOr(() => decodeURIComponent(parts[at] ?? ""), null)]);
+    const fields = this.#hasFields ? Object.entries(value as Row) : [[VALUE_COLUMN, value]];
+    const entries = [[OBJECT_COLUMN, object], ...key, ...fields];
+    return Object.fromEntries(entries.filter(([name]) => !this.#omitted.includes(name as string)));
+  }
+
+  #cellsOf(row: Row): unknown[] {
+    for (const [name, value] of Object.entries(row))
+      if (!this.#columns.includes(name) || (typeof value === "string" && LONE_SURROGATE.test(value)))
+        throw new AdministrationError(
+          "refused",
+          `The field "${name}" of ${row[OBJECT_COLUMN]} is not in its schema or is not valid Unicode, so CSV cannot hold it; export JSON Lines.`,
+        );
+    return this.#columns.map((name) => (row[name] === null && this.#nullish.has(name) ? EXPLICIT_NULL : row[name]));
+  }
+}

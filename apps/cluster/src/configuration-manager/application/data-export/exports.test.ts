@@ -1,0 +1,77 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { compileContract } from "@redoubt/application";
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
+import { Exports } from "./exports.ts";
+
+const ada = { name: "ada", role: "admin", via: "console" } as const;
+const VERIFIER = `scrypt$15p3$0123abcd$${"a".repeat(22)}$${"b".repeat(43)}`;
+
+function exportsOf(stored: Record<string, string | null>) {
+  const schema = z.strictObject({ memo: z.string().nullish(), pin: z.string(), limit: z.int() });
+  const confidential = [{ field: "pin", visibleTo: "naming-operations" }] as const;
+  const objects = { account: { key: "{owner}", anyKey: true, version: 2, schema, confidential } } as const;
+  const ping = { title: "Ping", readOnly: true, input: z.object({}), output: z.null(), access: [] };
+  const compiled = compileContract({ name: "bank", title: "Bank", version: 2, objects, operations: { ping } });
+  if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
+  const bundles = testFolder();
+  writeFileSync(
+    join(bundles, "acceptance.mjs"),
+    "export const upgrades = { account: { 2: (a) => ({ ...a, limit: 7 }) } };",
+  );
+  const holds = new Set<string>();
+  const exports = new Exports({
+    bundles,
+    applications: { current: "", contracts: [compiled.value], contractOf: () => compiled.value },
+    names: async ({ after, limit }) =>
+      Object.keys(stored)
+        .filter((name) => name > after)
+        .slice(0, limit),
+    history: {
+      end: async () => "5.0",
+      hold: (_, cursor) => holds.add(cursor) && (() => void holds.delete(cursor)),
+      valuesAt: async (names) => new Map(names.map((name) => [name, { number: 1, bytes: stored[name] ?? null }])),
+    },
+  });
+  return { exports, holds };
+}
+
+test("CSV has upgraded values, and no secrets, formulas, deleted or later objects", async () => {
+  const { exports, holds } = exportsOf({
+    "account/a%40b": '{"memo":"=1","pin":"1234"}',
+    "account/b": '2:{"limit":1,"memo":null,"pin":"1234"}',
+    "account/c": "null",
+    "account/d": null,
+    "account/e": `2:{"limit":1,"memo":"${VERIFIER}","pin":"1234"}`,
+  });
+  const { id, ...started } = await exports.start({ format: "csv", confidential: false }, ada);
+  expect(started).toEqual({ cursor: "5.0", types: ["account"], omitted: ["account.pin"] });
+  expect(await exports.page({ id, type: "account", after: "" }, ada)).toEqual({
+    text: "$object,owner,memo,limit\r\naccount/a%40b,a@b,'=1,7\r\naccount/b,b,\\N,1\r\naccount/e,e,(omitted),1\r\n",
+    objects: 3,
+    next: null,
+  });
+  expect([...holds]).toEqual(["5.0"]);
+  exports.end(id, ada);
+  expect([...holds]).toEqual([]);
+});
+
+test("pages cover every object once, for the caller who started the export and its types only", async () => {
+  const names = Array.from({ length: 300 }, (_, at) => `account/${1_000 + at}`);
+  const { exports } = exportsOf(Object.fromEntries(names.map((name) => [name, '2:{"limit":1,"pin":"1"}'])));
+  const request = { format: "jsonl", confidential: true } as const;
+  await expect(exports.start({ ...request, types: ["$credential"] }, ada)).rejects.toThrow("expected one of account");
+  const { id } = await exports.start(request, ada);
+  const first = await exports.page({ id, type: "account", after: "" }, ada);
+  const second = await exports.page({ id, type: "account", after: first.next ?? "" }, ada);
+  const rows = (first.text + second.text)
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  expect(rows).toEqual(names.map(($object) => ({ $object, owner: $object.slice(8), limit: 1, pin: "1" })));
+  await expect(exports.page({ id, type: "$credential", after: "" }, ada)).rejects.toThrow("this export's types");
+  await expect(exports.page({ id, type: "account", after: "" }, { ...ada, name: "bob" })).rejects.toThrow("again");
+  exports.end(id, ada);
+});

@@ -1,0 +1,129 @@
+/** Exports in progress. Each reads the state as of one cursor, page by page, and holds the retention horizon meanwhile. */
+import { randomUUID } from "node:crypto";
+import { join } from "node:path";
+import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
+import { type Actor, AdministrationError } from "../../api/actor.ts";
+import type { History, HistoryCursor } from "../history/stream-types.ts";
+import { currentValues } from "./current-values.ts";
+import { type ExportFormat, ExportRows, withoutVerifiers } from "./export-rows.ts";
+import type { ObjectNames } from "./object-names.ts";
+
+/** Exports that may run at the same time. @limit Sizes */
+const EXPORTS_MAX = 8;
+/** An export that reads no page for this long is ended. */
+const IDLE_MS = 120_000;
+const PAGE_OBJECTS = 256;
+
+export interface ExportParts {
+  readonly history: Pick<History, "end" | "hold" | "valuesAt">;
+  readonly names: ObjectNames;
+  readonly applications: {
+    readonly current: string;
+    readonly contracts: readonly ContractJson[];
+    contractOf(hash: string): ContractJson;
+  };
+  /** The folder of the bundles. */
+  readonly bundles: string;
+}
+
+export interface ExportRequest {
+  readonly types?: readonly string[] | undefined;
+  readonly format: ExportFormat;
+  readonly confidential: boolean;
+}
+
+interface Running {
+  readonly owner: string;
+  readonly cursor: HistoryCursor;
+  readonly format: ExportFormat;
+  readonly bundle: string;
+  readonly types: ReadonlyMap<string, { readonly type: ObjectContract; readonly rows: ExportRows }>;
+  readonly idle: NodeJS.Timeout;
+  readonly release: () => void;
+}
+
+export class Exports {
+  readonly #parts: ExportParts;
+  readonly #running = new Map<string, Running>();
+
+  constructor(parts: ExportParts) {
+    this.#parts = parts;
+  }
+
+  get contract(): ContractJson {
+    const { applications } = this.#parts;
+    return applications.contractOf(applications.current);
+  }
+
+  async start({ types: asked, format, confidential }: ExportRequest, { name: owner }: Actor) {
+    const { history, applications, bundles } = this.#parts;
+    const cursor = await history.end();
+    if (this.#running.size >= EXPORTS_MAX)
+      throw new AdministrationError("conflict", `${EXPORTS_MAX} exports are running; try again later.`);
+    const chosen = chosenTypes(this.contract, asked);
+    const omittedOf = ({ type }: ObjectContract): string[] => (confidential ? [] : this.#confidentialFields(type));
+    const types = new Map(chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type)) }]));
+    const id = randomUUID();
+    const idle = setTimeout(() => this.#end(id), IDLE_MS).unref();
+    const bundle = join(bundles, applications.current);
+    this.#running.set(id, { owner, cursor, format, bundle, types, idle, release: history.hold("An export", cursor) });
+    const omitted = chosen.flatMap((type) => omittedOf(type).map((field) => `${type.type}.${field}`));
+    return { id, cursor, types: [...types.keys()], omitted };
+  }
+
+  /** A field stays confidential if any deployed version declared it so. */
+  #confidentialFields(type: string): string[] {
+    const declared = this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.confidential ?? []);
+    return [...new Set(declared.map(({ field }) => field))];
+  }
+
+  /** `after` is empty for a type's first page, and then the `next` of the page before. */
+  async page(request: { readonly id: string; readonly type: string; readonly after: string }, actor: Actor) {
+    const { id, after } = request;
+    const { cursor, format, bundle, types, idle } = this.#of(id, actor);
+    const { type, rows } = types.get(request.type) ?? {};
+    if (!type || !rows) throw new AdministrationError("invalid", "type: expected one of this export's types", "type");
+    idle.refresh();
+    const names = await this.#parts.names({ prefix: `${type.type}/`, after, limit: PAGE_OBJECTS }, cursor);
+    const found = await this.#parts.history.valuesAt(names, cursor);
+    const stored = names.flatMap((object) => {
+      const bytes = found.get(object)?.bytes;
+      return typeof bytes === "string" ? [[object, withoutVerifiers(bytes)] as const] : [];
+    });
+    const values = await currentValues(bundle, type, stored);
+    const text = (after === "" ? rows.header(format) : "") + rows.text(format, values);
+    return { text, objects: values.size, next: names.length < PAGE_OBJECTS ? null : (names.at(-1) ?? null) };
+  }
+
+  end(id: string, actor: Actor): void {
+    this.#of(id, actor);
+    this.#end(id);
+  }
+
+  #of(id: string, actor: Actor): Running {
+    const running = this.#running.get(id);
+    if (running?.owner === actor.name) return running;
+    throw new AdministrationError(
+      "not-found",
+      "The export was idle for too long or the manager restarted; start it again.",
+    );
+  }
+
+  #end(id: string): void {
+    const running = this.#running.get(id);
+    clearTimeout(running?.idle);
+    running?.release();
+    this.#running.delete(id);
+  }
+}
+
+/** Redoubt's own objects, such as credentials, cannot be chosen. */
+function chosenTypes({ objects }: ContractJson, asked: readonly string[] | undefined): ObjectContract[] {
+  const all = Object.values(objects).filter(({ type }) => !isReserved(type));
+  const names = all.map(({ type }) => type);
+  const unknown = asked?.find((type) => !names.includes(type));
+  if (unknown !== undefined)
+    throw new AdministrationError("invalid", `types: expected one of ${names.join(", ")}, not ${unknown}`, "types");
+  if (all.length === 0) throw new AdministrationError("refused", "The application has no object types.");
+  return all.filter(({ type }) => asked?.includes(type) ?? true);
+}

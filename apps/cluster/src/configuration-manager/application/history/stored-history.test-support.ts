@@ -1,0 +1,140 @@
+/** A history with real digests, and masters and replicas that serve it to a reader. */
+import { absent, computeC1, digestInput, digestText, summarize } from "@redoubt/protocol";
+import {
+  type Batch,
+  type ChangeRecord,
+  contentOf,
+  type DecidedBatch,
+  encodeBatch,
+  type HistoryQuestion,
+  type HistoryRead,
+  type HistoryRecords,
+  type RequestId,
+  type StoredVersion,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
+import { createHasher } from "../../../runtime/hasher.ts";
+import { HistoryReader } from "./reader.ts";
+
+const hasher = createHasher();
+export const REPLICAS = ["state-replica-1", "state-replica-2", "state-replica-3"];
+export const FIRST_AT = Date.UTC(2026, 0, 1);
+
+export interface Planned {
+  readonly operation?: string;
+  readonly principal?: string;
+  readonly input?: unknown;
+  readonly reply?: unknown;
+  readonly reads?: readonly string[];
+  readonly writes?: Readonly<Record<string, unknown>>;
+}
+
+/** Slot n is decided n seconds after {@link FIRST_AT}, half a second after its requests were admitted. */
+export class StoredHistory {
+  readonly mismatches: string[] = [];
+  horizon: { slot: number; at: number } | null = null;
+  /** Slots are listed without their summaries. */
+  isCompacted = false;
+  /** Changes what the first replica sends. */
+  lie: (records: HistoryRecords) => HistoryRecords | undefined = (records) => records;
+  readonly reader = new HistoryReader({
+    state: {
+      masters: ["state-master-1"],
+      replicas: REPLICAS,
+      ask: async (_master, question) => this.#answer(question as HistoryQuestion),
+      readHistory: async (replica, read) => (replica === REPLICAS[0] ? this.lie(this.#send(read)) : this.#send(read)),
+    },
+    hasTraffic: () => false,
+    onMismatch: (replica) => this.mismatches.push(replica),
+  });
+  readonly #batches: (DecidedBatch & { readonly batch: Batch })[] = [];
+  readonly #versions: (StoredVersion & { readonly slot: number })[] = [];
+  #slot = 0;
+  #requests = 0;
+
+  /** Decides a slot with these batches. */
+  add(...batches: readonly (readonly Planned[])[]): void {
+    const slot = ++this.#slot;
+    for (const planned of batches) {
+      const batch = planned.map((each) => this.#record(each)) as unknown as Batch;
+      const { digest, bytes } = summarize(hasher, batch);
+      const { requestId } = batch[0].ticket.body;
+      this.#batches.push({ digest, requestId, slot, at: FIRST_AT + 1_000 * slot, batch, ...contentOf(bytes) });
+    }
+  }
+
+  #newest(object: string, beforeSlot = Number.POSITIVE_INFINITY) {
+    const found = this.#versions.findLast((each) => each.object === object && each.slot < beforeSlot);
+    const { number, epoch, c1 } = found ?? absent(object);
+    return { number, epoch, c1 };
+  }
+
+  #record({ operation = "put", principal = "client", reads = [], writes = {}, ...planned }: Planned): ChangeRecord {
+    const requestId = digestText(hasher, "request", String(++this.#requests)) as string as RequestId;
+    const input = JSON.stringify(planned.input ?? {});
+    const read = [...new Set([...Object.keys(writes), ...reads])].map((object) => ({
+      object,
+      ...this.#newest(object),
+    }));
+    const written = Object.entries(writes).map(([object, value]) => {
+      const parent = this.#newest(object);
+      const write = { object, number: parent.number + 1, epoch: 1, parent, bytes: JSON.stringify(value) };
+      this.#versions.push({ ...write, requestId, c1: computeC1(hasher, write, requestId), slot: this.#slot });
+      return write;
+    });
+    const now = FIRST_AT + 1_000 * this.#slot - 500;
+    const body = {
+      requestId,
+      attempt: 1,
+      operation,
+      principal,
+      now,
+      expiresAt: now,
+      seed: ZERO_DIGEST,
+      applicationVersion: "a".repeat(64),
+      readOnly: false,
+      executionServer: "execution-server-1",
+      regulatorEpoch: 1,
+      home: 0,
+      testers: REPLICAS.slice(1),
+      faultsTolerated: 1,
+      inputDigest: digestInput(hasher, input),
+      clusters: [{ cluster: 0, epoch: 1, members: REPLICAS }],
+      profile: "optimized" as const,
+    };
+    const reply = JSON.stringify(planned.reply ?? { body: {}, status: 200 });
+    const links = [{ cluster: 0, epoch: 1, predecessorSerial: this.#batches.length, follows: ZERO_DIGEST }];
+    const serial = this.#batches.length + 1;
+    return { ticket: { body, entries: {} }, input, reply, reads: read, writes: written, serial, links };
+  }
+
+  #answer(question: HistoryQuestion): unknown {
+    const bounds = { decidedThrough: this.#slot, horizon: this.horizon };
+    if (question.kind === "historyBounds") {
+      const slot = Math.ceil(((question.time ?? 0) - FIRST_AT) / 1_000);
+      return { ...bounds, slotAtTime: Math.min(Math.max(1, slot), this.#slot + 1) };
+    }
+    if (question.kind === "versionsAt") {
+      const versions = question.objects.map((object) => ({ object, slot: 0, ...this.#newest(object, question.slot) }));
+      const isKept = ({ object, number }: (typeof versions)[number]) => number === this.#newest(object).number;
+      return { ...bounds, versions: this.isCompacted ? versions.filter(isKept) : versions };
+    }
+    const through = Math.min(this.#slot, question.after + 3);
+    const batches = this.#batches
+      .filter(({ slot }) => slot > question.after && slot <= through)
+      .map(({ batch: _batch, content, changes, ...name }) => (this.isCompacted ? name : { ...name, content, changes }));
+    return { ...bounds, batches, through };
+  }
+
+  /** At most two batches at a time. */
+  #send({ batches, versions }: HistoryRead): HistoryRecords {
+    const named = this.#batches.filter(({ digest }) => batches.some((each) => each.digest === digest));
+    return {
+      batches: named.slice(0, 2).map(({ batch }) => encodeBatch(batch)),
+      versions: versions.map(({ object, number }) => {
+        const version = this.#versions.find((each) => each.object === object && each.number === number);
+        return version ? { version } : null;
+      }),
+    };
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Fetches batches and versions from one replica, and checks them against the masters' digests. A replica that sends
+ * anything else is reported, and another one is asked.
+ */
+import { computeC1, isIntactBatch, summarize } from "@redoubt/protocol";
+import {
+  type Batch,
+  type DecidedBatch,
+  decodeStoredBatch,
+  HISTORY_ITEMS_MAX,
+  type RequestId,
+  type ServerName,
+  type Slot,
+  type VersionReference,
+} from "@redoubt/shared";
+import { createHasher } from "../../../runtime/hasher.ts";
+import { AdministrationError } from "../../api/actor.ts";
+import type { StateLink } from "../../links/state-link.ts";
+
+/** A search for versions that finds none for this long is given up. */
+const SEARCH_MS = 120_000;
+/** After this many answers that leave a search open, the next replica gets a turn. */
+const ROUNDS_PER_TURN = 16;
+
+export interface NeededVersion extends VersionReference {
+  /** A request that wrote this version or a later one. */
+  readonly writer?: RequestId | undefined;
+}
+
+export interface RecordSources {
+  readonly state: Pick<StateLink, "replicas" | "readHistory">;
+  readonly onMismatch: (replica: ServerName, what: string) => void;
+}
+
+const hasher = createHasher();
+
+const noReplica = (what: string): AdministrationError =>
+  new AdministrationError("unavailable", `No state replica can supply ${what} at the moment.`);
+
+/** Undefined unless the bytes are the batch that the masters verified. */
+function openBatch(bytes: Uint8Array, { digest, content }: DecidedBatch): Batch | undefined {
+  if (content) return hasher.sha256(bytes) === content ? decodeStoredBatch(bytes) : undefined;
+  try {
+    const batch = decodeStoredBatch(bytes);
+    return isIntactBatch(hasher, batch) && summarize(hasher, batch).digest === digest ? batch : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** One replica's progress in a search. Its hints are not trusted, so no other replica gets them. */
+type Hints = Map<NeededVersion, RequestId>;
+
+export class VerifiedRecords {
+  readonly #sources: RecordSources;
+  /** Replicas that failed to deliver, the latest last. They are asked after the others. */
+  readonly #failed = new Set<ServerName>();
+
+  constructor(sources: RecordSources) {
+    this.#sources = sources;
+  }
+
+  get #replicas(): ServerName[] {
+    const { replicas } = this.#sources.state;
+    for (const replica of this.#failed) if (!replicas.includes(replica)) this.#failed.delete(replica);
+    return [...replicas.filter((replica) => !this.#failed.has(replica)), ...this.#failed];
+  }
+
+  #demote(replica: ServerName): void {
+    this.#failed.delete(replica);
+    this.#failed.add(replica);
+  }
+
+  /** The first of these batches, and as many of the following ones as fit into an answer. */
+  async batches(decided: readonly DecidedBatch[]): Promise<Batch[]> {
+    const slot = decided.at(-1)?.slot ?? 0;
+    const read = { slot, batches: decided.map(({ digest, requestId }) => ({ digest, requestId })), versions: [] };
+    for (const replica of this.#replicas) {
+      const sent = (await this.#sources.state.readHistory(replica, read))?.batches ?? [];
+      const opened = decided.slice(0, sent.length).map((each, index) => openBatch(sent[index] as Uint8Array, each));
+      const wrong = decided[opened.indexOf(undefined)];
+      if (wrong) this.#sources.onMismatch(replica, `batch ${wrong.digest} of slot ${wrong.slot}`);
+      else if (opened.length > 0) return opened as Batch[];
+      this.#demote(replica);
+    }
+    throw noReplica(`the changes of slot ${decided[0]?.slot}`);
+  }
+
+  /** The bytes of each version. All were verified by `slot`. */
+  async versions(needed: readonly NeededVersion[], slot: Slot): Promise<Map<NeededVersion, string>> {
+    const found = new Map<NeededVersion, string>();
+    for (let first = 0; first < needed.length; first += HISTORY_ITEMS_MAX)
+      await this.#search(needed.slice(first, first + HISTORY_ITEMS_MAX), slot, found);
+    return found;
+  }
+
+  async #search(needed: readonly NeededVersion[], slot: Slot, found: Map<NeededVersion, string>): Promise<void> {
+    const turns = this.#replicas.map((replica) => ({ replica, hints: new Map() as Hints }));
+    let open = needed;
+    let limit = performance.now() + SEARCH_MS;
+    for (let turn = turns.shift(); turn && performance.now() < limit; turn = turns.shift()) {
+      let isUseful = true;
+      for (let round = 0; isUseful && round < ROUNDS_PER_TURN; round++) {
+        isUseful = await this.#round(turn.replica, turn.hints, open, slot, found);
+        const left = open.filter((version) => !found.has(version));
+        if (left.length === 0) return;
+        if (left.length < open.length) limit = performance.now() + SEARCH_MS;
+        open = left;
+      }
+      if (isUseful) turns.push(turn);
+      else this.#demote(turn.replica);
+    }
+    throw noReplica(`version ${open[0]?.number} of ${open[0]?.object}`);
+  }
+
+  /** False if there is no point in asking this replica again. */
+  async #round(
+    replica: ServerName,
+    hints: Hints,
+    open: readonly NeededVersion[],
+    slot: Slot,
+    found: Map<NeededVersion, string>,
+  ): Promise<boolean> {
+    const versions = open.map((each) => ({
+      object: each.object,
+      number: each.number,
+      writer: hints.get(each) ?? each.writer,
+    }));
+    const answer = await this.#sources.state.readHistory(replica, { slot, batches: [], versions });
+    let isContinued = false;
+    for (const [index, wanted] of open.entries()) {
+      const sought = answer?.versions[index];
+      if (!sought) continue;
+      if ("writer" in sought) {
+        hints.set(wanted, sought.writer);
+        isContinued = true;
+      } else if (computeC1(hasher, sought.version, sought.version.requestId) === wanted.c1) {
+        found.set(wanted, sought.version.bytes);
+      } else {
+        this.#sources.onMismatch(replica, `version ${wanted.number} of ${wanted.object}`);
+        return false;
+      }
+    }
+    return isContinued;
+  }
+}

@@ -1,0 +1,126 @@
+/** Keeps repairs in the manager's database: one list of all of them, and a document with the plan of each. */
+import type { HistoryCursor } from "../history/stream-types.ts";
+import { AdministrationError } from "../../api/actor.ts";
+import type { ManagerDatabase } from "../../storage/database.ts";
+import type { Part } from "./planning/parts.ts";
+import type { Plan } from "./planning/planner.ts";
+import type { RepairSummary } from "./types.ts";
+
+export interface ApplyOptions {
+  /** Go on even if later requests have added something that nobody has reviewed. */
+  readonly includeLater: boolean;
+  readonly sendNewEffects: boolean;
+}
+
+export interface RepairRecord extends RepairSummary {
+  /** Where its plan begins. */
+  from: HistoryCursor | null;
+  /** Where its writes begin. It is stored before the first one, and from then on the repair is finished or rolled back. */
+  writtenAt: HistoryCursor | null;
+  options: ApplyOptions | null;
+  isErased?: true;
+  rollback: { readonly parts: number; readonly ending: "cancelled" | "failed" } | null;
+}
+
+export interface RepairDocument {
+  /** Without those that the plan has taken over from earlier repairs. */
+  readonly selected: readonly string[];
+  readonly plan: Plan;
+  readonly parts: readonly Part[];
+}
+
+export type RepairDatabase = Pick<ManagerDatabase, "answering" | "persistently">;
+
+const LIST = "repairs";
+const AUTHOR = "repairs";
+/** Cancelled and failed repairs that stay in the list, if they have written nothing. @limit Repair */
+const DISCARDED_MAX = 100;
+
+const isDiscarded = ({ state, writtenAt }: RepairRecord): boolean =>
+  (state === "cancelled" || state === "failed") && writtenAt === null;
+
+export class RepairStore {
+  readonly #database: RepairDatabase;
+  /** Oldest first. */
+  #records: RepairRecord[] = [];
+  #saving: Promise<unknown> = Promise.resolve();
+  /** The console polls one plan. */
+  #latest: { readonly id: number; readonly document: RepairDocument } | undefined;
+
+  constructor(database: RepairDatabase) {
+    this.#database = database;
+  }
+
+  open(settings: ReadonlyMap<string, unknown>): void {
+    this.#records = (settings.get(LIST) as RepairRecord[] | undefined) ?? [];
+  }
+
+  get records(): readonly RepairRecord[] {
+    return this.#records;
+  }
+
+  get(id: number): RepairRecord {
+    const record = this.#records.find((each) => each.id === id);
+    if (!record) throw new AdministrationError("not-found", `id: there is no repair ${id}.`, "id");
+    return record;
+  }
+
+  add(fields: Omit<RepairRecord, "id">): RepairRecord {
+    const record = { ...fields, id: (this.#records.at(-1)?.id ?? 0) + 1 };
+    const dropped = new Set(this.#records.filter(isDiscarded).slice(0, -DISCARDED_MAX));
+    this.#records = [...this.#records.filter((each) => !dropped.has(each)), record];
+    return record;
+  }
+
+  /** Changes a record at once. Resolves when all records are stored, and waits for the database if that is down. */
+  async update(record: RepairRecord, changes: Partial<RepairRecord>): Promise<void> {
+    Object.assign(record, changes);
+    const saved = this.#saving.then(() =>
+      this.#database.persistently(({ settings }) => settings.set(LIST, this.#records, AUTHOR, new Date())),
+    );
+    this.#saving = saved.catch(() => undefined);
+    await saved;
+    if (!isDiscarded(record)) return;
+    if (this.#latest?.id === record.id) this.#latest = undefined;
+    await this.#database.persistently(({ settings }) => settings.removeDocument(`repair.${record.id}`));
+  }
+
+  /** Undefined for a repair that has no plan. */
+  async document(id: number): Promise<RepairDocument | undefined> {
+    if (this.#latest?.id === id) return this.#latest.document;
+    const text = await this.#database.answering(({ settings }) => settings.document(`repair.${id}`));
+    return text === undefined ? undefined : (JSON.parse(text) as RepairDocument);
+  }
+
+  async planned(id: number): Promise<RepairDocument> {
+    const document = await this.document(id);
+    if (!document) throw new AdministrationError("not-found", `id: repair ${id} has no plan.`, "id");
+    return document;
+  }
+
+  /** Once retention has dropped the history up to this time, the plans from before it must not keep its values either. */
+  async eraseBefore(time: number): Promise<void> {
+    for (const record of this.#records) {
+      const { id, state, plannedAt, finishedAt, writtenAt, isErased } = record;
+      if (isErased || Date.parse(finishedAt ?? plannedAt) >= time) continue;
+      if (state === "planned" || state === "awaiting-approval")
+        await this.update(record, {
+          state: "cancelled",
+          notice: "Retention has dropped the history that it was planned on.",
+        });
+      else if (writtenAt !== null && finishedAt !== null) {
+        // A restore may have lost it.
+        const document = await this.document(id);
+        if (document)
+          await this.setDocument(id, { ...document, plan: { ...document.plan, overlay: [], effects: [] }, parts: [] });
+        await this.update(record, { isErased: true });
+      }
+    }
+  }
+
+  async setDocument(id: number, document: RepairDocument): Promise<void> {
+    const text = JSON.stringify(document);
+    await this.#database.persistently(({ settings }) => settings.setDocument(`repair.${id}`, text, AUTHOR, new Date()));
+    this.#latest = { id, document };
+  }
+}

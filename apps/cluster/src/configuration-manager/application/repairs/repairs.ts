@@ -1,0 +1,378 @@
+/**
+ * The life of repairs (docs/operate/repair.md). One is planned or applied at a time, in the background.
+ *
+ *   planning ──▶ planned ──(awaiting-approval)──▶ applying ──▶ applied ──▶ undone
+ *                   ▲                              │     │
+ *                   └────── nothing is written ────┘     └──▶ rolling-back ──▶ cancelled, failed
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ContractJson } from "@redoubt/application";
+import type { Logger } from "pino";
+import { messageOf } from "../../../archive/file-errors.ts";
+import { type Actor, AdministrationError } from "../../api/actor.ts";
+import { isAllowed } from "../../api/permissions.ts";
+import type { HistoryCursor } from "../history/stream-types.ts";
+import { describeChanges } from "../../quarantine/review/replay-changes.ts";
+import { objectRepairs, partsOf } from "./planning/parts.ts";
+import { emptyPlan, Planner } from "./planning/planner.ts";
+import { extend, Preparation, type PreparingParts } from "./preparing.ts";
+import type { ApplyOptions, RepairRecord } from "./repair-store.ts";
+import {
+  describeSelection,
+  earliest,
+  isInEffect,
+  JOB,
+  type Selection,
+  type SelectionSources,
+  select,
+  withEarlierRepairs,
+} from "./selection.ts";
+import type { RepairAct, RepairDetails, RepairSummary, RepairValues } from "./types.ts";
+import { countsOf, detailsOf, NOTHING, summaryOf } from "./views.ts";
+import { abandon, type WritingParts, writeRepair } from "./writing.ts";
+
+export interface RepairsParts extends PreparingParts, WritingParts, SelectionSources {
+  readonly log: Pick<Logger, "error">;
+  readonly applications: { readonly deployed: readonly string[]; readonly contracts: readonly ContractJson[] };
+  readonly needsTwoPersons: () => boolean;
+  /** Resolves when no effect is being delivered, with the function that resumes deliveries. */
+  readonly pauseEffects: () => Promise<() => void>;
+}
+
+export interface PlanOptions {
+  /** Default: the current one. */
+  readonly version?: string | undefined;
+  readonly dropConflicts: boolean;
+  readonly redo?: boolean;
+  readonly runRefused?: boolean;
+}
+
+type Start = (signal: AbortSignal) => Promise<{ readonly selected: readonly string[]; readonly from: HistoryCursor }>;
+
+/** Plans that are kept without being applied or cancelled. @limit Repair */
+const OPEN_PLANS_MAX = 20;
+/** How long a restarted manager waits for the cluster before it gives up a repair that has written nothing yet. */
+const RESUME_MS = 120_000;
+const RESUME_RETRY_MS = 1_000;
+
+const actOf = ({ name }: Actor, reason: string): RepairAct => ({ by: name, at: new Date().toISOString(), reason });
+
+const isOpen = ({ state }: RepairRecord): boolean => state === "planned" || state === "awaiting-approval";
+
+export class Repairs {
+  readonly #parts: RepairsParts;
+  readonly #closed = new AbortController();
+  #job: { readonly record: RepairRecord; readonly stop: AbortController; readonly done: Promise<void> } | undefined;
+
+  constructor(parts: RepairsParts) {
+    this.#parts = parts;
+  }
+
+  /** Call before the regulator gets its first configuration, which would end the pause of a repair that is partly written. */
+  open({ settings }: { readonly settings: ReadonlyMap<string, unknown> }): void {
+    const { store, regulator } = this.#parts;
+    store.open(settings);
+    for (const record of store.records) {
+      if (record.state === "planning")
+        Object.assign(record, { state: "failed", notice: "The manager was restarted. Plan it again." });
+      if (record.state !== "applying" && record.state !== "rolling-back") continue;
+      if (record.writtenAt !== null) regulator.pauseFor(record.id);
+      this.#start(record, (signal) => this.#apply(record, signal, performance.now() + RESUME_MS));
+    }
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#job?.stop.abort();
+  }
+
+  /** Resolves when nothing is being planned or applied. */
+  async idle(): Promise<void> {
+    await this.#job?.done;
+  }
+
+  list(): RepairSummary[] {
+    return this.#parts.store.records.map(summaryOf).reverse();
+  }
+
+  async show(id: number, limit: number): Promise<RepairDetails> {
+    const record = { ...this.#parts.store.get(id) };
+    const document = record.state === "planning" ? undefined : await this.#parts.store.document(id);
+    return detailsOf(record, document?.plan ?? NOTHING, limit);
+  }
+
+  async values({
+    id,
+    offset,
+    limit,
+    unmask,
+  }: {
+    id: number;
+    offset: number;
+    limit: number;
+    unmask: boolean;
+  }): Promise<RepairValues> {
+    const all = objectRepairs((await this.#parts.store.planned(id)).plan.overlay);
+    const view = { contracts: this.#parts.applications.contracts, operation: "", hasPassed: true, unmask };
+    const shown = all.slice(offset, offset + limit).map(({ object, before, after }) => {
+      const writes = [{ object, before, after: after ?? "null" }];
+      return describeChanges({ reply: "null", writes, omittedWrites: 0 }, view);
+    });
+    return {
+      objects: shown.flatMap(({ objects }) => objects),
+      next: offset + limit < all.length ? offset + limit : null,
+      truncated: shown.some(({ truncated }) => truncated),
+      masked: shown.some(({ masked }) => masked),
+    };
+  }
+
+  /** The requests that are removed or redone at present, each with the repair that did it. */
+  async removedBy(): Promise<Map<string, number>> {
+    const { store } = this.#parts;
+    const removed = new Map<string, number>();
+    for (const { id } of store.records.filter(isInEffect))
+      for (const requestId of (await store.document(id))?.selected ?? []) removed.set(requestId, id);
+    return removed;
+  }
+
+  plan(selection: Selection, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+    return this.#create({ selection: describeSelection(selection), undoes: null }, options, actor, async (signal) => {
+      const changes = await select(this.#parts, selection, signal);
+      const from = earliest(changes.map(({ position }) => position));
+      if (from === undefined) throw new AdministrationError("not-found", "The selection contains no change.");
+      return { selected: changes.map(({ requestId }) => requestId), from };
+    });
+  }
+
+  /** Plans to remove a repair's writes. Later requests are re-executed as in any repair. */
+  undo(id: number, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+    const undone = this.#parts.store.get(id);
+    const { writtenAt: from, undoes, state } = undone;
+    if (!isInEffect(undone) || from === null)
+      throw new AdministrationError("conflict", `Repair ${id} is ${state}, so there is nothing to undo.`, "id");
+    if (undoes !== null && state === "applied")
+      throw new AdministrationError(
+        "refused",
+        `Repair ${id} undoes repair ${undoes}. To have that again, plan it again.`,
+        "id",
+      );
+    return this.#create({ selection: `the writes of repair ${id}`, undoes: id }, options, actor, async () => ({
+      selected: [],
+      from,
+    }));
+  }
+
+  async apply(
+    order: ApplyOptions & { id: number; reason: string; revision?: number | undefined },
+    actor: Actor,
+  ): Promise<RepairSummary> {
+    const { id, reason, revision, includeLater, sendNewEffects } = order;
+    const record = this.#parts.store.get(id);
+    if (!isOpen(record))
+      throw new AdministrationError("conflict", `Repair ${id} is ${record.state}, so it cannot be applied.`, "id");
+    if (revision !== undefined && revision !== record.revision)
+      throw new AdministrationError(
+        "conflict",
+        "The plan has changed since it was shown. Review it again.",
+        "revision",
+      );
+    if (record.counts.conflicts > 0 && !record.dropConflicts)
+      throw new AdministrationError(
+        "refused",
+        `${record.counts.conflicts} of the re-executed requests fail. Plan the repair again and drop its conflicts, or deploy a version that can run them.`,
+      );
+    const asked = { requested: actOf(actor, reason), options: { includeLater, sendNewEffects }, notice: null };
+    if (!this.#parts.needsTwoPersons()) return this.#begin(record, asked);
+    await this.#parts.store.update(record, { ...asked, state: "awaiting-approval" });
+    return summaryOf(record);
+  }
+
+  approve(id: number, reason: string, actor: Actor): Promise<RepairSummary> {
+    const record = this.#parts.store.get(id);
+    if (record.state !== "awaiting-approval")
+      throw new AdministrationError(
+        "conflict",
+        `Repair ${id} is ${record.state}; no administrator is asking to apply it.`,
+        "id",
+      );
+    if (record.requested?.by === actor.name)
+      throw new AdministrationError("refused", "You asked for this repair yourself; another person must approve it.");
+    return this.#begin(record, { approved: actOf(actor, reason) });
+  }
+
+  async cancel(
+    { id, reason, force }: { id: number; reason: string; force: boolean },
+    actor: Actor,
+  ): Promise<RepairSummary> {
+    const { store, regulator } = this.#parts;
+    const record = store.get(id);
+    const { state, writtenAt, parts } = record;
+    const isUnderWay = state === "applying" || state === "rolling-back";
+    if (!isUnderWay && !isOpen(record) && state !== "planning")
+      throw new AdministrationError("conflict", `Repair ${id} is ${state}, so it cannot be cancelled.`, "id");
+    if (isUnderWay && !isAllowed(actor.role, "repair.apply"))
+      throw new AdministrationError("refused", "Only an administrator can cancel a repair that is being applied.");
+    const ended = { notice: `Cancelled by ${actor.name}: ${reason}`, finishedAt: new Date().toISOString() };
+    if (writtenAt === null) {
+      if (this.#job?.record === record) this.#job.stop.abort();
+      await store.update(record, { ...ended, state: "cancelled" });
+    } else if (force) {
+      await abandon(this.#parts, record, ended.notice);
+      regulator.pauseFor(undefined);
+    } else if (state === "applying") {
+      const rollback = { parts: parts?.total ?? 0, ending: "cancelled" } as const;
+      await store.update(record, { notice: ended.notice, state: "rolling-back", rollback });
+    }
+    return summaryOf(record);
+  }
+
+  #checkIdle(): void {
+    this.#parts.checkServers();
+    const other = this.#job?.record;
+    if (other)
+      throw new AdministrationError("conflict", `Repair ${other.id} is still busy. Wait for it, or cancel it.`);
+  }
+
+  #start(record: RepairRecord, work: (signal: AbortSignal) => Promise<void>): void {
+    const stop = new AbortController();
+    const done = work(stop.signal)
+      .catch((error: unknown) => this.#parts.log.error({ error: messageOf(error) }, "a repair could not be stored"))
+      .finally(() => {
+        this.#job = undefined;
+      });
+    this.#job = { record, stop, done };
+  }
+
+  #noticeOf(error: unknown): string {
+    if (error instanceof AdministrationError) return error.message;
+    this.#parts.log.error({ error: error instanceof Error ? error.stack : error }, "a repair failed");
+    return "Internal error; see the manager's log.";
+  }
+
+  async #create(
+    what: Pick<RepairRecord, "selection" | "undoes">,
+    options: PlanOptions,
+    actor: Actor,
+    start: Start,
+  ): Promise<RepairSummary> {
+    const { store, applications, currentVersion } = this.#parts;
+    const { version = currentVersion().hash, dropConflicts, redo = false, runRefused = false } = options;
+    if (!applications.deployed.includes(version))
+      throw new AdministrationError("not-found", "version: no such version has been deployed.", "version");
+    this.#checkIdle();
+    if (store.records.filter(isOpen).length >= OPEN_PLANS_MAX)
+      throw new AdministrationError(
+        "refused",
+        `There are ${OPEN_PLANS_MAX} plans already. Cancel those that you do not need.`,
+      );
+    const record = store.add({
+      ...what,
+      state: "planning",
+      version,
+      dropConflicts,
+      redo,
+      runRefused,
+      plannedBy: actor.name,
+      plannedAt: new Date().toISOString(),
+      revision: 1,
+      counts: countsOf(NOTHING),
+      undoneBy: null,
+      requested: null,
+      approved: null,
+      parts: null,
+      pausedMs: null,
+      finishedAt: null,
+      notice: null,
+      from: null,
+      writtenAt: null,
+      options: null,
+      rollback: null,
+    });
+    const stored = store.update(record, {});
+    this.#start(record, (signal) =>
+      this.#plan(record, start, signal).catch(async (error: unknown) => {
+        if (!signal.aborted) await store.update(record, { state: "failed", notice: this.#noticeOf(error) });
+      }),
+    );
+    const summary = summaryOf(record);
+    await stored;
+    return summary;
+  }
+
+  async #plan(record: RepairRecord, start: Start, signal: AbortSignal): Promise<void> {
+    const { store, history, ports, currentVersion } = this.#parts;
+    const { selected, from } = await start(signal);
+    const begin = await withEarlierRepairs(store, record, selected, from);
+    const planner = new Planner(emptyPlan({ ...begin, version: record.version }), ports);
+    const onPage = (): void => {
+      record.counts = { ...record.counts, examined: planner.examined };
+    };
+    const release = history.hold(JOB, begin.cursor);
+    try {
+      await extend(this.#parts, planner, { signal, onPage });
+      await partsOf(planner, currentVersion(), record.id, false);
+    } finally {
+      release();
+    }
+    const { plan } = planner;
+    signal.throwIfAborted();
+    await store.setDocument(record.id, { selected, plan, parts: [] });
+    await store.update(record, signal.aborted ? {} : { state: "planned", from: begin.cursor, counts: countsOf(plan) });
+  }
+
+  async #begin(record: RepairRecord, changes: Partial<RepairRecord>): Promise<RepairSummary> {
+    this.#checkIdle();
+    const stored = this.#parts.store.update(record, { ...changes, state: "applying" });
+    const summary = summaryOf(record);
+    this.#start(record, async (signal) => {
+      await stored;
+      await this.#apply(record, signal, 0);
+    });
+    await stored;
+    return summary;
+  }
+
+  /** @param retriesUntil until when it waits for a cluster that is unavailable */
+  async #apply(record: RepairRecord, signal: AbortSignal, retriesUntil: number): Promise<void> {
+    const { store, regulator, pauseEffects } = this.#parts;
+    let pausedAt: number | undefined;
+    const resumeEffects = await pauseEffects();
+    try {
+      while (record.writtenAt === null && !signal.aborted) {
+        const error = await this.#prepare(record, signal, (at) => (pausedAt = at));
+        if (error === undefined || signal.aborted) break;
+        const isTransient = error instanceof AdministrationError && error.code === "unavailable";
+        if (!isTransient || performance.now() > retriesUntil) {
+          const notice = `Nothing was written. ${this.#noticeOf(error)}`;
+          return await store.update(record, { state: "planned", requested: null, approved: null, notice });
+        }
+        await sleep(RESUME_RETRY_MS, undefined, { ref: false });
+      }
+      if (record.writtenAt === null) return;
+      await writeRepair(this.#parts, record, this.#closed.signal);
+      if (this.#closed.signal.aborted) return;
+      regulator.pauseFor(undefined);
+      if (pausedAt !== undefined) record.pausedMs = Math.round(performance.now() - pausedAt);
+    } finally {
+      resumeEffects();
+    }
+    await store.update(record, {});
+  }
+
+  /** Returns what went wrong, with requests resumed; undefined if the repair is ready to be written. */
+  async #prepare(record: RepairRecord, signal: AbortSignal, onPause: (at: number) => void): Promise<unknown> {
+    const { store, history, regulator } = this.#parts;
+    let release: (() => void) | undefined;
+    try {
+      const document = await store.planned(record.id);
+      release = history.hold(JOB, document.plan.cursor);
+      await new Preparation(this.#parts, record, document, signal).run(onPause);
+      return undefined;
+    } catch (error) {
+      regulator.pauseFor(undefined);
+      return error;
+    } finally {
+      release?.();
+    }
+  }
+}

@@ -1,0 +1,28 @@
+/** Request records: the trace of one request, the logs L1, L2 and L3 (metadata only), and cancellation. */
+import { z } from "zod";
+import { limitInput, nameInput, reasonInput, requestIdInput } from "../../api/inputs.ts";
+import { change, read } from "../../api/trpc.ts";
+import type { Requests } from "./request-history.ts";
+
+const logInput = z.object({
+  log: z.enum(["L1", "L2", "L3"]),
+  limit: limitInput,
+  before: z.int().positive().optional(),
+  /** Include the cluster's genesis requests. */
+  internal: z.boolean().default(true),
+  /** Only this client's requests; `total` then counts its newest 500 at most. */
+  client: nameInput.optional(),
+});
+const cancelInput = z.object({ requestId: requestIdInput, reason: reasonInput });
+
+export const requestProcedures = (requests: Requests) => ({
+  show: read("metadata.read")
+    .input(z.object({ requestId: requestIdInput }))
+    .query(({ input }) => requests.show(input.requestId)),
+  log: read("metadata.read")
+    .input(logInput)
+    .query(({ input }) => requests.log(input)),
+  cancel: change("request.cancel", cancelInput, ({ requestId, reason }) => ({ subject: requestId, reason })).mutation(
+    ({ ctx, input }) => requests.cancel(input.requestId, ctx.actor.name),
+  ),
+});

@@ -1,0 +1,93 @@
+/** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
+import { weakQuorum } from "@redoubt/protocol";
+import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
+import { AdministrationError } from "../../api/actor.ts";
+import type { ApplicationVersions } from "../versions/application-versions.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
+import type { StateLink } from "../../links/state-link.ts";
+import { droppedNote, type HorizonMark } from "./horizon.ts";
+import type { ObjectValue } from "./types.ts";
+
+const MASK = "••••••";
+
+type Masked = Pick<ObjectValue, "text" | "maskedFields">;
+
+const ALL_MASKED: Masked = { text: JSON.stringify(MASK), maskedFields: ["whole value"] };
+
+export interface ObjectValuesParts {
+  readonly state: Pick<StateLink, "describe">;
+  readonly degrees: Pick<Degrees, "statusOf">;
+  readonly applications: Pick<ApplicationVersions, "overview">;
+  readonly storedData: { readonly retention: { readonly horizon: HorizonMark | undefined } };
+}
+
+export interface ValueRequest {
+  readonly object: string;
+  readonly number: number;
+  /** Identifies the version: invalid versions can share a number with the verified one. */
+  readonly c1: string;
+  readonly unmask: boolean;
+}
+
+export class ObjectValues {
+  readonly #parts: ObjectValuesParts;
+
+  constructor(parts: ObjectValuesParts) {
+    this.#parts = parts;
+  }
+
+  async show({ object, number, c1, unmask }: ValueRequest): Promise<ObjectValue> {
+    if (hasSecretValue(object)) throw new AdministrationError("refused", "The value of a credential is never shown.");
+    const { bytes, servers } = await this.#read(object, number, c1 as Digest);
+    const { schemaVersion, text } = parseStored(bytes);
+    const deleted = text === "null";
+    const shown = unmask || deleted ? { text, maskedFields: [] } : await this.masked(object, text);
+    return { object, number, deleted, schemaVersion, ...shown, confirmedBy: servers };
+  }
+
+  async #read(object: string, number: number, c1: Digest): Promise<{ bytes: string; servers: string[] }> {
+    const { state, degrees, storedData } = this.#parts;
+    const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
+    const answers = await state.describe(object, { from: number, to: number }, c1);
+    const holders = new Map<string, string[]>();
+    for (const { server, versions } of answers) {
+      const bytes = versions.find((version) => version.c1 === c1 && version.number === number)?.bytes;
+      if (typeof bytes === "string") holders.set(bytes, [...(holders.get(bytes) ?? []), server]);
+    }
+    for (const [bytes, servers] of holders) if (servers.length >= needed) return { bytes, servers };
+    if (holders.size === 0 && answers.length >= needed)
+      throw new AdministrationError(
+        "not-found",
+        `No replica that answers can read version ${number} of ${object}.${droppedNote(storedData.retention.horizon)}`,
+      );
+    const message = `Fewer than ${needed} replicas returned the same value, so it cannot be trusted.`;
+    throw new AdministrationError("unavailable", message);
+  }
+
+  /** System objects copy application data, such as indexed fields and effect payloads, under other names. */
+  async masked(object: string, text: string): Promise<Masked> {
+    return object.startsWith("$") ? ALL_MASKED : mask(text, await this.#confidentialFields(object));
+  }
+
+  /** A field stays masked if any deployed version of the application declared it confidential. */
+  async #confidentialFields(object: string): Promise<ReadonlySet<string>> {
+    const { versions } = await this.#parts.applications.overview();
+    const types = versions.flatMap(({ objects }) => objects.filter(({ type }) => object.startsWith(`${type}/`)));
+    return new Set(types.flatMap(({ confidentialFields }) => confidentialFields));
+  }
+}
+
+/** An invalid version can hold any text. What cannot be masked field by field is masked entirely. */
+function mask(text: string, confidential: ReadonlySet<string>): Masked {
+  const masked = new Set<string>();
+  try {
+    const value: unknown = JSON.parse(text, (name, field: unknown) => {
+      if (!confidential.has(name)) return field;
+      masked.add(name);
+      return MASK;
+    });
+    return { text: masked.size === 0 ? text : JSON.stringify(value), maskedFields: [...masked] };
+  } catch {
+    return ALL_MASKED;
+  }
+}

@@ -1,0 +1,92 @@
+import { dirname } from "node:path";
+import type { FeedFact } from "@redoubt/shared";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { LoadedApplication } from "../../../applications/load-application.ts";
+import { Bundles } from "../../../workers/testing.ts";
+import type { ManagerMemory } from "../../storage/memory.ts";
+import { ApplicationVersions } from "./application-versions.ts";
+
+const BUNDLE_MS = 60_000;
+const actor = { name: "ada", role: "admin", via: "local" } as const;
+const bundles = new Bundles();
+let first: LoadedApplication;
+let second: LoadedApplication;
+let versions: ApplicationVersions;
+const reported: FeedFact[] = [];
+const memory = { value: {} as ManagerMemory, write: () => true };
+
+beforeAll(async () => {
+  first = await bundles.probe({});
+  second = await bundles.probe({ version: 2 });
+  versions = new ApplicationVersions({
+    cluster: { application: first.hash, createdAt: 0, development: false },
+    log: { warn: () => undefined },
+    state: { askAny: async () => undefined },
+    request: async () => undefined,
+    folder: dirname(first.directory),
+    memory,
+    database: { answering: async () => undefined as never },
+    membership: { version: 1, applicationsChanged: () => undefined },
+    registry: { node: () => undefined, nodes: [], servers: [] },
+    // A regulator that activates the configured version immediately.
+    regulator: {
+      readLog: () => Promise.reject(new Error("no log")),
+      configure() {
+        const { choice } = memory.value.applications ?? {};
+        if (choice)
+          versions.take({
+            kind: "applicationStatus",
+            order: choice.order,
+            current: choice.current,
+            trial: null,
+            breakers: [],
+            inProgress: {},
+            lastUsed: {},
+          });
+      },
+    },
+    feed: {
+      record: async (...facts) => {
+        reported.push(...facts);
+        return [];
+      },
+    },
+  });
+}, BUNDLE_MS);
+
+afterAll(() => bundles.remove());
+
+test("a candidate is announced apart from the deployed versions, and admits nothing", async () => {
+  await expect(versions.loadCandidate(first.hash, actor)).rejects.toThrow("loaded already");
+  await expect(versions.unloadCandidate(actor)).rejects.toThrow("No candidate");
+  await versions.loadCandidate(second.hash, actor);
+  expect(memory.value.applications).toEqual({ known: [first.hash], ready: [first.hash], candidate: second.hash });
+  await versions.unloadCandidate(actor);
+  expect(memory.value.applications).toEqual({ known: [first.hash], ready: [first.hash] });
+  await versions.loadCandidate(second.hash, actor);
+  expect(await versions.overview()).toMatchObject({ current: first.hash, candidate: { version: 2 } });
+});
+
+test("a version is deployed once, and can be rolled back in one step", async () => {
+  await expect(versions.rollBack(undefined, actor)).rejects.toThrow("no previous version");
+  const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
+  expect(deployed).toMatchObject({ hash: second.hash, state: "current", deployedBy: "ada" });
+  await expect(versions.deploy({ hash: second.hash, trialRequests: 0 }, actor)).rejects.toThrow(
+    "must be greater than 2",
+  );
+  const { current, versions: shown, rollback } = await versions.overview();
+  expect([current, versions.candidate]).toEqual([second.hash, undefined]);
+  expect(shown.map(({ state }) => state)).toEqual(["current", "previous"]);
+  expect(rollback).toMatchObject({ to: first.hash, possible: true });
+  expect(await versions.rollBack(undefined, actor)).toMatchObject({ hash: first.hash, state: "current" });
+  expect(reported.map((fact) => fact.kind === "application.changed" && fact.action)).toEqual([
+    "deployed",
+    "rolled-back",
+  ]);
+});
+
+test("a bundle that is missing on this node or was never deployed is refused", async () => {
+  const unknown = "0".repeat(64);
+  await expect(versions.check(unknown)).rejects.toThrow(`no intact bundle ${unknown}`);
+  await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");
+});

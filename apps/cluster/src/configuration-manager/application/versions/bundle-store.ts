@@ -1,0 +1,123 @@
+/**
+ * The bundles on the manager's node, and the bundles derived from them. A version whose indexes are not stored under the names
+ * that it declares is served by a derived bundle: the same code, with the stored names in its contract (ADR 0046).
+ */
+import { join } from "node:path";
+import {
+  builderContract,
+  buildScopeOf,
+  type ChangedPart,
+  type ContractJson,
+  declaredName,
+  hasWork,
+  type IndexChange,
+  planIndexChange,
+  storedTypes,
+  usesBuilds,
+} from "@redoubt/application";
+import { type LoadedApplication, loadApplication } from "../../../applications/load-application.ts";
+import { deriveBundle } from "../../../applications/packed-bundle.ts";
+import { AdministrationError } from "../../api/actor.ts";
+import type { Build } from "./build-state.ts";
+import type { ApplicationProblem } from "./types.ts";
+
+/** How a bundle would take over the stored indexes. */
+export interface Takeover {
+  readonly source: string;
+  readonly change: IndexChange;
+  /** The contracts that have served, the active one last. */
+  readonly served: readonly ContractJson[];
+  readonly number: number;
+  /** Why it cannot. */
+  readonly obstacle: string | undefined;
+}
+
+const partName = ({ kind, stored }: ChangedPart): string => `${kind} ${declaredName(stored).replaceAll("+", ", ")}`;
+
+export const titleOf = (part: ChangedPart): string => `${partName(part)} of ${part.type}`;
+
+export function planTakeover(
+  served: readonly ContractJson[],
+  source: string,
+  target: ContractJson,
+  number: number,
+): Takeover {
+  const change = planIndexChange(storedTypes(served), target, number);
+  const needsOwnCode = change.built.length > 0 || usesBuilds(change.contract);
+  const isPossible = target.buildsIndexes || (!needsOwnCode && (!hasWork(change) || served.at(-1)?.buildsIndexes));
+  const obstacle = isPossible
+    ? undefined
+    : `Version ${target.version} has other indexes than those stored, and was bundled by a release that cannot build them. Deploy its source again under a higher version number.`;
+  return { source, change, served, number, obstacle };
+}
+
+export function takeoverNotes({ change: { built, dropped, moved } }: Takeover): ApplicationProblem[] {
+  const noteOn = (message: string) => (part: ChangedPart) => ({
+    where: `object ${part.type}`,
+    field: part.kind === "index" ? "indexes" : "unique",
+    message: `${partName(part)} ${message}`,
+  });
+  const isReplaced = (part: ChangedPart): boolean => built.some((each) => titleOf(each) === titleOf(part));
+  const linked = "its objects join the linked ones, which one execution server holds; this cannot be undone";
+  return [
+    ...built.map(noteOn("will be built from the stored objects before the version is activated")),
+    ...dropped.filter((part) => !isReplaced(part)).map(noteOn("will be dropped")),
+    ...moved.map((type) => ({ where: `object ${type}`, field: "linked", message: linked })),
+  ];
+}
+
+export class BundleStore {
+  readonly #folder: string;
+  readonly #contracts = new Map<string, ContractJson>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  contractOf(hash: string): ContractJson {
+    const contract = this.#contracts.get(hash) ?? this.load(hash);
+    this.#contracts.set(hash, contract);
+    return contract;
+  }
+
+  /** Reads the bundle from disk. Throws unless it is intact. */
+  load(hash: string): ContractJson {
+    return this.bundle(hash).contract;
+  }
+
+  bundle(hash: string): LoadedApplication {
+    try {
+      return loadApplication(join(this.#folder, hash));
+    } catch {
+      throw new AdministrationError("not-found", `hash: there is no intact bundle ${hash} on this node.`, "hash");
+    }
+  }
+
+  /** The uploaded bundle that this one is, or was derived from. */
+  sourceOf(hash: string): { readonly hash: string; readonly contract: ContractJson } {
+    const contract = this.load(hash);
+    return contract.source === undefined
+      ? { hash, contract }
+      : { hash: contract.source, contract: this.load(contract.source) };
+  }
+
+  /** The hash of the bundle that serves the version. */
+  async serving({ source, change: { contract } }: Takeover): Promise<string> {
+    const isAsDeclared = JSON.stringify(contract) === JSON.stringify(this.load(source));
+    return isAsDeclared ? source : deriveBundle(source, { ...contract, source }, this.#folder);
+  }
+
+  /** @param active the bundle whose code carries out the change if the new version's cannot */
+  async builder(
+    { source, change, served, number }: Takeover,
+    active: string,
+  ): Promise<Pick<Build, "builder" | "scope" | "builds" | "drops">> {
+    const { scanned, obsolete, abandoned } = buildScopeOf(storedTypes(served), change, number);
+    const scope = { scanned: [...scanned], obsolete: [...obsolete], abandoned: [...abandoned] };
+    const [code, base] = change.contract.buildsIndexes ? [source, change.contract] : [active, this.contractOf(active)];
+    const contract = { ...builderContract(base, scope, number, change.moved.length > 0), source: code };
+    const builder = await deriveBundle(code, contract, this.#folder);
+    const builds = change.built.map(titleOf);
+    return { builder, scope, builds, drops: change.dropped.map(titleOf).filter((title) => !builds.includes(title)) };
+  }
+}

@@ -1,0 +1,381 @@
+/**
+ * The manager's part of backups: it starts scheduled and requested ones, audits every run that a command has recorded (archive/backup-records.ts),
+ * and opens an incident while the schedule fails or is overdue. It never waits for the backup folder, which may be a hung mount.
+ */
+import { randomUUID } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { isUrl, type S3Access } from "@redoubt/shared";
+import type { Logger } from "pino";
+import { isSameProcess } from "../../../adapters/supervisor/index.ts";
+import { draftOf } from "../../../archive/archive-writer.ts";
+import {
+  type BackupSchedule,
+  type BackupState,
+  emptyState,
+  type FinishedRun,
+  finishedRun,
+  parseRunRecord,
+  type RunRecord,
+  type RunResult,
+  readBackupState,
+  runFile,
+  writeBackupState,
+  writeRunRecord,
+} from "../../../archive/backup-records.ts";
+import { storeAccess } from "../../../archive/bucket-access.ts";
+import { fileError, messageOf } from "../../../archive/file-errors.ts";
+import { RefusedError } from "../../../runtime/command-errors.ts";
+import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../../../runtime/data-layout.ts";
+import { inStep } from "../../../runtime/in-step.ts";
+import { type Actor, AdministrationError, type AuditRecord, type AuditTrail } from "../../api/actor.ts";
+import type { Incidents } from "../../incidents/records/incidents.ts";
+import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
+import { isOverdue, nextStartAt } from "./due-times.ts";
+import { MissingFiles } from "./missing-files.ts";
+import { prepareTarget, requireFiles } from "./targets.ts";
+import type { BackupStatus, BackupSummary } from "./types.ts";
+
+const POLL_MS = 1_000;
+const CHECK_WAIT_MS = 1_000;
+const HISTORY_MAX = 20;
+const FAILED = "backup-failed";
+const OVERDUE = "backup-overdue";
+
+export interface BackupParts {
+  readonly data: string;
+  readonly cluster: Pick<ClusterFile, "name" | "startedAt">;
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  readonly log: Pick<Logger, "warn">;
+  /** False while the cluster starts or shuts down. */
+  readonly mayStart: () => boolean;
+  readonly runProcess?: typeof runBackupProcess;
+  readonly runVerification?: typeof runVerifyProcess;
+}
+
+type Audit = AuditTrail;
+type Run = Omit<RunRecord, "process">;
+
+const failure = (error: string): RunResult => ({
+  endedAt: new Date().toISOString(),
+  error,
+  moment: null,
+  bytes: 0,
+  warnings: [],
+});
+
+export class Backups {
+  readonly #parts: BackupParts;
+  readonly #missing: MissingFiles;
+  #state: BackupState = emptyState();
+  /** Why the stored state could not be read. */
+  #stateProblem: string | null = null;
+  /** The run that this manager has started, until its outcome is recorded. */
+  #started: { readonly run: Run; exit?: string } | undefined;
+  #liveRun: RunRecord | undefined;
+  #verifying: string | null = null;
+  #isPolling = false;
+  /** The last problem reported for each kind of incident; null when it was closed. */
+  readonly #reported = new Map<string, string | null>();
+  #stop: (() => void) | undefined;
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts;
+    this.#missing = new MissingFiles(
+      parts.data,
+      () => this.#goodRuns(),
+      () => this.isRunning,
+    );
+    try {
+      this.#state = readBackupState(parts.data);
+    } catch (error) {
+      this.#stateProblem = messageOf(error);
+    }
+  }
+
+  start(audit: Audit): void {
+    this.#stop = inStep(() => void this.poll(audit), POLL_MS);
+  }
+
+  close(): void {
+    this.#stop?.();
+  }
+
+  get isRunning(): boolean {
+    return this.#liveRun !== undefined || this.#started !== undefined;
+  }
+
+  /** Newest first, whether or not their files still exist. */
+  #goodRuns(): FinishedRun[] {
+    const { lastGood, history } = this.#state;
+    const others = history.filter((run) => run.id !== lastGood?.id && this.#isGood(run));
+    return lastGood === null ? others : [lastGood, ...others];
+  }
+
+  #isGood(run: FinishedRun): boolean {
+    return isWritten(run) && !run.verification?.error && !this.#isPruned(run);
+  }
+
+  get #lastGood(): FinishedRun | null {
+    return this.#goodRuns().find(({ id }) => !this.#missing.ids.has(id)) ?? null;
+  }
+
+  summary(): BackupSummary {
+    const { schedule, lastScheduled } = this.#state;
+    const isGone = lastScheduled !== null && this.#missing.ids.has(lastScheduled.id);
+    const now = Date.now();
+    const moment = this.#lastGood?.moment ?? null;
+    return {
+      lastGoodAt: moment,
+      ageSeconds: moment === null ? null : Math.max(0, Math.floor((now - Date.parse(moment)) / 1_000)),
+      nextAt: schedule && new Date(Math.max(now, nextStartAt(schedule, this.#state, now))).toISOString(),
+      isRunning: this.isRunning,
+      isOverdue: schedule !== null && isOverdue(schedule, this.#state, this.#parts.cluster.startedAt, now),
+      failure:
+        this.#stateProblem ?? (isGone ? `${lastScheduled.file} is gone or has changed` : lastScheduled?.error) ?? null,
+    };
+  }
+
+  /** Checks the files first, unless their storage is slow. */
+  async showChecked(): Promise<BackupStatus> {
+    await Promise.race([this.#missing.check(), pause(CHECK_WAIT_MS, undefined, { ref: false })]);
+    return this.show();
+  }
+
+  show(): BackupStatus {
+    const { schedule, history } = this.#state;
+    const pruned = history.filter((run) => this.#isPruned(run)).map(({ id }) => id);
+    const target = { folder: this.#folder, isDefault: schedule === null, isEncrypted: Boolean(schedule?.keyFile) };
+    const files = { lastGood: this.#lastGood, pruned, missing: [...this.#missing.ids] };
+    const progress = this.#liveRun?.progress ?? null;
+    return { ...this.summary(), progress, schedule, history, ...files, verifying: this.#verifying, target };
+  }
+
+  get #folder(): string {
+    return this.#state.schedule?.folder ?? dataLayout(this.#parts.data).defaultBackups;
+  }
+
+  #isPruned({ isScheduled, error, file }: FinishedRun): boolean {
+    return isScheduled && error === null && !this.#state.scheduledFiles.some((kept) => kept.file === file);
+  }
+
+  /** Backs up to the schedule's folder with its key, or else into the data folder. The file is never pruned. */
+  startNow({ name, via }: Actor): BackupStatus {
+    if (this.isRunning) throw new AdministrationError("conflict", "A backup is already running.");
+    if (!this.#parts.mayStart()) throw new AdministrationError("unavailable", "The cluster is starting or stopping.");
+    if (this.#state.schedule === null) mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+    this.#launch({ name, via });
+    return this.show();
+  }
+
+  /** Starts to verify the file of a recent backup. */
+  async verify(id: string): Promise<BackupStatus> {
+    const { data, log, runVerification = runVerifyProcess } = this.#parts;
+    const run = this.#state.history.find((each) => each.id === id && isWritten(each));
+    if (!run) throw new AdministrationError("not-found", "id: no recent backup has this ID.", "id");
+    await requireFiles(data, run);
+    if (this.#verifying !== null) throw new AdministrationError("conflict", "Another backup is being verified.");
+    this.#verifying = id;
+    runVerification({ data, file: run.file, keyFile: run.keyFile })
+      .then((error) => this.#verified(run, error))
+      .catch((error: unknown) => log.warn({ error: messageOf(error) }, "a verification could not be recorded"));
+    return this.show();
+  }
+
+  /** A damaged backup no longer counts as the last good one. */
+  #verified(run: FinishedRun, error: string | null): void {
+    const state = this.#state;
+    this.#verifying = null;
+    run.verification = { at: new Date().toISOString(), error };
+    if (error === null || state.lastGood?.id === run.id)
+      state.lastGood = state.history.find((each) => this.#isGood(each)) ?? null;
+    this.#save();
+  }
+
+  /**
+   * Null turns the schedule off. Existing backups stay.
+   * @param s3 for a folder in a bucket; kept until the schedule is replaced
+   */
+  async setSchedule(schedule: BackupSchedule | null, actor: Actor, s3?: S3Access): Promise<BackupStatus> {
+    // A schedule writes every secret to a path of the caller's choice.
+    if (actor.via !== "local")
+      throw new AdministrationError(
+        "refused",
+        "Set the backup schedule on the cluster's machine, without an API token.",
+      );
+    try {
+      if (schedule !== null) await prepareTarget(this.#parts.data, schedule, s3);
+      storeAccess(this.#parts.data, schedule && isUrl(schedule.folder) ? s3 : undefined);
+      const state = {
+        ...this.#state,
+        schedule,
+        scheduledAt: Date.now(),
+        lastScheduled: null,
+        lastScheduledGoodAt: null,
+      };
+      writeBackupState(this.#parts.data, state);
+      this.#state = state;
+      this.#stateProblem = null;
+    } catch (thrown) {
+      const error = fileError(thrown, "write", schedule?.folder ?? this.#parts.data);
+      throw error instanceof RefusedError ? new AdministrationError("refused", error.message) : error;
+    }
+    return this.show();
+  }
+
+  /** Takes the record of a backup that was taken on another manager's host. False if it is this host's own. */
+  takeRun(record: RunRecord): boolean {
+    const { data } = this.#parts;
+    if (existsSync(runFile(data, record.id)) || this.#state.history.some(({ id }) => id === record.id)) return false;
+    writeRunRecord(data, record);
+    return true;
+  }
+
+  /** Called every second. */
+  async poll(audit: Audit): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    try {
+      await this.#collectRuns(audit);
+      this.#startIfDue();
+      this.#missing.checkIfDue();
+    } catch (error) {
+      this.#parts.log.warn({ error: messageOf(error) }, "a backup could not be recorded; retrying");
+    } finally {
+      this.#isPolling = false;
+      this.#reportIncidents();
+    }
+  }
+
+  async #collectRuns(audit: Audit): Promise<void> {
+    const { data } = this.#parts;
+    const exit = this.#started?.exit;
+    const records = readRunRecords(data);
+    this.#liveRun = records.find(({ result }) => result === undefined);
+    for (const record of records) {
+      if (record.result === undefined) continue;
+      // Still there if the state could not be written last time.
+      if (!this.#state.history.some(({ id }) => id === record.id)) await this.#record(record, record.result, audit);
+      this.#save();
+      rmSync(runFile(data, record.id), { force: true });
+    }
+    if (this.#started === undefined || exit === undefined) return;
+    await this.#record(this.#started.run, failure(exit), audit);
+    this.#save();
+  }
+
+  /** An unreadable state file stays until somebody sets the schedule again, so that the problem survives a restart. */
+  #save(): void {
+    if (this.#stateProblem === null) writeBackupState(this.#parts.data, this.#state);
+  }
+
+  async #record(record: Run, result: RunResult, audit: Audit): Promise<void> {
+    const run = finishedRun(record, result);
+    const entry = await audit.append(auditRecordOf(run));
+    await entry.finish({ outcome: run.error === null ? "succeeded" : "failed", error: run.error ?? undefined });
+    if (this.#started?.run.id === run.id) this.#started = undefined;
+    const state = this.#state;
+    state.history = [run, ...state.history].slice(0, HISTORY_MAX);
+    if (run.action !== "backup.create") return;
+    if (run.error === null) state.lastGood = run;
+    else if ((run.isScheduled || run.requestedBy) && !isUrl(run.file))
+      void rm(draftOf(run.file), { force: true }).catch(() => undefined);
+    if (!run.isScheduled) return;
+    if (run.error === null) {
+      const others = state.scheduledFiles.filter(({ file }) => file !== run.file && !record.forgotten?.includes(file));
+      state.scheduledFiles = [...others, { file: run.file, bytes: run.bytes }];
+    }
+    const startedAt = Date.parse(run.startedAt);
+    // It began under an earlier schedule, unless the clock has been set back since.
+    if (startedAt < state.scheduledAt && state.scheduledAt <= Date.now()) return;
+    state.lastScheduled = run;
+    if (run.error === null) state.lastScheduledGoodAt = startedAt;
+  }
+
+  #startIfDue(): void {
+    const { schedule } = this.#state;
+    const now = Date.now();
+    if (schedule === null || this.isRunning || now < nextStartAt(schedule, this.#state, now)) return;
+    if (this.#parts.mayStart()) this.#launch();
+  }
+
+  /** @param by the administrator who asked for it; undefined for the schedule */
+  #launch(by?: RunRecord["requestedBy"]): void {
+    const { data, cluster, runProcess = runBackupProcess } = this.#parts;
+    const { keep = 0, keyFile = null } = this.#state.schedule ?? {};
+    const startedAt = new Date().toISOString();
+    const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
+    const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
+    const id = randomUUID();
+    const isEncrypted = keyFile !== null;
+    const run: Run = { id, action: "backup.create", file, isScheduled: !by, isEncrypted, user: "", startedAt };
+    const started: { run: Run; exit?: string } = { run: { ...run, ...(by && { requestedBy: by }) } };
+    this.#started = started;
+    const origin = by ? { requested: { id, by } } : { scheduled: { id, keep } };
+    void runProcess({ data, file, keyFile: keyFile ?? undefined, ...origin }).then((exit) => {
+      started.exit = exit;
+    });
+  }
+
+  #reportIncidents(): void {
+    const { failure, isOverdue, lastGoodAt } = this.summary();
+    const last = lastGoodAt === null ? "there is no good backup" : `the last good backup is from ${lastGoodAt}`;
+    this.#setIncident(FAILED, "The scheduled backup failed", "warning", failure);
+    this.#setIncident(OVERDUE, "The scheduled backup is overdue", "critical", isOverdue ? last : null);
+  }
+
+  #setIncident(kind: string, title: string, severity: "warning" | "critical", problem: string | null): void {
+    const { incidents } = this.#parts;
+    const { schedule, lastScheduledGoodAt } = this.#state;
+    // A changed schedule has no result yet.
+    const isUndecided = problem === null && schedule !== null && lastScheduledGoodAt === null;
+    if (isUndecided || this.#reported.get(kind) === problem) return;
+    this.#reported.set(kind, problem);
+    if (problem === null) {
+      void incidents.close(kind, schedule === null ? "the schedule was turned off" : "a scheduled backup succeeded");
+      return;
+    }
+    const text = problem.slice(0, 2_000);
+    const evidence = { folder: schedule?.folder ?? null };
+    void incidents.report({ key: kind, kind, title, severity, subject: "backups", detail: text, text, evidence });
+  }
+}
+
+const isWritten = ({ action, error }: FinishedRun): boolean => action === "backup.create" && error === null;
+
+/** Oldest first. A run whose process is gone without a result gets one. */
+function readRunRecords(data: string): RunRecord[] {
+  const folder = dataLayout(data).backupRuns;
+  const files = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
+  const records = files.flatMap((name): RunRecord[] => {
+    const read = () => parseRunRecord(readFileSync(join(folder, name), "utf8"));
+    const record = read();
+    if (record === undefined) return [];
+    if (record.result !== undefined || isSameProcess(record.process)) return [record];
+    // It may have finished between the two checks.
+    return [{ result: failure("the backup process was killed before it finished"), ...(read() ?? record) }];
+  });
+  return records.sort((left, right) => left.startedAt.localeCompare(right.startedAt));
+}
+
+function auditRecordOf(run: FinishedRun): AuditRecord {
+  const { id, action, file, isScheduled, isEncrypted, user, requestedBy, startedAt, moment, bytes } = run;
+  const verb = action === "backup.restore" ? "Restore the cluster from" : "Back up the cluster to";
+  return {
+    actor: {
+      name: isScheduled ? "backup schedule" : `${user} (command line)`,
+      role: "admin",
+      via: "local",
+      ...requestedBy,
+    },
+    at: new Date(startedAt),
+    action,
+    subject: file,
+    reason: null,
+    detail: JSON.stringify({ id, isEncrypted, moment, bytes }),
+    summary: run.summary ?? `${verb} ${file} (${isEncrypted ? "encrypted" : "not encrypted"})`,
+  };
+}

@@ -1,0 +1,175 @@
+import type { HealthFigureRow } from "@redoubt/database";
+import type { RetentionMessage } from "@redoubt/shared";
+import { describe, expect, test } from "vitest";
+import { throughSnapshot } from "../../application/state-explorer/horizon.ts";
+import { type Evidence, oldestEvidence } from "./evidence.ts";
+import { growthOf, readDiskSamples } from "./growth.ts";
+import { HorizonMover } from "./horizon-mover.ts";
+import { changedPolicy, policyChangeSchema, RETENTION_OFF } from "./policy.ts";
+import type { RetentionPolicy } from "./types.ts";
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+const WEEK: RetentionPolicy = { ...RETENTION_OFF, maxAgeMs: 7 * DAY_MS };
+
+describe("a change of the policy", () => {
+  const archived = { ...WEEK, archiveFolder: "/mnt/archive" };
+
+  test("keeps what it leaves out, also from the console", () => {
+    const policy = changedPolicy(archived, { maxAgeMs: null, maxBytes: 2 ** 30 }, { via: "console" }, DAY_MS);
+    expect(policy).toEqual({ maxAgeMs: null, maxBytes: 2 ** 30, archiveFolder: "/mnt/archive" });
+  });
+
+  test.each(["console", "token"] as const)("cannot choose a folder through a %s", (via) => {
+    expect(() => changedPolicy(archived, { archiveFolder: "/etc" }, { via }, DAY_MS)).toThrow("manager's machine");
+  });
+
+  test("cannot reach into the idempotency window", () => {
+    expect(() => changedPolicy(WEEK, { maxAgeMs: HOUR_MS }, { via: "local" }, DAY_MS)).toThrow("window, which is 1 d");
+  });
+
+  test.each([{ maxBytes: 1_000 }, { maxAgeMs: 0 }, { archiveFolder: "archive" }, { maxAge: DAY_MS }])(
+    "is refused as %j",
+    (change) => expect(policyChangeSchema.safeParse(change).success).toBe(false),
+  );
+});
+
+describe("the horizon", () => {
+  const now = Date.now();
+  const marks = [20, 10, 2].map((days, index) => ({
+    slot: 100 * (index + 1),
+    at: now - days * DAY_MS,
+    admittedThrough: now - days * DAY_MS,
+  }));
+  const incident = (days: number): Evidence => ({ openedAt: now - days * DAY_MS, title: "Attack.", path: "/x" });
+
+  function moverWith(
+    evidence: () => Promise<Evidence | undefined>,
+    keysNeededFrom: number | null = null,
+    jobSlots: number[] = [],
+  ) {
+    const sent: RetentionMessage[] = [];
+    const mover = new HorizonMover({
+      windowMs: DAY_MS,
+      sendToMasters: (message) => sent.push(message),
+      sizes: () => [],
+      evidence,
+      keysNeededFrom: () => keysNeededFrom,
+      jobs: () => jobSlots.map((slot) => ({ job: "A history check", slot })),
+    });
+    mover.take({ horizon: null, marks, newestAdmission: now });
+    const step = async (policy = () => WEEK): Promise<RetentionMessage | undefined> => {
+      await mover.step(policy);
+      return sent.at(-1);
+    };
+    return { mover, step };
+  }
+
+  test("moves to the newest mark that exceeds the limit", async () => {
+    const { step } = moverWith(async () => undefined);
+    expect(await step(() => ({ ...WEEK, archiveFolder: "/a" }))).toMatchObject({ horizon: 200, archives: true });
+  });
+
+  test("stays a window before an open incident", async () => {
+    expect((await moverWith(async () => incident(9.5)).step())?.horizon).toBe(100);
+    const { mover, step } = moverWith(async () => incident(19.5));
+    expect(await step()).not.toHaveProperty("horizon");
+    expect(mover.hold).toEqual({ reason: "incident", text: "An open incident needs it: Attack.", path: "/x" });
+  });
+
+  test("stays before a scheduled operation that may be retried", async () => {
+    const { mover, step } = moverWith(async () => incident(1), now - 21 * DAY_MS);
+    expect(await step()).not.toHaveProperty("horizon");
+    expect(mover.hold?.reason).toBe("scheduled-operation");
+  });
+
+  test("stays before the slot from which a job reads", async () => {
+    const stepWith = (slot: number) => moverWith(async () => undefined, null, [slot]).step();
+    expect([await stepWith(100), await stepWith(101), await stepWith(301)].map((sent) => sent?.horizon)).toEqual([
+      undefined,
+      100,
+      200,
+    ]);
+  });
+
+  test("stays while the incidents cannot be read", async () => {
+    const { mover, step } = moverWith(() => Promise.reject(new Error("the database is down")));
+    expect(await step()).not.toHaveProperty("horizon");
+    expect(mover.problem).toContain("incidents cannot be read");
+  });
+
+  test("stays if retention is turned off while the incidents are read", async () => {
+    let policy = WEEK;
+    const { step } = moverWith(async () => {
+      policy = RETENTION_OFF;
+      return undefined;
+    });
+    expect(await step(() => policy)).toEqual({ kind: "retention", windowMs: DAY_MS });
+  });
+
+  test("is not moved on an old status", async () => {
+    const { mover, step } = moverWith(async () => undefined);
+    for (let round = 0; round < 10; round++) await step();
+    expect(await step()).not.toHaveProperty("horizon");
+    expect(mover.problem).toContain("do not answer");
+  });
+
+  test("ends an object's history at the version in the snapshot", () => {
+    const versions = [300, 200, 150, 100].map((slot) => ({ slot }));
+    const expected = { versions: versions.slice(0, 2), endsAtSnapshot: true };
+    expect(throughSnapshot(versions, { slot: 200, at: 0 })).toEqual(expected);
+    expect(throughSnapshot(versions, { slot: 99, at: 0 })).toEqual({ versions, endsAtSnapshot: false });
+  });
+});
+
+describe("evidence", () => {
+  const group = (at: number, ...holds: string[]) => ({
+    openedAt: new Date(at),
+    state: { holds, headline: { title: holds.join(), path: "/" } },
+  });
+  const report = (at: number, id: string, kind: string) => ({ id, kind, title: kind, openedAt: new Date(at) });
+  const oldest = async (groups: ReturnType<typeof group>[], reports: ReturnType<typeof report>[]) => {
+    const incidentGroups = { open: async () => groups as never };
+    return (await oldestEvidence({ incidentGroups, incidents: { openOfKinds: async () => reports } }))?.openedAt;
+  };
+  const diskLow = report(1, "a", "disk-low");
+
+  test("is needed by every open incident but one about a full disk", async () => {
+    expect(await oldest([group(1, "incident:a")], [diskLow])).toBeUndefined();
+    expect(await oldest([group(1, "incident:a"), group(5, "request:r"), group(3)], [diskLow])).toBe(3);
+    expect(await oldest([group(1, "incident:a", "request:r")], [diskLow])).toBe(1);
+  });
+
+  test("is needed by a suspected intrusion after its incident has expired", async () => {
+    expect(await oldest([], [diskLow, report(2, "b", "intrusion-suspected")])).toBe(2);
+  });
+});
+
+describe("the growth of a disk", () => {
+  const machine = { nodes: ["node-1", "node-2"], usedBytes: 0, freeBytes: 48_000 };
+
+  /** `bytesAt` gives the use after so many hours. */
+  async function growthAfter(ageMs: number, bytesAt: (hours: number) => number) {
+    const since = async (from: Date, seconds: number): Promise<HealthFigureRow[]> =>
+      Array.from({ length: Math.floor(ageMs / seconds / 1_000) }, (_, step) => step * seconds * 1_000)
+        .filter((at) => at >= from.getTime())
+        .map((at) => ({ subject: "node-2", at: new Date(at), diskBytes: bytesAt(at / HOUR_MS) }) as HealthFigureRow);
+    return growthOf(machine, await readDiskSamples({ since }, ageMs));
+  }
+
+  test("is unknown at first, then measured over minutes, and later over a day", async () => {
+    const steady = (hours: number): number => 100 * hours;
+    expect(await growthAfter(2 * MINUTE_MS, steady)).toMatchObject({ bytesPerDay: null, daysUntilFull: null });
+    const expected = { bytesPerDay: 2_400, daysUntilFull: 20 };
+    expect(await growthAfter(30 * MINUTE_MS, steady)).toMatchObject({ ...expected, measuredMs: 29 * MINUTE_MS });
+    expect(await growthAfter(3 * DAY_MS, steady)).toMatchObject({ ...expected, measuredMs: DAY_MS - 10 * MINUTE_MS });
+  });
+
+  test("gives no date for a disk that is emptying", async () => {
+    expect(await growthAfter(DAY_MS, (hours) => 9_000 - hours)).toMatchObject({
+      bytesPerDay: -24,
+      daysUntilFull: null,
+    });
+  });
+});

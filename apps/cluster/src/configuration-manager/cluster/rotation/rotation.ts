@@ -1,0 +1,228 @@
+/**
+ * Replaces the cluster's secrets while it serves (ADR 0049). The phase is in the manager's memory, the secrets are on every
+ * manager's host, and each phase can be repeated, so the next manager continues where this one stopped.
+ */
+import { randomUUID } from "node:crypto";
+import { readStaged, stagedVersions } from "../../../adapters/certificates/staged-secrets.ts";
+import { messageOf } from "../../../archive/file-errors.ts";
+import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../../../runtime/data-layout.ts";
+import { howToReturn } from "../../../runtime/joining/protocol.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
+import type { RunningAction } from "../long-actions/long-actions.ts";
+import { type Wait, working } from "../../membership/waits.ts";
+import type { MemoryFile } from "../../storage/memory.ts";
+import {
+  ROTATION_PHASES,
+  SECRET_GROUPS,
+  type SecretGroup,
+  type StoredRotation,
+} from "../../storage/stored-rotation.ts";
+import { EFFECTS, notReplaced } from "./leftovers.ts";
+import { includedNodes, type RolloutParts, rollOut, rolloutProblem } from "./rollout.ts";
+import { applyPhase, stageSecrets } from "./secret-versions.ts";
+import type { RotationStatus } from "./types.ts";
+
+/** Time for which a host must be down before a rotation of the authority continues without it. @limit Hosts */
+const LOCK_OUT_AFTER_MS = 30_000;
+
+export interface RotationParts extends RolloutParts {
+  readonly cluster: ClusterFile;
+  readonly memory: Pick<MemoryFile, "value" | "write" | "saved">;
+  /** Why the cluster could not serve without these nodes. */
+  readonly lostWithout: (nodes: readonly string[]) => string | null;
+  readonly lockOut: (node: string) => void;
+  readonly withdrawInvitations: () => void;
+  readonly restartProblem: () => Promise<string | undefined>;
+  readonly restartManager: () => void;
+  readonly clients: () => Promise<string[]>;
+  readonly hasAlertWebhooks: () => Promise<boolean>;
+}
+
+/** What exists only once the administration API does. */
+export interface RotationServices {
+  readonly audit: AuditTrail;
+  readonly revokeLogins: () => Promise<void>;
+  readonly revokeTokens: () => Promise<void>;
+}
+
+export class Rotation {
+  readonly #parts: RotationParts;
+  /** The rotation whose new secrets this process has read at its start. */
+  #startedWith: string | undefined;
+  #isRestarting = false;
+  #isStepping = false;
+  #wait: Wait = working("starting");
+  readonly #createdAt = Date.now();
+
+  constructor(parts: RotationParts) {
+    this.#parts = parts;
+    if (this.#job?.phase === "restart") this.#startedWith = this.#job.id;
+  }
+
+  /** The rotation in progress. */
+  get #job(): StoredRotation | undefined {
+    const { rotation } = this.#parts.memory.value;
+    return rotation?.phase === "done" ? undefined : rotation;
+  }
+
+  get actions(): RunningAction[] {
+    return this.#job ? [{ kind: "rotation", title: "The rotation of secrets", wait: this.#wait }] : [];
+  }
+
+  /** Until this manager has restarted, some hosts have the old administration token and others the new one. */
+  get otherAdminTokens(): string[] {
+    const job = this.#job;
+    const isMixed = job?.phase === "install" || (job?.phase === "restart" && this.#startedWith !== job.id);
+    return isMixed ? stagedVersions(this.#parts.server.layout.authority, dataLayout("").adminToken) : [];
+  }
+
+  async show(): Promise<RotationStatus> {
+    const { server, cluster, memory, nodes, clients, hasAlertWebhooks } = this.#parts;
+    const last = memory.value.rotation;
+    const holdings = { clients: await clients(), hasAlertWebhooks: await hasAlertWebhooks() };
+    return {
+      rotation: last
+        ? {
+            id: last.id,
+            groups: last.groups,
+            phase: last.phase,
+            startedBy: last.by.name,
+            startedAt: new Date(last.startedAt).toISOString(),
+            endedAt: last.endedAt === null ? null : new Date(last.endedAt).toISOString(),
+            detail: last.phase === "done" ? null : this.#wait.detail,
+            effects: last.groups.map((group) => EFFECTS[group]),
+          }
+        : null,
+      lockedOut: nodes.all
+        .filter(({ name }) => nodes.isLockedOut(name))
+        .map(({ name }) => ({ subject: name, action: howToReturn(name, !nodes.isLocal(name)) })),
+      notReplaced: notReplaced({ data: server.environment.data, cluster, groups: last?.groups ?? [], ...holdings }),
+    };
+  }
+
+  /** Does nothing if the same secrets are being rotated already. */
+  async start(secrets: SecretGroup | "all", { name, via }: Actor): Promise<void> {
+    const { memory, hasAlertWebhooks, withdrawInvitations } = this.#parts;
+    // Receivers would drop the alerts that are signed with a key they do not have.
+    const spared = secrets === "all" && (await hasAlertWebhooks()) ? "alert-key" : undefined;
+    const groups = secrets === "all" ? SECRET_GROUPS.filter((group) => group !== spared) : [secrets];
+    const problem = this.#job ? undefined : await this.#startProblem(groups);
+    if (problem !== undefined) throw new AdministrationError("refused", `Nothing was rotated: ${problem}`);
+    const running = this.#job;
+    if (running && groups.every((group) => running.groups.includes(group))) return;
+    if (running)
+      throw new AdministrationError("conflict", `Wait for the rotation of ${running.groups.join(", ")}.`, "secrets");
+    if (groups.includes("authority") || groups.includes("access")) withdrawInvitations();
+    const begun = { phase: "prepare", startedAt: Date.now(), endedAt: null } as const;
+    memory.value.rotation = { id: randomUUID(), groups, by: { name, via }, rekeyed: [], ...begun };
+    this.#wait = working("starting");
+    memory.write();
+    await memory.saved();
+  }
+
+  async #startProblem(groups: readonly SecretGroup[]): Promise<string | undefined> {
+    const { nodes, restartProblem } = this.#parts;
+    const down = this.#downNodes(0);
+    const needed = down.length > 0 ? this.#whyNeeded(down, groups) : undefined;
+    if (needed !== undefined) return `${down.join(", ")} must be up first: ${needed}`;
+    const problem = await restartProblem();
+    if (problem !== undefined) return `the manager might not start again: ${problem}`;
+    const others = includedNodes(nodes).filter((node) => !down.includes(node));
+    return rolloutProblem(this.#parts, others);
+  }
+
+  #downNodes(forMs: number): string[] {
+    const { nodes, registry } = this.#parts;
+    return includedNodes(nodes).filter((name) => {
+      const node = registry.node(name);
+      return node?.state === "down" && Date.now() - node.since >= forMs;
+    });
+  }
+
+  /** Why a rotation cannot lock out these nodes. Only a new authority keeps a host with old secrets from coming back. */
+  #whyNeeded(down: readonly string[], groups: readonly SecretGroup[]): string | undefined {
+    const { cluster, nodes, lostWithout } = this.#parts;
+    if (cluster.kubernetes || down.some((node) => nodes.isHere(node))) return "its agent must get the new secrets";
+    if (!groups.includes("authority")) return "only a rotation that includes the authority can leave a host out";
+    const lockedOut = nodes.all.map(({ name }) => name).filter((name) => nodes.isLockedOut(name));
+    return lostWithout([...down, ...lockedOut]) ?? undefined;
+  }
+
+  /** Call regularly. Never rejects. */
+  async step(services: RotationServices): Promise<void> {
+    if (this.#isStepping) return;
+    this.#isStepping = true;
+    try {
+      for (let job = this.#job; job; job = this.#job) {
+        await this.#parts.memory.saved();
+        const wait = await this.#work(job, services);
+        this.#wait = wait ?? working("starting the next phase");
+        if (wait) return;
+        this.#enter(job, ROTATION_PHASES[ROTATION_PHASES.indexOf(job.phase) + 1] ?? "done");
+      }
+    } catch (error) {
+      this.#wait = { state: "blocked", detail: messageOf(error) };
+    } finally {
+      this.#isStepping = false;
+    }
+  }
+
+  #enter(job: StoredRotation, phase: StoredRotation["phase"]): void {
+    const before = { ...job };
+    Object.assign(job, { phase, endedAt: phase === "done" ? Date.now() : null });
+    if (this.#parts.memory.write()) return;
+    Object.assign(job, before);
+    throw new Error("the manager's disk is full");
+  }
+
+  /** Undefined when the phase is complete. */
+  async #work(job: StoredRotation, services: RotationServices): Promise<Wait | undefined> {
+    const { server, cluster } = this.#parts;
+    const { data } = server.environment;
+    this.#lockOutAbsent(job);
+    if (job.phase !== "retire" && readStaged(server.layout.authority)?.id !== job.id) {
+      // Past the first phase, only a restored cluster lacks the staged secrets. It starts over.
+      this.#enter(Object.assign(job, { rekeyed: [] }), "prepare");
+      this.#startedWith = undefined;
+      await stageSecrets(data, cluster.name, job);
+    }
+    const hasChanged = applyPhase(data, job.phase);
+    if (job.phase === "restart") return this.#restart(job, hasChanged);
+    const wait = await rollOut(this.#parts, job);
+    if (wait) return wait;
+    // This host's own agent may have written files that it fetched before this phase.
+    if (applyPhase(data, job.phase)) return working("distributing the secrets again");
+    const hasAccess = job.groups.includes("access");
+    // Logins end before the restart, which empties this manager's caches. Until then, they could create API tokens.
+    if (job.phase === "install" && hasAccess) await services.revokeLogins();
+    if (job.phase === "renew" && hasAccess) await services.revokeTokens();
+    if (job.phase === "retire") await this.#recordEnd(job, services.audit);
+    return undefined;
+  }
+
+  /** A manager that has just taken over has not given the nodes time to report. */
+  #lockOutAbsent({ groups }: StoredRotation): void {
+    const down = Date.now() - this.#createdAt < LOCK_OUT_AFTER_MS ? [] : this.#downNodes(LOCK_OUT_AFTER_MS);
+    if (this.#whyNeeded(down, groups) === undefined) for (const node of down) this.#parts.lockOut(node);
+  }
+
+  /** A manager reads its keys when it takes over. Only the user key it reads at each use. */
+  #restart({ id, groups }: StoredRotation, hasChanged: boolean): Wait | undefined {
+    if (hasChanged) this.#startedWith = undefined;
+    if (this.#startedWith === id || groups.every((group) => group === "user-key")) return undefined;
+    if (!this.#isRestarting) this.#parts.restartManager();
+    this.#isRestarting = true;
+    return working("restarting the configuration manager");
+  }
+
+  async #recordEnd({ id, groups, by }: StoredRotation, audit: AuditTrail): Promise<void> {
+    const { nodes } = this.#parts;
+    const lockedOut = nodes.all.map(({ name }) => name).filter((name) => nodes.isLockedOut(name));
+    const subject = groups.join(", ");
+    const summary = `Complete the rotation of ${subject}${lockedOut.length > 0 ? `, without ${lockedOut.join(", ")}` : ""}`;
+    const detail = JSON.stringify({ id, groups, lockedOut });
+    const record = { action: "rotation.complete", subject, reason: null, detail, summary };
+    await audit.append({ actor: { ...by, role: "admin" }, ...record, outcome: "succeeded" });
+  }
+}

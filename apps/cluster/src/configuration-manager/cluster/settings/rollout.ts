@@ -1,0 +1,127 @@
+/**
+ * Restarts the servers that have outdated settings one at a time, backups first. Each must be ready again before the next
+ * is stopped, so a value with which a server cannot start costs only that one server.
+ */
+import type { ServerName } from "@redoubt/shared";
+import type { PendingServer } from "../../../runtime/configuration/setting-changes.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
+import type { Membership } from "../../membership/membership.ts";
+import type { PlacedServer } from "../../membership/orders.ts";
+import type { Registry } from "../../membership/registry.ts";
+import type { RestartTarget } from "../rejuvenation/restart-check.ts";
+import type { MemoryFile } from "../../storage/memory.ts";
+
+export interface RolloutParts {
+  readonly memory: Pick<MemoryFile, "value" | "changed">;
+  readonly membership: Pick<Membership, "find" | "replace">;
+  readonly registry: Pick<Registry, "server" | "node">;
+  readonly degrees: Pick<Degrees, "statusOf">;
+  /** Other servers are being added, removed, moved or replaced. */
+  readonly isBusy: () => boolean;
+  readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
+}
+
+export class Rollout {
+  readonly #parts: RolloutParts;
+  /** Why a server is not restarted, as the last step found. */
+  #obstacles = new Map<ServerName, string>();
+
+  constructor(parts: RolloutParts) {
+    this.#parts = parts;
+  }
+
+  get pending(): PendingServer[] {
+    return this.#awaited.map((placed) => ({ server: placed.server, ...this.#progressOf(placed) }));
+  }
+
+  get isRestarting(): boolean {
+    return this.#awaited.some((placed) => !placed.settings && !this.#isAbsent(placed));
+  }
+
+  /** A server is restarting, and has not crashed. */
+  get isAdvancing(): boolean {
+    return this.#hasRestarted("waiting");
+  }
+
+  #hasRestarted(state: PendingServer["state"]): boolean {
+    return this.#awaited.some((placed) => !placed.settings && this.#progressOf(placed).state === state);
+  }
+
+  /** Call regularly, and never while the previous call runs. */
+  async step(): Promise<void> {
+    const { memory, membership, registry, isBusy } = this.#parts;
+    const { settings } = memory.value;
+    if (!settings || settings.awaited.length === 0) return;
+    const awaited = this.#awaited;
+    if (awaited.length < settings.awaited.length) memory.changed();
+    settings.awaited = awaited.map(({ server }) => server);
+    // While a server crashes with the new values, one that fails for another reason comes back with the old ones.
+    const isSafe = !this.#hasRestarted("blocked");
+    // The new incarnation also keeps a returning host from getting a certificate for a process with the old values.
+    for (const placed of awaited)
+      if (placed.settings && (this.#isAbsent(placed) || (isSafe && registry.server(placed.server)?.state === "down")))
+        membership.replace(placed.server);
+    this.#obstacles = this.isRestarting || isBusy() ? new Map() : await this.#restartNext();
+  }
+
+  /** Resolves with the obstacles if no server can be restarted. */
+  async #restartNext(): Promise<Map<ServerName, string>> {
+    const { membership, registry } = this.#parts;
+    const isPrimary = ({ server }: PlacedServer): number => Number(registry.server(server)?.health?.role === "primary");
+    const outdated = this.#awaited.filter((placed) => placed.settings).sort((a, b) => isPrimary(a) - isPrimary(b));
+    const obstacles = new Map<ServerName, string>();
+    for (const placed of outdated) {
+      const obstacle = await this.#obstacleTo(placed);
+      if (obstacle === undefined) {
+        membership.replace(placed.server);
+        return new Map();
+      }
+      obstacles.set(placed.server, obstacle);
+    }
+    return obstacles;
+  }
+
+  /** Regulators restart even without a backup: their settings may be what keeps clients out. */
+  async #obstacleTo({ server, component, node }: PlacedServer): Promise<string | undefined> {
+    const { degrees, restartProblem } = this.#parts;
+    const problem = await restartProblem({ name: server, component, node });
+    if (problem !== undefined) return `a new process might not start: ${problem}`;
+    const { faultsToleratedNow, faultsToleratedByDesign } = degrees.statusOf(component);
+    const isNeeded = component !== "traffic-regulator" && faultsToleratedNow === 0 && faultsToleratedByDesign > 0;
+    return isNeeded ? "it restarts when its group can spare a server" : undefined;
+  }
+
+  get #awaited(): PlacedServer[] {
+    const { memory, membership } = this.#parts;
+    const awaited = memory.value.settings?.awaited ?? [];
+    return awaited.flatMap((server) => membership.find(server) ?? []).filter((placed) => !this.#isDone(placed));
+  }
+
+  #isDone(placed: PlacedServer): boolean {
+    const { registry } = this.#parts;
+    const view = registry.server(placed.server);
+    if (placed.settings || view?.state !== "up") return false;
+    return view.health?.incarnation.startsWith(`${placed.incarnation}.`) === true && view.unready === undefined;
+  }
+
+  #isAbsent({ node, ended }: PlacedServer): boolean {
+    return ended !== undefined || (this.#parts.registry.node(node)?.state ?? "down") === "down";
+  }
+
+  #progressOf(placed: PlacedServer): Omit<PendingServer, "server"> {
+    const { registry } = this.#parts;
+    if (this.#isAbsent(placed)) {
+      const cause = placed.ended ? "it is stopped" : `its node ${placed.node} is down`;
+      return { state: "absent", detail: `${cause}; its next process gets the new values` };
+    }
+    if (placed.settings) {
+      const obstacle = this.#obstacles.get(placed.server);
+      return { state: obstacle ? "blocked" : "waiting", detail: obstacle ?? "it is waiting for its turn to restart" };
+    }
+    const view = registry.server(placed.server);
+    const exit = view?.report?.lastExit;
+    if (exit?.incarnation.startsWith(`${placed.incarnation}.`) && !exit.isOrdered)
+      return { state: "blocked", detail: `its new process has crashed (${exit.cause}); see its log` };
+    return { state: "waiting", detail: view?.unready ?? "it is restarting" };
+  }
+}

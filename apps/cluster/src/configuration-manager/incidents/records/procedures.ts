@@ -1,0 +1,31 @@
+/** Incidents: reports, their groups, and acknowledgement. */
+import { feedSeveritySchema } from "@redoubt/shared";
+import { z } from "zod";
+import { limitInput, nameInput } from "../../api/inputs.ts";
+import { change, read } from "../../api/trpc.ts";
+import type { IncidentRecords } from "./incident-records.ts";
+
+const incidentsInput = z.object({ limit: limitInput, openOnly: z.boolean().default(false) });
+const groupsInput = incidentsInput.extend({
+  state: z.enum(["open", "unacknowledged", "acknowledged", "resolved"]).optional(),
+  severity: feedSeveritySchema.optional(),
+  subject: nameInput.optional(),
+  text: nameInput.optional(),
+  from: z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" }).optional(),
+});
+const incidentInput = z.object({ incidentId: z.string().regex(/^[0-9]{1,15}$/, "expected the number of an incident") });
+
+export const incidentProcedures = (incidents: IncidentRecords) => ({
+  list: read("metadata.read")
+    .input(incidentsInput)
+    .query(({ input }) => incidents.list(input)),
+  groups: read("metadata.read")
+    .input(groupsInput)
+    .query(({ input }) => incidents.groups(input)),
+  group: read("metadata.read")
+    .input(incidentInput)
+    .query(({ input }) => incidents.group(input.incidentId)),
+  acknowledge: change("incident.acknowledge", incidentInput, ({ incidentId }) => ({ subject: incidentId })).mutation(
+    ({ ctx, input }) => incidents.acknowledge(input.incidentId, ctx.actor),
+  ),
+});

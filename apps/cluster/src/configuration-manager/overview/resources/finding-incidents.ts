@@ -1,0 +1,70 @@
+/** Opens an incident for each finding, and closes it once the finding has been gone for a while. */
+import type { Incidents } from "../../incidents/records/incidents.ts";
+import type { Finding } from "../health/finding.ts";
+
+const RESOLVED_AFTER_MS = 10_000;
+/** A new manager needs this long to find again what its predecessor had found. */
+const INHERITED_MS = 30_000;
+const RESOLUTIONS: Readonly<Record<string, string>> = {
+  "disk-low": "the disk has enough free space again",
+  "disk-unwritable": "the disk accepts writes again",
+  "database-down": "the database is available again",
+  "database-refused": "the database is accepted again",
+  "journal-refused": "the server has started",
+  "file-lost": "the file is back",
+  "certificate-expiring": "the certificate was replaced",
+  "certificate-invalid": "a valid certificate is in use",
+  "certificate-files": "the files hold a valid certificate and its key",
+  "retention-failed": "retention works again",
+  "action-stuck": "the action has continued or ended",
+  "restart-unsafe": "the process can be restarted again",
+};
+/** A warning stays open while the failure that it warned of lasts. */
+const WARNING_OF: Readonly<Record<string, string>> = {
+  "disk-unwritable": "disk-low",
+  "certificate-invalid": "certificate-expiring",
+};
+
+export class FindingIncidents {
+  readonly #incidents: Pick<Incidents, "report" | "close" | "openOfKind">;
+  readonly #open = new Map<string, { readonly kind: string; closeAtMs: number }>();
+
+  constructor(incidents: Pick<Incidents, "report" | "close" | "openOfKind">) {
+    this.#incidents = incidents;
+  }
+
+  /** Takes over the incidents that an earlier manager left open. */
+  async resume(nowMs: number): Promise<void> {
+    for (const kind of Object.keys(RESOLUTIONS))
+      for (const { key } of await this.#incidents.openOfKind(kind))
+        if (!this.#open.has(key)) this.#open.set(key, { kind, closeAtMs: nowMs + INHERITED_MS });
+  }
+
+  update(findings: readonly Finding[], nowMs: number): void {
+    const closeAtMs = nowMs + RESOLVED_AFTER_MS;
+    for (const { kind, subject, name = subject, node, severity, title, detail } of findings) {
+      if (severity === null) continue;
+      const key = `${kind}:${name}`;
+      if (!this.#open.has(key))
+        void this.#incidents.report({
+          key,
+          kind,
+          title,
+          severity,
+          subject,
+          ...(node !== undefined && { node }),
+          detail,
+          text: detail,
+          evidence: { detail },
+        });
+      this.#open.set(key, { kind, closeAtMs });
+      const warning = this.#open.get(`${WARNING_OF[kind]}:${subject}`);
+      if (warning !== undefined) warning.closeAtMs = closeAtMs;
+    }
+    for (const [key, open] of this.#open) {
+      if (nowMs < open.closeAtMs) continue;
+      this.#open.delete(key);
+      void this.#incidents.close(key, RESOLUTIONS[open.kind] ?? "the problem has ended");
+    }
+  }
+}

@@ -1,0 +1,348 @@
+/**
+ * Ingests the regulator's events (facts) in sequence order. Each is recorded before it is acknowledged, so none is lost
+ * if either side crashes. Killing a discarded process cannot wait for the database, and is done on arrival.
+ *
+ * Recording is idempotent: row ids derive from the event, and feed events carry its number. An event that was being
+ * recorded when the manager crashed therefore appears once.
+ */
+import { createHash } from "node:crypto";
+import { type ManagerOpening, type ManagerStore, type NewQuarantinedRequest, payloadKeyOf } from "@redoubt/database";
+import {
+  diagnosisOf,
+  nameText,
+  operationFault,
+  orderedBy,
+  outcomeOfFact,
+  quarantineReasonOf,
+  type WrittenVersion,
+} from "@redoubt/protocol";
+import {
+  type Diagnosis,
+  type NumberedFact,
+  type QuarantineReason,
+  quarantineStateSchema,
+  REPAIR_OPERATION,
+  type RegulatorFact,
+  type ServerName,
+} from "@redoubt/shared";
+import { z } from "zod";
+import type { Incidents } from "../../incidents/records/incidents.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { RegulatorLink } from "../../links/regulator-link.ts";
+import { classify } from "./finding.ts";
+
+/** A sequence number that is still missing after this long was dropped by the regulator. */
+const GAP_TIMEOUT_MS = 2_000;
+const PAYLOAD_BYTES_MAX = 256 * 1024;
+const SETTING = "regulator.facts";
+const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
+const DECIDED = ["released", "confirmed", "expired"] as const;
+/** A reopened request is never held: its client already has the rejection. */
+const REOPENED = {
+  to: "new",
+  held: false,
+  reviewer: null,
+  claimedUntil: null,
+  releaseRequestedBy: null,
+  decidedBy: null,
+  decidedAt: null,
+  decisionNote: null,
+} as const;
+
+const cursorSchema = z.object({ number: z.number().int(), at: z.number() });
+type Cursor = z.infer<typeof cursorSchema>;
+
+export interface FactsParts extends BaseParts<"database" | "feed"> {
+  readonly incidents: Incidents;
+  readonly regulator: Pick<RegulatorLink, "acknowledge" | "noteFact">;
+  readonly nodeOf: (server: ServerName) => string;
+  /** With values of the payload, if that is given. */
+  readonly titleOf: (operation: string, payload?: string) => string;
+  readonly severityOf: (reason: QuarantineReason) => "low" | "high";
+  readonly writersOf: (objects: Diagnosis["objects"]) => Promise<WrittenVersion[]>;
+  /** Fences a process immediately and kills it. Idempotent. */
+  readonly discard: (server: ServerName, incarnation: string, because: string) => void;
+  /** Stores what counts towards replacing a replica or an acceptance test server. Idempotent. */
+  readonly misbehaved?: (fact: FactOf<"misbehaviour">) => void;
+  readonly onFailure: (error: unknown) => void;
+}
+
+type FactOf<Kind extends RegulatorFact["kind"]> = Extract<RegulatorFact, { kind: Kind }>;
+
+const isoOf = (at: number): string => new Date(at).toISOString();
+
+export class FactIntake {
+  readonly #parts: FactsParts;
+  #cursor: Cursor | undefined;
+  #queue: NumberedFact[] = [];
+  #isWorking = false;
+  /** More events arrived during the last acknowledgement. */
+  #hasMore = false;
+  #hasRead = false;
+  #gapSince: number | undefined;
+  /** Writes that must finish before their events are acknowledged. */
+  #unfinished: Promise<unknown>[] = [];
+
+  constructor(parts: FactsParts) {
+    this.#parts = parts;
+  }
+
+  open({ settings }: Pick<ManagerOpening, "settings">): void {
+    const parsed = cursorSchema.safeParse(settings.get(SETTING));
+    this.#cursor = parsed.success ? parsed.data : { number: 0, at: 0 };
+    if (!this.#isWorking) void this.#work();
+  }
+
+  take(facts: readonly NumberedFact[]): void {
+    for (const { fact } of facts) {
+      if (fact.kind !== "discardServer") continue;
+      this.#parts.discard(fact.server, fact.incarnation, `check ${fact.check}, request ${fact.requestId}`);
+    }
+    // The regulator repeats all unacknowledged events, so the newest message contains everything pending.
+    this.#queue = mergeByNumber(this.#queue, facts);
+    this.#hasMore = true;
+    if (this.#cursor && !this.#isWorking) void this.#work();
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    try {
+      do {
+        this.#hasMore = false;
+        for (let next = this.#next(); next !== undefined; next = this.#next()) {
+          await this.#record(next);
+          this.#cursor = { number: next.number, at: next.at };
+        }
+        // Only after reading from this regulator: a cursor from an earlier journal would acknowledge unread events.
+        if (this.#hasRead) await this.#acknowledge();
+      } while (this.#hasMore);
+    } catch (error) {
+      this.#parts.onFailure(error);
+    } finally {
+      this.#isWorking = false;
+    }
+  }
+
+  /** The next event in sequence. Drops events that are already recorded. */
+  #next(): NumberedFact | undefined {
+    const cursor = this.#cursor;
+    if (!cursor) return undefined;
+    for (let first = this.#queue[0]; first !== undefined; first = this.#queue[0]) {
+      // Lower numbers with a later time come from a regulator that has lost its journal and counts from 1 again.
+      const isRepeated = first.number <= cursor.number && first.at <= cursor.at;
+      if (isRepeated) {
+        this.#queue.shift();
+        this.#hasRead = true;
+        continue;
+      }
+      const isNext = first.number <= cursor.number || first.number === cursor.number + 1;
+      if (!isNext && !this.#isGapOld()) return undefined;
+      this.#gapSince = undefined;
+      this.#hasRead = true;
+      return this.#queue.shift();
+    }
+    return undefined;
+  }
+
+  #isGapOld(): boolean {
+    this.#gapSince ??= performance.now();
+    return performance.now() - this.#gapSince > GAP_TIMEOUT_MS;
+  }
+
+  async #acknowledge(): Promise<void> {
+    const cursor = this.#cursor;
+    if (!cursor) return;
+    this.#hasRead = false;
+    await Promise.all(this.#unfinished.splice(0));
+    await this.#parts.database.persistently((store) => store.settings.set(SETTING, cursor, "manager", new Date()));
+    this.#parts.regulator.acknowledge(cursor.number);
+  }
+
+  async #record({ number, at, fact }: NumberedFact): Promise<void> {
+    const { database, feed, incidents, regulator, nodeOf, titleOf } = this.#parts;
+    const when = new Date(at);
+    await database.persistently((store) => this.#applyRows(store, fact, `${number}:${at}`, when));
+    if (fact.kind === "quarantined") await this.#reportFault(fact);
+    const outcome = outcomeOfFact(fact, { nodeOf, titleOf, isoOf, payloadKeyOf });
+    this.#unfinished.push(feed.recordOnce(`regulator ${number}:${at}`, ...outcome.events));
+    if (fact.kind === "misbehaviour") this.#parts.misbehaved?.(fact);
+    if (outcome.report) this.#unfinished.push(incidents.report(outcome.report));
+    if (outcome.close) this.#unfinished.push(incidents.close(outcome.close.key, outcome.close.text));
+    if (outcome.exonerates) this.#exonerate(outcome.exonerates.requestId, outcome.exonerates.text);
+    regulator.noteFact(fact);
+  }
+
+  /** Precedes the request's own event, which joins this incident. */
+  async #reportFault(fact: FactOf<"quarantined">): Promise<void> {
+    const objects = diagnosisOf(fact.evidence)?.objects ?? [];
+    const fault = operationFault(fact, objects.length === 0 ? [] : await this.#parts.writersOf(objects));
+    if (fault) await this.#parts.incidents.report(fault);
+  }
+
+  #exonerate(requestId: string, text: string): void {
+    const { incidents, feed, nodeOf } = this.#parts;
+    const exonerated = incidents.exonerate(requestId, text, (server) => {
+      void feed.record({
+        kind: "server.discarded",
+        severity: "info",
+        server,
+        component: "execution-server",
+        node: nodeOf(server),
+        requestId,
+        verdict: "exonerated",
+        cause: text,
+      });
+    });
+    this.#unfinished.push(exonerated);
+  }
+
+  async #applyRows(store: ManagerStore, fact: RegulatorFact, name: string, at: Date): Promise<void> {
+    switch (fact.kind) {
+      case "quarantined":
+        await addQuarantined(store, this.#quarantineRow(fact, at));
+        return;
+      case "quarantineChanged":
+        await this.#decide(store, fact, at);
+        return;
+      case "hostBlocked":
+        await addBlocks(store, fact, name, at);
+        return;
+      case "hostUnblocked":
+        await liftBlocks(store, fact, at);
+        return;
+      case "signatureLearned":
+        await addSignature(store, fact, at);
+        await store.quarantine.noteSignature(fact.requestId, fact.signature);
+        return;
+      case "signatureChanged":
+        if (fact.change === "learned") await store.quarantine.noteSignature(fact.requestId, fact.signature);
+        // Only exact signatures have rows.
+        if (fact.change === "removed") await store.screening.revokeSignatures([fact.signature], at);
+        return;
+      case "attributed":
+        await store.attributions.add(rowId(name, fact.kind), fact, at);
+        return;
+      case "requestExonerated":
+        await store.screening.liftBlocksOf(fact.requestId, "exonerated", at);
+        if (fact.signatures) await store.screening.revokeSignatures(fact.signatures, at);
+        else await store.screening.revokeSignaturesOf(fact.requestId, at);
+    }
+  }
+
+  #quarantineRow(fact: FactOf<"quarantined">, at: Date) {
+    const { titleOf, severityOf } = this.#parts;
+    const { requestId, attempt, operation, clientId, host, check, detail, executionServer, payload, evidence } = fact;
+    const reason = quarantineReasonOf(fact.reason);
+    const stored = { detail, executionServer, evidence, reason: fact.reason };
+    return {
+      ...classify({ reason, check, detail: stored }),
+      requestId,
+      attempt,
+      operation,
+      title: titleOf(operation, payload),
+      client: clientId === "" ? null : clientId,
+      host,
+      reason,
+      check,
+      class: "malformed" as const,
+      severity: severityOf(reason),
+      detail: stored,
+      // The input of a repair has stored values, credentials among them.
+      payload: Buffer.from(operation === REPAIR_OPERATION ? "{}" : payload).subarray(0, PAYLOAD_BYTES_MAX),
+      payloadKey: payloadKeyOf(operation, payload),
+      at,
+      held: fact.state === "held",
+      expiresAt: fact.heldUntil === undefined ? null : new Date(fact.heldUntil),
+      signatureId: typeof evidence.signature === "string" ? evidence.signature : null,
+    };
+  }
+
+  /** The command's ID includes its author (`<id>/<name>`), so the author survives a manager crash. */
+  async #decide(
+    store: ManagerStore,
+    { requestId, state, order }: FactOf<"quarantineChanged">,
+    at: Date,
+  ): Promise<void> {
+    const decidedBy = state === "expired" ? null : order.slice(order.indexOf("/") + 1) || "administrator";
+    const from = quarantineStateSchema.safeParse((await store.quarantine.get(requestId))?.state);
+    const decision = { to: state, decidedBy, decidedAt: at };
+    const changed =
+      state === "new"
+        ? await store.quarantine.transition(requestId, DECIDED, REOPENED)
+        : await store.quarantine.transition(requestId, UNDECIDED, decision);
+    if (!changed.ok || !from.success) return;
+    const event = {
+      kind: "quarantine.changed",
+      severity: "notice",
+      requestId,
+      to: state,
+      by: decidedBy === null ? "its time being over" : nameText(decidedBy),
+    } as const;
+    this.#unfinished.push(this.#parts.feed.record({ ...event, from: from.data }));
+  }
+}
+
+function mergeByNumber(waiting: readonly NumberedFact[], arrived: readonly NumberedFact[]): NumberedFact[] {
+  const byNumber = new Map<string, NumberedFact>();
+  for (const fact of [...waiting, ...arrived]) byNumber.set(`${fact.number} ${fact.at}`, fact);
+  return [...byNumber.values()].sort((left, right) => left.number - right.number || left.at - right.at);
+}
+
+const rowId = (name: string, kind: string): string =>
+  createHash("sha256").update(`${name}:${kind}`).digest("hex").slice(0, 32);
+
+/** An existing row means that the request was held, released, and has failed again. */
+async function addQuarantined(store: ManagerStore, row: NewQuarantinedRequest): Promise<void> {
+  if (!(await store.quarantine.add(row))) await store.quarantine.takeBack(row);
+}
+
+async function addBlocks(store: ManagerStore, fact: FactOf<"hostBlocked">, name: string, at: Date): Promise<void> {
+  const wanted = [
+    { kind: "principal" as const, value: fact.principal },
+    { kind: "address" as const, value: fact.address },
+  ];
+  for (const { kind, value } of wanted) {
+    if (value === undefined || value === "") continue;
+    const block = {
+      id: rowId(name, kind),
+      kind,
+      value,
+      reason: fact.by === undefined ? fact.reason : `by ${orderedBy(fact.by)}: ${fact.reason}`,
+      requestId: fact.requestId ?? null,
+      at,
+      expiresAt: fact.until === undefined ? null : new Date(fact.until),
+    };
+    // A later manual block of the same name replaces the earlier one.
+    if (fact.requestId === undefined) await store.screening.liftOrdered(kind, value, at);
+    await addOnce(() => store.screening.block(block));
+  }
+}
+
+async function liftBlocks(store: ManagerStore, fact: FactOf<"hostUnblocked">, at: Date): Promise<void> {
+  const { principal, address, requestId } = fact;
+  const by = orderedBy(fact.by);
+  if (principal !== undefined) await store.screening.liftBlocks("principal", principal, by, at, requestId);
+  if (address !== undefined) await store.screening.liftBlocks("address", address, by, at, requestId);
+}
+
+async function addSignature(store: ManagerStore, fact: FactOf<"signatureLearned">, at: Date): Promise<void> {
+  await store.screening.addSignature({
+    id: fact.signature,
+    operation: fact.operation,
+    pattern: { kind: "exact-digest" },
+    mode: "enforce",
+    requestId: fact.requestId,
+    createdBy: "traffic-regulator",
+    createdAt: at,
+    expiresAt: null,
+  });
+}
+
+/** Keeps an existing row, because the event is then a duplicate. */
+async function addOnce(add: () => Promise<unknown>): Promise<void> {
+  try {
+    await add();
+  } catch (error) {
+    if ((error as { code?: unknown }).code !== "P2002") throw error;
+  }
+}

@@ -1,0 +1,298 @@
+/** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
+import { type ContractJson, evaluateAccess, operationOf } from "@redoubt/application";
+import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
+import { quarantineReasonOf } from "@redoubt/protocol";
+import { checkTitle, findings, type QuarantineState, type RequestHop } from "@redoubt/shared";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { StateLink } from "../../links/state-link.ts";
+import { conclusionOf, type Evidence, evidenceOf, failedOn } from "./finding.ts";
+import type { QuarantineItem, QuarantineSummary, ReviewOutcome, SimilarRequest } from "./types.ts";
+
+const SIMILAR_MAX = 20;
+
+export function toSummary(row: QuarantineBrief): QuarantineSummary {
+  return {
+    requestId: row.requestId,
+    operation: row.operation,
+    title: row.title,
+    client: row.client ?? "unknown",
+    host: row.host,
+    reason: quarantineReasonOf(row.reason),
+    check: row.check,
+    at: row.at.toISOString(),
+    state: row.state as QuarantineState,
+    severity: row.severity === "high" ? "high" : "low",
+    claimedBy: claimOf(row),
+    onQuarantine: row.held ? "hold" : "reject",
+    heldUntil: heldUntil(row),
+    payloadKey: row.payloadKey ?? row.requestId,
+    finding: findings.find((finding) => finding === row.finding) ?? "unproved",
+    signature: row.signatureGroup,
+  };
+}
+
+const heldUntil = ({ held, expiresAt, state }: QuarantineBrief): string | null =>
+  held && state !== "released" && state !== "confirmed" && state !== "expired"
+    ? (expiresAt?.toISOString() ?? null)
+    : null;
+
+const claimOf = (row: QuarantineBrief): string | null =>
+  row.claimedUntil !== null && row.claimedUntil.getTime() > Date.now() ? row.reviewer : null;
+
+export interface ItemParts extends BaseParts<"cluster" | "database" | "registry" | "state"> {
+  readonly contract: ContractJson;
+}
+
+export async function quarantineItem(
+  parts: ItemParts,
+  row: QuarantineRow,
+): Promise<Omit<QuarantineItem, "consequences" | "samePayload">> {
+  const { contract } = parts;
+  const evidence = evidenceOf(row);
+  const payload = await parts.database.answering((store) => store.quarantine.payload(row.requestId));
+  const text = payload ? Buffer.from(payload).toString("utf8") : "";
+  const operation = operationOf(contract, row.operation);
+  const run = await parts.database.answering((store) => store.reviewJobs.runOf(row.requestId));
+  return {
+    ...toSummary(row),
+    asOf: new Date().toISOString(),
+    conclusion: conclusionOf(row),
+    run: run && { runsAs: run.runsAs, outcome: run.outcome as ReviewOutcome, replyStatus: run.replyStatus },
+    verdict: {
+      sentence: verdictSentence(row, evidence),
+      at: row.at.toISOString(),
+      source: quarantineReasonOf(row.reason),
+      testers: failingTesters(evidence),
+    },
+    request: {
+      method: operation?.route?.method ?? "POST",
+      route: operation?.route?.path ?? `/v1/operations/${row.operation}`,
+      principal: row.client ?? "unknown",
+      host: row.host,
+      hostNote: hostNote(parts, row.host),
+      receivedAt: row.at.toISOString(),
+      sizeBytes: Buffer.byteLength(text),
+      contentType: "application/json",
+      idempotencyKey: null,
+      sequence: null,
+    },
+    did: {
+      executionServer: evidence.executionServer === "" ? null : evidence.executionServer,
+      attempts: row.attempt,
+      objects: await objectsOf(parts, row, text, evidence.executionServer !== ""),
+      reply: { status: null, released: false, leakFindings: row.reason === "leak" ? [evidence.detail] : [] },
+    },
+    confidence: await confidenceOf(parts, row, evidence),
+    history: await historyOf(parts, row),
+    replay: replayOf(row, evidence),
+    who: whoOf(row),
+  };
+}
+
+/** The servers that returned a failing verdict. */
+const failingTesters = ({ hops }: Evidence): string[] => [
+  ...new Set(
+    hops.flatMap((hop) => ("verdict" in hop && hop.verdict?.kind === "fail" && "server" in hop ? [hop.server] : [])),
+  ),
+];
+
+function verdictSentence(row: QuarantineRow, { detail }: Evidence): string {
+  const why = detail === "" ? "" : `: ${detail}`;
+  if (row.reason === "signature" || row.reason === "rule")
+    return `Quarantined because it matched ${row.reason} ${row.check}${why}`;
+  return `Quarantined because the check “${checkTitle(row.check)}” failed (${row.check})${why}`;
+}
+
+function hostNote({ cluster }: ItemParts, host: string): string | null {
+  if (cluster.nodes.some(({ address }) => address === host)) return "This is the address of a node of the cluster.";
+  if (host === "127.0.0.1" || host.startsWith("127.0."))
+    return "This is the machine's own address, which all local callers share. It is never blocked.";
+  return null;
+}
+
+type Touched = QuarantineItem["did"]["objects"];
+
+/** The most objects for which replicas are asked what the request wrote. */
+const OBJECTS_ASKED_MAX = 16;
+/** How far back from the newest version to search. An aborted version is numbered close to the head of its time. */
+const VERSIONS_BACK = 100;
+
+/** The objects that the operation declares for this input, with the versions that the request's execution stored. */
+async function objectsOf(parts: ItemParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
+  const declared = declaredObjects(parts, row.operation, text);
+  if (!wasExecuted) return declared;
+  return Promise.all(
+    declared.map(async (object, index) =>
+      index < OBJECTS_ASKED_MAX && object.mode === "written"
+        ? { ...object, versions: await versionsLeft(parts, object.object, row.requestId) }
+        : object,
+    ),
+  );
+}
+
+function declaredObjects({ contract }: ItemParts, operation: string, text: string): Touched {
+  try {
+    const access = evaluateAccess(contract, operation, JSON.parse(text));
+    if (!access.ok) return [];
+    return access.value.map(({ object, mode }) => ({
+      object,
+      mode: mode === "read" ? ("read" as const) : ("written" as const),
+      allowed: true,
+      versions: [],
+    }));
+  } catch {
+    return [];
+  }
+}
+
+/** The request's versions on the replicas that respond. All are aborted, because none was verified. */
+async function versionsLeft(
+  { state }: ItemParts,
+  object: string,
+  requestId: string,
+): Promise<Touched[number]["versions"]> {
+  const [newest] = (await state.objectVersions(object, 1))?.versions ?? [];
+  const from = Math.max(1, (newest?.number ?? 1) - VERSIONS_BACK);
+  const described = await state.describe(object, { from, to: Number.MAX_SAFE_INTEGER });
+  return versionsOfRequest(described, requestId);
+}
+
+/** Pure. */
+export function versionsOfRequest(
+  described: Awaited<ReturnType<StateLink["describe"]>>,
+  requestId: string,
+): Touched[number]["versions"] {
+  const versions = new Map<string, Touched[number]["versions"][number]>();
+  for (const { server, versions: held } of described) {
+    for (const version of held) {
+      if (version.requestId !== requestId) continue;
+      const { number, epoch, status, c1 } = version;
+      const known = versions.get(`${number}.${epoch}`) ?? { number, epoch, status, c1: [] };
+      known.c1.push({ server, c1 });
+      versions.set(`${number}.${epoch}`, known);
+    }
+  }
+  return [...versions.values()].sort((left, right) => left.number - right.number || left.epoch - right.epoch);
+}
+
+async function confidenceOf(
+  { database, registry }: ItemParts,
+  row: QuarantineRow,
+  { executionServer, hops, diagnosis }: Evidence,
+): Promise<QuarantineItem["confidence"]> {
+  const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
+  const failures = incidents.filter(
+    ({ kind, subject }) => kind === "server-discarded" && subject === executionServer,
+  ).length;
+  const view = registry.server(executionServer);
+  const { acceptedElsewhere, sentence } = coincidence(hops, executionServer, failures);
+  const { title, proof } = conclusionOf(row);
+  return {
+    executionServerFailures: failures,
+    executionServerState: view?.state ?? "unknown",
+    overloaded: null,
+    intrusionAlerts: null,
+    acceptedElsewhere,
+    sentence: diagnosis ? [title, ...proof].join(" ") : sentence,
+  };
+}
+
+/** Evidence on whether the failure was a coincidence: where the request failed and whether it ever passed. Pure. */
+export function coincidence(
+  hops: readonly RequestHop[],
+  executionServer: string,
+  failures: number,
+): { readonly acceptedElsewhere: boolean | null; readonly sentence: string } {
+  const judged = hops.flatMap((hop) => (hop.kind === "shadowEnded" ? [hop.judgement] : []));
+  const servers = failedOn(hops);
+  const passed = judged.includes("innocent");
+  const acceptedElsewhere = passed ? true : judged.includes("malformed") ? false : null;
+  if (passed) return { acceptedElsewhere, sentence: "It passed in a shadow run: look at the servers it failed on." };
+  if (servers.length > 1)
+    return {
+      acceptedElsewhere,
+      sentence: `It failed on ${servers.length} different servers (${servers.join(", ")}): the request is at fault.`,
+    };
+  if (acceptedElsewhere === false)
+    return { acceptedElsewhere, sentence: "It failed again in a fresh process: the request is at fault." };
+  if (failures > 1)
+    return {
+      acceptedElsewhere,
+      sentence: `${executionServer} was discarded ${failures} times: the server may be at fault.`,
+    };
+  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission." };
+  return { acceptedElsewhere, sentence: `It failed on ${executionServer}; there is no result from another server.` };
+}
+
+async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
+  const { signatureGroup, payloadKey } = row;
+  const alike = signatureGroup === null ? { payloadKey: payloadKey ?? row.requestId } : { signatureGroup };
+  const [byHost, byClient, bySignature] = await database.answering((store) =>
+    Promise.all([
+      store.quarantine.list({ host: row.host, limit: SIMILAR_MAX }),
+      store.quarantine.list({ ...(row.client === null ? {} : { client: row.client }), limit: SIMILAR_MAX }),
+      store.quarantine.list({ ...alike, limit: SIMILAR_MAX }),
+    ]),
+  );
+  const similar = new Map<string, SimilarRequest>();
+  const note = (items: readonly QuarantineRow[], relation: SimilarRequest["relation"]): void => {
+    for (const item of items) {
+      if (item.requestId === row.requestId || similar.has(item.requestId)) continue;
+      const { requestId, operation, at, state } = item;
+      similar.set(requestId, { requestId, operation, at: at.toISOString(), log: "L1", relation, outcome: state });
+    }
+  };
+  note(bySignature.items, signatureGroup === null ? "same payload" : "same signature");
+  note(byHost.items, "same host");
+  if (row.client !== null) note(byClient.items, "same client");
+  return {
+    sameSignature: signatureGroup === null ? 0 : Math.max(0, bySignature.total - 1),
+    sameHost: Math.max(0, byHost.total - 1),
+    sameClient: row.client === null ? 0 : Math.max(0, byClient.total - 1),
+    similar: [...similar.values()].slice(0, SIMILAR_MAX),
+  };
+}
+
+/** The last conclusive shadow run. A request that a signature blocked has none. */
+function replayOf(row: QuarantineRow, { hops }: Evidence): QuarantineItem["replay"] {
+  const runs = hops.flatMap((hop) => (hop.kind === "shadowEnded" && hop.judgement !== "inconclusive" ? [hop] : []));
+  const last = runs.at(-1);
+  if (!last) return null;
+  const [outcome, words] = SHADOW_OUTCOMES[last.judgement];
+  const servers = [...new Set(runs.map(({ server }) => server))];
+  return {
+    at: row.at.toISOString(),
+    outcome: last.judgement === "malformed" && row.reason === "crash" ? "crashed again" : outcome,
+    executionServer: servers.join(", "),
+    check: last.judgement === "malformed" ? row.check : null,
+    stateDifference: [],
+    replyStatus: null,
+    sentence: `Run again alone, on the same versions, on ${servers.join(" and ")}: ${words}. ${last.detail}`.trim(),
+  };
+}
+
+const SHADOW_OUTCOMES = {
+  innocent: ["passed", "it passed"],
+  malformed: ["failed again", "it failed again"],
+  untestable: ["not run", "its acceptance test could not be run"],
+  inconclusive: ["not run", "it was inconclusive"],
+} as const;
+
+export function whoOf(row: QuarantineRow): QuarantineItem["who"] {
+  const notes = Array.isArray(row.notes) ? (row.notes as { at?: unknown; by?: unknown; text?: unknown }[]) : [];
+  const claimedBy = claimOf(row);
+  const decision = [...notes].reverse().find(({ text }) => /^(released|confirmed): /.test(String(text ?? "")));
+  return {
+    claimedBy,
+    claimedUntil: claimedBy === null ? null : (row.claimedUntil?.toISOString() ?? null),
+    releaseRequestedBy: row.releaseRequestedBy,
+    decidedBy: row.decidedBy,
+    decidedAt: row.decidedAt?.toISOString() ?? null,
+    decisionReason: row.decisionNote ?? (row.decidedBy === null ? null : reasonOf(decision?.text)),
+    deadline: heldUntil(row),
+    notes: notes.map(({ at, by, text }) => ({ at: String(at ?? ""), by: String(by ?? ""), text: String(text ?? "") })),
+  };
+}
+
+const reasonOf = (text: unknown): string | null =>
+  typeof text === "string" ? text.slice(text.indexOf(": ") + 2) : null;

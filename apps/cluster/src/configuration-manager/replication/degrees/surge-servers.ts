@@ -1,0 +1,48 @@
+/**
+ * Surge servers: temporary servers that keep a component fault-tolerant while one of its servers is down. They are
+ * recorded as an ordinary degree change attributed to rejuvenation, so the next manager knows to remove them.
+ */
+import type { ManagerOpening } from "@redoubt/database";
+import { keepsState, type ServerComponent } from "@redoubt/protocol";
+import type { Actor } from "../../api/actor.ts";
+import type { Degrees } from "./degrees.ts";
+import { policies } from "./policies.ts";
+
+/** Groups that keep state grow by two, or they would tolerate no more than before. */
+const countFor = (component: ServerComponent): number => (keepsState(component) ? 2 : 1);
+
+export class SurgeServers {
+  readonly #degrees: Pick<Degrees, "wantedOf" | "plan" | "apply">;
+  #components: ReadonlySet<string> = new Set();
+
+  constructor(degrees: Pick<Degrees, "wantedOf" | "plan" | "apply">) {
+    this.#degrees = degrees;
+  }
+
+  /** Derives from the stored degrees which components have surge servers. */
+  take(rows: ManagerOpening["degrees"]): void {
+    const those = rows.filter(
+      ({ decidedBy, deciderKind }) => deciderKind === "policy" && decidedBy === policies.surgeStart.name,
+    );
+    this.#components = new Set(those.map(({ component }) => component));
+  }
+
+  has(component: ServerComponent): boolean {
+    return this.#components.has(component);
+  }
+
+  /** Resolves once the change has started; rejects with the reason if surge servers cannot be added. */
+  async begin(component: ServerComponent): Promise<void> {
+    await this.#changeBy(component, countFor(component), policies.surgeStart);
+  }
+
+  async end(component: ServerComponent): Promise<void> {
+    await this.#changeBy(component, -countFor(component), policies.surgeEnd);
+  }
+
+  async #changeBy(component: ServerComponent, difference: number, actor: Actor): Promise<void> {
+    const target = this.#degrees.wantedOf(component) + difference;
+    const { planId, version } = await this.#degrees.plan({ component, unit: "count", target }, actor);
+    await this.#degrees.apply({ planId, version }, actor);
+  }
+}

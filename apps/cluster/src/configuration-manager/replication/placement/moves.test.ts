@@ -1,0 +1,300 @@
+import { join } from "node:path";
+import { DEFAULT_NODE_ROLES, type NodeRecord } from "@redoubt/shared";
+import { pino } from "pino";
+import { beforeAll, describe, expect, it } from "vitest";
+import { generateEvidenceKeyPair } from "../../../adapters/certificates/index.ts";
+import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
+import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
+import type { Actor } from "../../api/actor.ts";
+import type { NodeView, ServerView } from "../../membership/registry.ts";
+import type { PlacementAnswer } from "../../links/state-link.ts";
+import { CertificateIssuer } from "../../membership/certificates.ts";
+import { Membership } from "../../membership/membership.ts";
+import { NodeRecords } from "../../cluster/nodes/node-records.ts";
+import { MemoryFile } from "../../storage/memory.ts";
+import { Moves } from "./moves.ts";
+
+const ada: Actor = { name: "ada", role: "admin", via: "console" };
+const wanted = {
+  "configuration-manager": 1,
+  "traffic-regulator": 2,
+  "state-master": 3,
+  "state-replica": 3,
+  "execution-server": 3,
+};
+const cluster = {
+  portBase: 20_000,
+  nodes: [{ name: "node-1", address: "10.0.0.1", port: 20_009 }],
+  host: { address: "10.0.0.1" },
+  slotsPerNode: 32,
+  degrees: wanted,
+  settings: {},
+} as unknown as ClusterFile;
+
+const scratch = useScratch();
+let signingKey: string;
+beforeAll(async () => {
+  signingKey = (await generateEvidenceKeyPair()).privateKeyPem;
+});
+
+/** The manager's real records and placement, with agents and masters that carry out commands immediately. */
+class World {
+  readonly down = new Set<string>();
+  /** Servers that are not ready, such as those that are copying their data. */
+  readonly unready = new Set<string>();
+  /** Replicas that the masters still list under this journal. */
+  readonly staleJournals = new Map<string, string>();
+  readonly incidents: string[] = [];
+  primary = "traffic-regulator-1";
+  nowMs = 0;
+  memory!: MemoryFile;
+  nodes!: NodeRecords;
+  membership!: Membership;
+  moves!: Moves;
+
+  constructor(...hosts: string[]) {
+    this.startManager();
+    for (const name of hosts) this.join(name);
+    this.membership.want(wanted);
+  }
+
+  /** A new manager knows only what the previous one wrote. */
+  startManager(): void {
+    const memory = new MemoryFile(scratch.path);
+    const nodes = new NodeRecords(cluster, memory, "node-1");
+    const ignore = (): void => undefined;
+    const links = { environment: { server: "configuration-manager-1" }, send: ignore, takeDirectory: ignore };
+    const certificates = new CertificateIssuer(undefined as never, memory);
+    const membership = new Membership({ cluster, memory, certificates, signingKey, server: links, onPlaced: ignore });
+    const primary = (): string => this.primary;
+    const moves = new Moves(
+      {
+        server: {
+          log: pino({ enabled: false }),
+          layout: { ending: join(scratch.path, "ending") },
+          onStop: (stop) => void stop(),
+        },
+        cluster,
+        membership,
+        nodes,
+        registry: { node: (name) => this.#node(name), server: (name) => this.#server(name) },
+        joining: { revoke: async (name) => this.revoke(name) },
+        regulator: {
+          get name() {
+            return primary();
+          },
+          drain: ignore,
+          endDrain: ignore,
+        },
+        rejuvenation: { isReplacing: false },
+        state: { placement: async () => this.#groups },
+        degrees: { isChanging: false },
+        incidents: { report: async ({ title }) => void this.incidents.push(title), close: async () => undefined },
+      },
+      memory,
+    );
+    moves.open({ append: async () => ({ finish: async () => undefined }) });
+    Object.assign(this, { memory, nodes, membership, moves });
+  }
+
+  join(name: string, roles: NodeRecord["roles"] = DEFAULT_NODE_ROLES): void {
+    const record = { name, address: name, port: 1, roles, domain: name, slots: 32, joinedAt: 1, key: name };
+    this.nodes.put({ ...record, state: "active" });
+  }
+
+  revoke(name: string): "node" {
+    this.nodes.update(name, { state: "removed" });
+    return "node";
+  }
+
+  on(node: string): string[] {
+    return this.membership.placement.flatMap((placed) => (placed.node === node ? [placed.server] : []));
+  }
+
+  get stopped(): string[] {
+    return this.membership.placement.flatMap(({ server, ended }) => (ended ? [server] : []));
+  }
+
+  async steps(count: number, stepMs = 500): Promise<void> {
+    for (let step = 0; step < count; step++) {
+      this.nowMs += stepMs;
+      await this.moves.step(this.nowMs);
+    }
+  }
+
+  async stepUntil(server: string, state: string): Promise<void> {
+    const isThere = () => this.moves.job?.moves.some((move) => move.server === server && move.state === state);
+    for (let step = 0; step < 50 && !isThere(); step++) await this.steps(1);
+    expect(isThere(), this.moves.job?.detail).toBe(true);
+  }
+
+  #node(name: string): NodeView | undefined {
+    const view = { state: this.down.has(name) ? "down" : "up", membershipVersion: this.membership.version };
+    return this.nodes.get(name) && (view as NodeView);
+  }
+
+  #server(server: string): ServerView | undefined {
+    const placed = this.membership.find(server);
+    if (!placed) return undefined;
+    const incarnation = `${placed.incarnation}.1`;
+    const isUp = !placed.ended && !this.down.has(placed.node) && !this.unready.has(server);
+    return {
+      ...placed,
+      state: isUp ? "up" : "down",
+      report: { incarnation, rebuilt: placed.rebuild, pid: placed.ended ? null : 1, state: "running" },
+      health: { incarnation, role: server === this.primary ? "primary" : "backup", counters: { votes: 1 } },
+    } as unknown as ServerView;
+  }
+
+  get #groups(): PlacementAnswer {
+    const replicas = this.membership.of("state-replica");
+    const journals = Object.fromEntries(
+      replicas.map(({ server, node }) => [server, this.staleJournals.get(server) ?? node]),
+    );
+    return [{ epoch: 1, settledEpoch: 1, members: Object.keys(journals), journals }] as PlacementAnswer;
+  }
+}
+
+const replicaOn = (world: World, node: string): string => world.on(node).find((name) => name.includes("replica")) ?? "";
+
+describe("removing a running node", () => {
+  it("moves one server at a time as previewed, with a new manager at every step, and revokes the node last", async () => {
+    const world = new World("b", "c");
+    world.join("d");
+    const { moves, previewId } = await world.moves.plan({ name: "c" });
+    await world.moves.start({ name: "c", previewId }, ada);
+    for (let step = 0; step < 50 && world.moves.isRunning; step++) {
+      expect(world.nodes.get("c")?.state).toBe("leaving");
+      expect(
+        world.moves.job?.moves.filter(({ state }) => state.endsWith("ing") && state !== "pending").length,
+      ).toBeLessThan(2);
+      world.startManager();
+      await world.steps(1);
+    }
+    expect(world.moves.job).toMatchObject({ state: "done", moves: moves.map((move) => ({ ...move, state: "done" })) });
+    expect([world.nodes.get("c"), world.on("c"), world.stopped]).toEqual([undefined, [], []]);
+    expect(world.membership.placement.filter(({ rebuild }) => rebuild)).toEqual([]);
+  });
+
+  it("waits until the masters know the moved replica's new journal", async () => {
+    const world = new World("b", "c");
+    world.staleJournals.set(replicaOn(world, "c"), "c");
+    await world.moves.start({ name: "c" }, ada);
+    await world.steps(30);
+    expect(world.moves.job?.detail).toMatch(/^state-replica-\d is copying its data/);
+    expect(world.nodes.get("c")).toBeDefined();
+    world.staleJournals.clear();
+    await world.steps(1);
+    expect(world.moves.job?.state).toBe("done");
+  });
+
+  it("reports a moved server as silent only after it has had time to start", async () => {
+    const world = new World("b", "c");
+    const replica = replicaOn(world, "c");
+    await world.moves.start({ name: "c" }, ada);
+    await world.stepUntil(replica, "starting");
+    world.unready.add(replica);
+    await world.steps(2);
+    expect(world.moves.actions).toMatchObject([{ wait: { state: "working" } }]);
+    await world.steps(1, 15_000);
+    expect(world.moves.actions).toMatchObject([
+      { wait: { state: "blocked", detail: `The move is waiting for ${replica}, which does not respond.` } },
+    ]);
+  });
+
+  it("starts a stopped replica again if another one fails, and reports the failure in the end", async () => {
+    const world = new World("b", "c");
+    const [moving, other] = [replicaOn(world, "c"), replicaOn(world, "b")];
+    await world.moves.start({ name: "c" }, ada);
+    await world.stepUntil(moving, "stopping");
+    world.membership.end(moving, "stopped");
+    world.unready.add(other);
+    await world.steps(12);
+    expect([world.stopped, world.membership.nodeOf(moving)]).toEqual([[], "c"]);
+    await world.steps(1, 180_000);
+    expect(world.moves.job).toMatchObject({
+      state: "failed",
+      detail: expect.stringContaining(`${other} is not ready`),
+    });
+    expect([world.incidents, world.nodes.get("c")?.state]).toEqual([["The removal of c failed"], "active"]);
+  });
+
+  it("places the primary regulator elsewhere only after a backup has taken over", async () => {
+    const world = new World("b", "c");
+    const node = world.membership.nodeOf(world.primary);
+    await world.moves.start({ name: node }, ada);
+    await world.steps(5);
+    expect([world.stopped, world.membership.nodeOf(world.primary)]).toEqual([["traffic-regulator-1"], node]);
+    world.primary = "traffic-regulator-2";
+    await world.stepUntil("traffic-regulator-1", "done");
+  });
+
+  it("can be stopped, which leaves no server stopped and no order to empty a journal", async () => {
+    const world = new World("b", "c");
+    const replica = replicaOn(world, "c");
+    await world.moves.start({ name: "c" }, ada);
+    await world.stepUntil(replica, "starting");
+    expect(world.membership.find(replica)?.rebuild).toBeDefined();
+    expect(world.moves.stop(ada).state).toBe("stopped");
+    expect([world.stopped, world.membership.find(replica)?.rebuild]).toEqual([[], undefined]);
+  });
+
+  it("is refused without a place for a server, after a change of plan, and during other moves", async () => {
+    const world = new World("b", "c");
+    await expect(world.moves.start({ name: "node-1" }, ada)).rejects.toThrow("No node has the role configuration-m");
+    await expect(world.moves.start({ name: "x" }, ada)).rejects.toThrow("There is no node named x.");
+    const { previewId } = await world.moves.plan({ name: "c" });
+    world.join("d");
+    await expect(world.moves.start({ name: "c", previewId }, ada)).rejects.toThrow("The plan has changed");
+    await world.moves.start({ name: "c" }, ada);
+    await expect(world.moves.start({}, ada)).rejects.toThrow("already being moved");
+  });
+});
+
+describe("a lost node", () => {
+  it("is revoked first, and all its servers then move at once", async () => {
+    const world = new World("b", "c");
+    const servers = world.on("c");
+    world.down.add("c");
+    world.join("d");
+    await world.moves.start({ name: "c", to: "d" }, ada);
+    await world.steps(1);
+    expect([world.nodes.get("c"), world.on("c")]).toEqual([undefined, servers]);
+    await world.steps(1);
+    expect(world.on("d")).toEqual(servers);
+  });
+
+  it("is not revoked while its data may be needed", async () => {
+    const world = new World("b", "c");
+    await world.moves.start({ name: "c" }, ada);
+    world.down.add("c");
+    world.unready.add(replicaOn(world, "b"));
+    await world.steps(5);
+    expect(world.nodes.get("c")).toBeDefined();
+  });
+
+  it("keeps its servers after a revocation until a host joins that crowds no failure domain", async () => {
+    const world = new World("b", "c");
+    const replica = replicaOn(world, "c");
+    world.revoke("c");
+    await world.steps(5);
+    expect(world.on("c")).toContain(replica);
+    world.join("d");
+    await world.steps(5);
+    expect([world.on("c"), world.membership.nodeOf(replica)]).toEqual([[], "d"]);
+    expect(world.moves.job).toMatchObject({ kind: "recover", state: "done" });
+  });
+
+  it("does not hand a dedicated host's execution servers to trusted hosts unless asked", async () => {
+    const world = new World("b", "c");
+    world.join("x", ["execution-server"]);
+    await world.moves.start({}, ada);
+    await world.steps(20);
+    world.revoke("x");
+    await world.steps(5);
+    expect(world.on("x")).toHaveLength(3);
+    await world.moves.start({}, ada);
+    await world.steps(5);
+    expect(world.on("x")).toEqual([]);
+  });
+});
