@@ -5,7 +5,7 @@ import { browserOptions } from "./support/browser.mjs";
 const minuteMs = 60_000;
 
 export default defineConfig({
-  testDir: "tests",
+  testDir: "console",
   outputDir: "test-results",
   globalSetup: "./support/global-setup.ts",
   // They share a cluster, and what one of them does to it is for the others to see.

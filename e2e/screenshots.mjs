@@ -5,7 +5,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "@playwright/test";
-import { Load } from "./cluster/bank.mjs";
+import { Load } from "./load/bank.mjs";
 import { start, stop } from "./cluster/cluster.mjs";
 import { callUntilAnswered, closeConnections } from "./cluster/http.mjs";
 import { pause, projectRoot, readPlace, redoubtJson } from "./cluster/place.mjs";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { READ_DEFECTS, writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { registerVisitors, Visitor } from "../../tooling/test/conduit/visitors.mjs";
-import { targets } from "../cluster/checks/fault-checks.mjs";
+import { targets } from "../service/fault-checks.mjs";
 import { killAndAwaitReplacement } from "../cluster/cluster.mjs";
 import { check, step, useCluster } from "../cluster/harness.mjs";
 import { pause, redoubtJson, until } from "../cluster/place.mjs";

@@ -1,13 +1,13 @@
 /** Five hosts under load. Each in turn loses power, and then each is partitioned. `-t` selects single cases. */
 import { expect } from "vitest";
 import { after, check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../cluster/history.mjs";
+import { recordedLoad } from "../load/recorded-load.mjs";
 import { callUntilAnswered } from "../cluster/http.mjs";
 import { soon } from "../torture/administration.mjs";
-import { useHostCluster } from "./cluster/host-cluster.ts";
-import { alertsOf, checkManagerTerms, describeLoss, type Loss, loseHost, seconds } from "./cluster/host-faults.ts";
-import type { Host } from "./network/host.ts";
-import { useNetwork } from "./network/network.ts";
+import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { alertsOf, checkManagerTerms, describeLoss, type Loss, loseHost, seconds } from "./host-faults.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const NUMBERS = [1, 2, 3, 4, 5];
 const PAUSE_MAX_MS = 10_000;

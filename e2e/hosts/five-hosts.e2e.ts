@@ -5,17 +5,17 @@ import { cpSync, existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
-import { ApplicationFolders } from "../cluster/application-folders.mjs";
+import { ApplicationFolders } from "../applications/application-folders.mjs";
 import { check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../cluster/history.mjs";
+import { recordedLoad } from "../load/recorded-load.mjs";
 import { projectRoot, until } from "../cluster/place.mjs";
-import { daemonsOf } from "../cluster/probe/in-server.ts";
+import { daemonsOf } from "../sandbox/probe/in-server.ts";
 import { ask, order, type ServerNow, soon } from "../torture/administration.mjs";
-import { ALL_ROLES, useHostCluster } from "./cluster/host-cluster.ts";
-import { seconds } from "./cluster/host-faults.ts";
-import { probeOn, targetsOn } from "./cluster/probe-on-host.ts";
-import type { Host } from "./network/host.ts";
-import { useNetwork } from "./network/network.ts";
+import { ALL_ROLES, useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { seconds } from "./host-faults.ts";
+import { probeOn, targetsOn } from "../sandbox/probe-on-host.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const LIMIT_MS = 60_000;
 /** These fix the places of masters and execution servers. The second host is a joined one with every secret. */

@@ -5,15 +5,15 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../cluster/bank.mjs";
+import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.mjs";
 import { check, step, usePlace } from "../cluster/harness.mjs";
 import type { Caller } from "../cluster/http.mjs";
-import { builtRelease } from "../cluster/release.mjs";
+import { builtRelease } from "../harness/release.mjs";
 import { poll } from "../torture/administration.mjs";
-import { useHostCluster } from "./cluster/host-cluster.ts";
-import { expectEqualMasters, expectReplayed, refusal } from "./cluster/kept-requests.ts";
-import type { Host } from "./network/host.ts";
-import { useNetwork } from "./network/network.ts";
+import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { expectEqualMasters, expectReplayed, refusal } from "../load/kept-requests.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const RELEASE = "742ba4d";
 const CUSTOMERS = { first: 601, last: 620 };

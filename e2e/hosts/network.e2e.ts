@@ -5,9 +5,9 @@ import { expect } from "vitest";
 import { check, step } from "../cluster/harness.mjs";
 import { send } from "../cluster/http.mjs";
 import { projectRoot, until } from "../cluster/place.mjs";
-import type { Host } from "./network/host.ts";
-import { useNetwork } from "./network/network.ts";
-import { roundTripMs } from "./network/round-trip.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
+import { roundTripMs } from "../harness/namespaces/round-trip.ts";
 
 const PORT = 8000;
 const SERVER = `require("http").createServer((request, response) =>

@@ -2,14 +2,14 @@
 import { type Browser, chromium, type Locator, type Page } from "@playwright/test";
 import { afterAll, expect } from "vitest";
 import { check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../cluster/history.mjs";
+import { recordedLoad } from "../load/recorded-load.mjs";
 import { browserOptions } from "../support/browser.mjs";
 import { logIn, openLive, waitUntilLive } from "../support/log-in.mjs";
 import { expectAccessible } from "../support/test.ts";
 import { ask, soon } from "../torture/administration.mjs";
-import { useHostCluster } from "./cluster/host-cluster.ts";
-import { seconds } from "./cluster/host-faults.ts";
-import { useNetwork } from "./network/network.ts";
+import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { seconds } from "./host-faults.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const LIMIT_MS = 60_000;
 const MOVES_LIMIT_MS = 300_000;

@@ -8,12 +8,12 @@ import { projectRoot, until } from "../cluster/place.mjs";
 import { Browser } from "../support/cookie-browser.mjs";
 import { oneTimeCode } from "../support/one-time-code.mjs";
 import { ask, order, poll } from "../torture/administration.mjs";
-import { useHostCluster } from "./cluster/host-cluster.ts";
-import { seconds } from "./cluster/host-faults.ts";
-import { refusal } from "./cluster/kept-requests.ts";
-import { Member, whileMembersWork } from "./cluster/members.ts";
-import type { Host } from "./network/host.ts";
-import { useNetwork } from "./network/network.ts";
+import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { seconds } from "./host-faults.ts";
+import { refusal } from "../load/kept-requests.ts";
+import { Member, whileMembersWork } from "../load/members.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const LIMIT_MS = 180_000;
 const AGENT_PORT_OFFSET = 9;

@@ -1,10 +1,10 @@
 /** Three hosts join, and the first loses power under load. The time limits suit a slow machine; failover.e2e.ts has strict ones. */
 import { expect } from "vitest";
 import { check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../cluster/history.mjs";
-import { useHostCluster } from "./cluster/host-cluster.ts";
-import { checkManagerTerms, describeLoss, loseHost } from "./cluster/host-faults.ts";
-import { useNetwork } from "./network/network.ts";
+import { recordedLoad } from "../load/recorded-load.mjs";
+import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
+import { checkManagerTerms, describeLoss, loseHost } from "./host-faults.ts";
+import { useNetwork } from "../harness/namespaces/network.ts";
 
 const cluster = useHostCluster(useNetwork());
 const { load, loadStarted, checkHistory } = recordedLoad(cluster, {

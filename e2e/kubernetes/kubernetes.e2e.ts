@@ -15,12 +15,18 @@ import { checkLists } from "../conduit/lists.mjs";
 import { craftedBody } from "../support/attack.mjs";
 import { browserOptions } from "../support/browser.mjs";
 import { logIn, openLive } from "../support/log-in.mjs";
-import { kubectl } from "./cluster/control-plane.ts";
-import { boot, cutPower } from "./cluster/nodes.ts";
-import { urls, useKubernetes } from "./cluster/test-cluster.ts";
+import { kubectl } from "../harness/kubernetes/control-plane.ts";
+import { boot, cutPower } from "../harness/kubernetes/nodes.ts";
+import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
 import { underLoad } from "./load.ts";
 import { checkMatrix } from "./matrix.ts";
-import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release, unique } from "./release.ts";
+import {
+  CHANGE_LIMIT_MS,
+  describeAfterFailure,
+  type PodState,
+  Release,
+  unique,
+} from "../harness/kubernetes/helm-cluster.ts";
 
 useKubernetes();
 

@@ -1,8 +1,8 @@
 /** Runs work while clients use the bank, and then checks every customer's money against the replies. */
 import { strict as assert } from "node:assert";
-import { balance } from "../cluster/bank.mjs";
+import { balance } from "../load/bank.mjs";
 import type { Caller } from "../cluster/http.mjs";
-import { Load } from "../torture/load.mjs";
+import { Load } from "../load/closed-loop.mjs";
 
 const [FIRST, LAST] = [301, 320];
 const ANSWERS_LIMIT_MS = 120_000;

@@ -1,9 +1,9 @@
 /** Measures which connections the NetworkPolicies allow, by connecting from a pod of each component. */
 import { strict as assert } from "node:assert";
-import { API_SERVICE, create, OUTSIDE } from "./cluster/control-plane.ts";
-import { IMAGE } from "./cluster/image.ts";
-import { CLIENTS } from "./cluster/outside.ts";
-import type { PodState, Release } from "./release.ts";
+import { API_SERVICE, create, OUTSIDE } from "../harness/kubernetes/control-plane.ts";
+import { IMAGE } from "../harness/kubernetes/image.ts";
+import { CLIENTS } from "../harness/kubernetes/outside.ts";
+import type { PodState, Release } from "../harness/kubernetes/helm-cluster.ts";
 
 const FIRST_PORT = { manager: 7413, regulator: 7410, master: 7456, replica: 7442, execution: 7416 };
 const SERVERS = Object.keys(FIRST_PORT);

@@ -6,15 +6,15 @@ import { describe } from "vitest";
 import { check, step } from "../cluster/harness.mjs";
 import { send } from "../cluster/http.mjs";
 import { until } from "../cluster/place.mjs";
-import { builtRelease } from "../cluster/release.mjs";
-import { kubectl } from "./cluster/control-plane.ts";
-import { ARCHIVES, buildImages, IMAGE } from "./cluster/image.ts";
-import { loadImage } from "./cluster/nodes.ts";
-import { inside } from "./cluster/sandbox.ts";
-import { urls, useKubernetes } from "./cluster/test-cluster.ts";
-import { WORK_FOLDER } from "./cluster/tools.ts";
+import { builtRelease } from "../harness/release.mjs";
+import { kubectl } from "../harness/kubernetes/control-plane.ts";
+import { ARCHIVES, buildImages, IMAGE } from "../harness/kubernetes/image.ts";
+import { loadImage } from "../harness/kubernetes/nodes.ts";
+import { inside } from "../harness/kubernetes/sandbox.ts";
+import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
+import { WORK_FOLDER } from "../harness/kubernetes/tools.ts";
 import { underLoad } from "./load.ts";
-import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release } from "./release.ts";
+import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release } from "../harness/kubernetes/helm-cluster.ts";
 
 useKubernetes();
 

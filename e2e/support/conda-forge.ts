@@ -1,7 +1,7 @@
 /** Programs from conda-forge, in a folder that is kept between runs. Nothing is installed on the machine. */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { outputOf, startCommand } from "../hosts/network/command.ts";
+import { outputOf, startCommand } from "../harness/command.ts";
 
 const INSTALL_MS = 15 * 60_000;
 

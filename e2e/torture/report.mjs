@@ -33,7 +33,7 @@ function byName(entries, nameOf, figureOf) {
 
 /**
  * @param {number} seed
- * @param {{ result: any, load: import("./load.mjs").Load, judgement: import("./judgement.mjs").Judgement, seconds: number }} run
+ * @param {{ result: any, load: import("../load/closed-loop.mjs").Load, judgement: import("../load/judgement.mjs").Judgement, seconds: number }} run
  */
 export function summary(seed, { result, load, judgement, seconds }) {
   const { lost, doubled, serializable, operations } = judgement;

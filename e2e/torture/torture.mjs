@@ -8,8 +8,8 @@ import { start, stop } from "../cluster/cluster.mjs";
 import { closeConnections } from "../cluster/http.mjs";
 import { endCommands } from "../cluster/place.mjs";
 import { cutPower, draw, killAndMeasure, victims } from "./faults.mjs";
-import { Judgement } from "./judgement.mjs";
-import { Load } from "./load.mjs";
+import { Judgement } from "../load/judgement.mjs";
+import { Load } from "../load/closed-loop.mjs";
 import { summary } from "./report.mjs";
 
 const HELP = `npm run torture -- [flags]

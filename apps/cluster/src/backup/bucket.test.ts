@@ -1,4 +1,4 @@
-/** What does not depend on the server. e2e/backup-s3 uses a real one. */
+/** What does not depend on the server. e2e/backup/s3 uses a real one. */
 import { expect, test, vi } from "vitest";
 import type { ObjectStorage } from "../adapters/s3/index.ts";
 import { collect } from "../archive/byte-reader.ts";

@@ -9,7 +9,7 @@ import { checkOptions } from "./options.ts";
 import { prepareCluster } from "./prepare.ts";
 
 const bank = join(import.meta.dirname, "../../../../examples/bank");
-const frail = join(import.meta.dirname, "../../../../e2e/frail");
+const frail = join(import.meta.dirname, "../../../../e2e/applications/frail");
 const accept = async (): Promise<void> => undefined;
 
 let scratch: TemporaryDirectory;

@@ -1,4 +1,4 @@
-/** Separates shell scripts in the place of servers. e2e/cluster/suites/separation.e2e.ts does it with a cluster. */
+/** Separates shell scripts in the place of servers. e2e/sandbox/separation.e2e.ts does it with a cluster. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {

@@ -1,0 +1,172 @@
+import type { Page } from "@playwright/test";
+import { serversOf, status } from "../cluster/cluster.mjs";
+import { redoubtJson } from "../cluster/place.mjs";
+import { tabTo } from "../support/keyboard.ts";
+import { openLive, waitUntilLive } from "../support/log-in.mjs";
+import type { BrowserRun } from "../support/run.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
+import { order } from "../torture/administration.mjs";
+import { Load } from "../load/closed-loop.mjs";
+
+const changeLimitMs = 120_000;
+
+test("execution servers go from 3 to 5 and back, after a preview and only on Apply", async ({ page, run }) => {
+  test.setTimeout(3 * changeLimitMs);
+  const degree = async () => (await status(run)).degrees["execution-server"];
+  const row = page.getByRole("rowgroup", { name: "Execution servers" });
+  const wanted = row.getByLabel("Execution servers: size");
+  await openLive(page, "/replication");
+  await expect.poll(degree).toMatchObject({ wanted: 3, live: 3 });
+
+  const replicas = rowOf(page, "State replicas");
+  await expect(replicas.wanted.getByRole("option")).toHaveText([
+    /^3 servers.* 1 fault/,
+    /^5 .* 2 faults/,
+    /^7 .* 3 faults/,
+  ]);
+  await replicas.wanted.selectOption("7");
+  await replicas.preview.click();
+  await expect(replicas.plan).toContainText("3 → 5 → 7");
+  await expect(replicas.plan).toContainText(/Disk needed on node-.*B of .*B free/);
+  await expect(replicas.apply).toBeEnabled();
+  await expectAccessible(page, "a plan");
+  await replicas.plan.getByRole("button", { name: "Discard" }).click();
+
+  await wanted.selectOption("5");
+  await row.getByRole("button", { name: "Preview" }).click();
+  const plan = row.getByRole("region", { name: /^Plan / });
+  await expect(plan).toContainText("nothing has changed yet");
+  await expect(plan).toContainText(/Servers\s*3 →\s*becomes\s*5/);
+  await expect(plan).toContainText(/Availability: .+/);
+  await expect(plan.getByRole("row", { name: /execution-server-5/ })).toContainText(/node-\d/);
+  expect(await degree(), "before Apply").toMatchObject({ wanted: 3, live: 3 });
+
+  for (const count of [5, 3]) {
+    if (count === 3) {
+      await wanted.selectOption("3");
+      await row.getByRole("button", { name: "Preview" }).click();
+    }
+    await plan.getByRole("button", { name: "Apply" }).click();
+    await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible({
+      timeout: changeLimitMs,
+    });
+    await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: count, live: count });
+    await expect(wanted, "the change is over").toBeEnabled({ timeout: changeLimitMs });
+  }
+});
+
+/** Runs the work under 50 requests per second. Every request must be answered, possibly after retries. */
+async function served({ client }: BrowserRun, work: () => Promise<void>): Promise<void> {
+  const load = new Load(client, { first: 301, last: 340, callers: 8, ratePerSecond: 50, random: Math.random });
+  load.start();
+  try {
+    await load.answers(50, changeLimitMs);
+    await work();
+    await load.answers(50, changeLimitMs);
+  } finally {
+    await load.drain();
+  }
+  expect({ unanswered: load.unanswered, harmed: load.harmed }).toEqual({ unanswered: [], harmed: [] });
+}
+
+/** One component's row, whose size can be changed with the keyboard or the mouse. */
+function rowOf(page: Page, title: string) {
+  const row = page.getByRole("rowgroup", { name: title });
+  const wanted = row.getByLabel(`${title}: size`);
+  const preview = row.getByRole("button", { name: "Preview" });
+  const plan = row.getByRole("region", { name: /^Plan / });
+  const apply = plan.getByRole("button", { name: "Apply" });
+  return {
+    row,
+    wanted,
+    preview,
+    plan,
+    apply,
+    async previewByKeyboard(target: number) {
+      await wanted.focus();
+      await page.keyboard.type(String(target));
+      await tabTo(page, preview);
+      await page.keyboard.press("Enter");
+    },
+    async applyByKeyboard() {
+      await tabTo(page, apply);
+      await page.keyboard.press("Enter");
+    },
+    async changeByMouse(target: number) {
+      await wanted.selectOption(String(target));
+      await preview.click();
+      await apply.click();
+    },
+    async isChanged(count: number) {
+      await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible({
+        timeout: changeLimitMs,
+      });
+      await expect(wanted, "the change is over").toBeEnabled({ timeout: changeLimitMs });
+    },
+  };
+}
+
+for (const [component, title] of [
+  ["state-replica", "State replicas"],
+  ["state-master", "State masters"],
+] as const)
+  test(`@long ${title} go from 3 to 5 and back under load, but cannot shrink while one is down`, async ({
+    page,
+    run,
+  }) => {
+    test.setTimeout(6 * changeLimitMs);
+    const group = rowOf(page, title);
+    const dead = `${component}-1`;
+    await openLive(page, "/replication");
+    await served(run, async () => {
+      await group.previewByKeyboard(5);
+      await expect(group.plan.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
+      await group.applyByKeyboard();
+      await group.isChanged(5);
+
+      await redoubtJson(run, ["server", "stop", dead, "--kill"]);
+      await expect(group.row.getByRole("cell", { name: "4 of 5", exact: true })).toBeVisible();
+      await group.previewByKeyboard(3);
+      const risk = `${dead} is down: without ${component}-4, ${component}-5 the group would tolerate fewer faults`;
+      await expect(group.plan).toContainText(risk);
+      await expect(group.apply).toBeDisabled();
+      const { planId, version } = await order(run, "degrees.plan", { component, unit: "faults", target: 1 });
+      await expect(order(run, "degrees.applyPlan", { planId, version })).rejects.toThrow(risk);
+      await redoubtJson(run, ["server", "start", dead]);
+      await group.isChanged(5);
+
+      await group.changeByMouse(3);
+      await group.isChanged(3);
+    });
+    const degree = async () => (await status(run)).degrees[component];
+    await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: 3, live: 3, faultsToleratedNow: 1 });
+  });
+
+for (const [component, title] of [
+  ["configuration-manager", "Configuration manager"],
+  ["traffic-regulator", "Traffic regulator"],
+] as const)
+  test(`@long ${title}: 1, 2, 3, 2, 1 under load, with a failover while the page is open`, async ({ page, run }) => {
+    test.setTimeout(8 * changeLimitMs);
+    const group = rowOf(page, title);
+    const primary = async () =>
+      serversOf(await status(run)).find((server) => server.component === component && server.role === "primary");
+    await openLive(page, "/replication");
+    await served(run, async () => {
+      await group.changeByMouse(2);
+      await group.isChanged(2);
+      process.kill(Number((await primary())?.pid), "SIGKILL");
+      await expect.poll(async () => (await primary())?.name, { timeout: changeLimitMs }).toBe(`${component}-2`);
+      await waitUntilLive(page);
+      await group.isChanged(2);
+      await group.previewByKeyboard(3);
+      await group.applyByKeyboard();
+      await group.isChanged(3);
+      for (const count of [2, 1]) {
+        await group.changeByMouse(count);
+        await group.isChanged(count);
+      }
+    });
+    const degree = async () => (await status(run)).degrees[component];
+    await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: 1, live: 1 });
+  });

@@ -1,0 +1,95 @@
+import type { Page } from "@playwright/test";
+import { ApplicationFolders, SAFE_MERGE } from "../../applications/application-folders.mjs";
+import { balance } from "../../load/bank.mjs";
+import { call } from "../../cluster/http.mjs";
+import { redoubtJson } from "../../cluster/place.mjs";
+import { attack, reworded } from "../../support/attack.mjs";
+import { openLive } from "../../support/log-in.mjs";
+import type { BrowserRun } from "../../support/run.ts";
+import { expect, expectAccessible, test } from "../../support/test.ts";
+import { ask } from "../../torture/administration.mjs";
+
+const customer = 431;
+const client = "oscar";
+const address = "127.9.0.61";
+const body = reworded("to be replayed").replace('"customer": 7', `"customer": ${customer}`);
+
+/** What a replay must leave as it is. */
+async function observe(run: BrowserRun) {
+  const { versions } = await ask(run, "state.show", { object: `account/${customer}` });
+  const { items } = await ask(run, "quarantine.list", { client });
+  return {
+    balance: await balance(run.client, customer),
+    versions: versions.length,
+    serving: (await ask(run, "applications.status")).current,
+    states: items.map(({ state }: { state: string }) => state),
+    statusFromItsAddress: (await call({ ...run.client, localAddress: address }, "balance", { customer })).status,
+  };
+}
+
+async function loadCandidate(page: Page, run: BrowserRun, folder: string): Promise<void> {
+  const { value } = await redoubtJson(run, ["app", "check", folder]);
+  await openLive(page, "/applications");
+  const bundle = page.getByRole("listitem").filter({ hasText: value.hash.slice(0, 10) });
+  await bundle.getByRole("button", { name: "Load as candidate" }).click();
+  await expect(bundle).toContainText("Candidate for replays");
+}
+
+async function replayOn(page: Page, role: "current" | "candidate"): Promise<void> {
+  const section = page.getByRole("region", { name: "Replay", exact: true });
+  const label = await section.getByRole("option", { name: role }).textContent();
+  await section.getByLabel("Application version").selectOption({ label: label ?? "" });
+  await page.getByRole("complementary", { name: "Decision" }).getByLabel("Reason").fill(`a try on the ${role} version`);
+  await section.getByRole("button", { name: "Replay" }).click();
+  await expect(section.getByRole("status")).toContainText(`(${role}, `);
+}
+
+test("@long a quarantined request is replayed on a corrected version without effect, and then released", async ({
+  page,
+  run,
+}) => {
+  test.slow();
+  const folders = new ApplicationFolders();
+  const corrected = folders.make(11, SAFE_MERGE);
+  const replay = page.getByRole("region", { name: "Replay", exact: true });
+  const checking = replay.getByRole("table", { name: "State changes" }).getByRole("row", { name: "/checking" });
+  const decision = page.getByRole("complementary", { name: "Decision" });
+  expect((await attack(run, run.client.url, { client, address, body })).status).toBe(403);
+  await expect.poll(async () => (await observe(run)).states).toEqual(["new"]);
+  const before = await observe(run);
+  const { requestId } = (await ask(run, "quarantine.list", { client })).items[0];
+  try {
+    await loadCandidate(page, run, corrected);
+    await openLive(page, `/quarantine/${requestId}`);
+    await test.step("on the current version it fails, and would create money", async () => {
+      await replayOn(page, "current");
+      await expect(replay).toContainText("failed the check “the total stays the same”");
+      await expect(checking).toContainText(String(before.balance.checking + 5_000_000 - 2_500));
+    });
+    await test.step("on the candidate it passes, and would only move money", async () => {
+      await replayOn(page, "candidate");
+      await expect(replay).toContainText("passed the acceptance test");
+      await expect(replay.getByRole("heading", { name: "Reply: 200" })).toBeVisible();
+      await expect(checking).toContainText(`${before.balance.checking}${before.balance.checking - 2_500}`);
+      await expect(decision).toContainText(/replayed on version 11 .*: passed/);
+      await expectAccessible(page, "a replay");
+    });
+    expect(await observe(run), "nothing took effect").toEqual({ ...before, statusFromItsAddress: 403 });
+    await test.step("after the deployment, the release does what the replay showed", async () => {
+      await redoubtJson(run, ["app", "deploy", corrected]);
+      await decision.getByLabel("Reason").fill("harmless on the corrected version");
+      await decision.getByLabel("Run again").check();
+      await decision.getByRole("button", { name: "Release…" }).click();
+      await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
+      await expect(decision).toContainText("Released");
+      const moved = { customer, checking: before.balance.checking - 2_500, savings: before.balance.savings + 2_500 };
+      await expect.poll(() => observe(run)).toMatchObject({ balance: moved, statusFromItsAddress: 200 });
+    });
+    await page.goto("/audit");
+    const entry = page.getByRole("table", { name: "Audit log" }).getByRole("row", { name: "a try on the candidate" });
+    await expect(entry).toContainText(/Replay request .*candidate.*: passed/);
+  } finally {
+    folders.remove();
+    if ((await observe(run)).serving !== before.serving) await redoubtJson(run, ["app", "rollback"]);
+  }
+});

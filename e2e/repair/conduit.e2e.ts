@@ -1,0 +1,137 @@
+/** A repair of Conduit, whose weak test lets anybody edit and delete articles. */
+import { join } from "node:path";
+import { afterAll, expect } from "vitest";
+import { Api, type User } from "../conduit/api.mjs";
+import { ask, order, soon } from "../torture/administration.mjs";
+import { ApplicationFolders } from "../applications/application-folders.mjs";
+import { check, step, useCluster } from "../cluster/harness.mjs";
+import { projectRoot } from "../cluster/place.mjs";
+import { apply, checkHistory, meanwhile, plan, run } from "./steps.ts";
+
+/** The deleted articles and their bodies need several parts. */
+const ARTICLES = 160;
+const DEFACED = 10;
+const TAGS = ["red", "green", "blue"];
+const LIMIT_MS = 120_000;
+
+const folders = new ApplicationFolders(join(projectRoot, "examples", "conduit"));
+afterAll(() => folders.remove());
+/** The reply to somebody else's edit shows the author. */
+const WITH_AUTHOR = {
+  file: "contract.ts",
+  from: '{ ...postBody, mode: "write" }',
+  to: '{ ...postBody, mode: "write" }, postAuthor',
+} as const;
+const weak = folders.make(1, [
+  WITH_AUTHOR,
+  { file: "acceptance.ts", from: "data.post?.author !== user", to: "!data.post || !user" },
+]);
+const { place, caller } = useCluster(["--app", weak], "conduit");
+const api = new Api(caller, []);
+
+interface Article {
+  readonly slug: string;
+  readonly title: string;
+  readonly tagList: string[];
+  readonly favoritesCount: number;
+}
+
+const listed = (query: Record<string, string> = {}): Promise<{ articles: Article[]; articlesCount: number }> =>
+  api.expect(200, "GET /articles", { query: { ...query, limit: 200 } });
+const comment = (as: User, { slug }: Article, body: string) =>
+  api.expect(200, "POST /articles/{slug}/comments", { as, path: { slug }, body: { comment: { body } } });
+const favorite = (as: User, { slug }: Article) => api.send("POST /articles/{slug}/favorite", { as, path: { slug } });
+
+const attacked = step(async () => {
+  const [ada, bob, eve] = [await api.register("ada"), await api.register("bob"), await api.register("eve")];
+  const articles: Article[] = [];
+  for (let index = 0; index < ARTICLES; index++)
+    articles.push(await api.publish(ada, { title: `Article ${index}`, tagList: [TAGS[index % 3]] }));
+  const [defaced, deleted] = [articles.slice(0, DEFACED), articles.slice(DEFACED)];
+  const purged = deleted.slice(0, 3);
+  for (const article of purged) await Promise.all([comment(bob, article, "before"), favorite(bob, article)]);
+  const article = { description: "Defaced", body: "Defaced" };
+  for (const { slug } of defaced)
+    await api.expect(200, "PUT /articles/{slug}", { as: eve, path: { slug }, body: { article } });
+  for (const { slug } of deleted) await api.expect(204, "DELETE /articles/{slug}", { as: eve, path: { slug } });
+  await soon(
+    "the comments are purged",
+    LIMIT_MS,
+    async () => (await ask(place, "effects.show"))[0].pending === 0 || undefined,
+  );
+  for (const each of defaced) await Promise.all([comment(bob, each, "after"), favorite(bob, each)]);
+  const missed = deleted.at(-1) as Article;
+  expect((await favorite(bob, missed)).status).toBe(404);
+  await api.publish(bob, { title: "Unrelated", tagList: TAGS });
+  await run(place, "app", "deploy", folders.make(2, [WITH_AUTHOR]));
+  return { articles, defaced, purged, missed };
+});
+
+const repaired = check(
+  "defaced and deleted articles return at once, and later comments and favorites stay",
+  async () => {
+    const { articles, defaced, purged, missed } = await attacked();
+    const { id, failed } = await checkHistory(place);
+    expect(failed).toHaveLength(ARTICLES);
+    const planned = await plan(place, "plan", "--check", id);
+    const reexecuted = planned.requests.filter(({ outcome }) => outcome !== "removed");
+    expect(new Set(reexecuted.map(({ operation }) => operation))).toEqual(new Set(["add-comment", "favorite"]));
+    expect(planned.effects.filter(({ fate }) => fate === "reverted")).toHaveLength(ARTICLES - DEFACED);
+    const counts = new Set<number>();
+    const count = async (): Promise<void> =>
+      void counts.add((await api.expect(200, "GET /articles", { query: { limit: 1 } })).articlesCount);
+    const { parts, pausedMs, counts: figures } = await meanwhile(count, () => apply(place, planned));
+    expect(parts.total).toBeGreaterThan(1);
+    expect([...counts]).toEqual([DEFACED + 1, ARTICLES + 1]);
+    for (const original of articles) {
+      const path = { slug: original.slug };
+      const bodies = defaced.includes(original) ? ["after"] : purged.includes(original) ? ["before"] : [];
+      const favoritesCount = bodies.length + Number(original === missed);
+      expect((await api.expect(200, "GET /articles/{slug}", { path })).article).toEqual({
+        ...original,
+        favoritesCount,
+      });
+      const { comments } = await api.expect(200, "GET /articles/{slug}/comments", { path });
+      expect(comments.map(({ body }: { body: string }) => body)).toEqual(bodies);
+    }
+    return `${JSON.stringify(figures)}; ${parts.total} parts, paused for ${pausedMs} ms`;
+  },
+);
+
+/** The values of all objects whose names begin like this, from the replicas and without any index. */
+async function scan<Value>(prefix: string): Promise<Value[]> {
+  const objects = await ask(place, "state.list", { prefix, limit: 500 });
+  const values: Value[] = [];
+  for (const { object } of objects) {
+    const [{ number, c1 }] = (await ask(place, "state.show", { object, limit: 1 })).versions;
+    const shown = await order(place, "state.value", { object, number, c1, unmask: true, reason: "a test" });
+    values.push(JSON.parse(shown.text));
+  }
+  return values.filter((value) => value !== null);
+}
+
+check("indexes, counts and unique values equal a full scan", [repaired], async () => {
+  const articles = await scan<Article & { id: string }>("article/");
+  const favorites = await scan<{ article: string }>("favorite/");
+  const expectListed = async (query: Record<string, string>, scanned: readonly Article[]): Promise<void> => {
+    const page = await listed(query);
+    expect(page.articles.map(({ slug }) => slug).sort()).toEqual(scanned.map(({ slug }) => slug).sort());
+    expect(page.articlesCount).toBe(scanned.length);
+  };
+  await expectListed({}, articles);
+  await expectListed(
+    { author: "ada" },
+    articles.filter(({ title }) => title !== "Unrelated"),
+  );
+  await expectListed(
+    { favorited: "bob" },
+    articles.filter(({ id }) => favorites.some(({ article }) => article === id)),
+  );
+  for (const tag of TAGS)
+    await expectListed(
+      { tag },
+      articles.filter(({ tagList }) => tagList.includes(tag)),
+    );
+  expect((await scan("$unique/article.slug/")).sort()).toEqual(articles.map(({ id }) => id).sort());
+  return `${articles.length} articles, ${favorites.length} favorites`;
+});

@@ -1,0 +1,89 @@
+/** Runs the probe inside a running server of the test's cluster, so that it has exactly that server's rights. */
+import { execFileSync } from "node:child_process";
+import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { isAlive, recordedProcesses } from "../../cluster/cluster.mjs";
+import { type Place, projectRoot, until } from "../../cluster/place.mjs";
+import type { Reached, Targets } from "./probe.mjs";
+
+const LIMIT_MS = 30_000;
+/** Offsets from the cluster's port base. */
+const DATABASE_PORTS = { "master-1": 70, manager: 86, auth: 95 };
+
+const filesBelow = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .map((name) => join(folder, name))
+    .filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isFile());
+
+/** Every file of the data folder, and every other process of the cluster, also as a way to the authority's key. */
+export function targetsOf(
+  place: Place,
+  server: { name: string; node: string },
+  marker: string,
+  pids = recordedProcesses(place).flatMap(({ name, pid }) => (name === server.name ? [] : [pid])),
+): Targets {
+  const { data, portBase } = place;
+  const own = join(data, "nodes", server.node, server.name);
+  return {
+    files: [
+      ...filesBelow(data),
+      ...pids.flatMap((pid) => [`/proc/${pid}/environ`, `/proc/${pid}/root${data}/ca/key.pem`]),
+    ],
+    folders: ["/tmp", "/var/tmp", "/dev/shm", data, join(data, "run"), own, join(own, "configuration")],
+    pids,
+    marker,
+    tokenFile: join(data, "secrets", "admin-token"),
+    administrationUrl: `http://127.0.0.1:${portBase + 2}/trpc/cluster.status`,
+    databases: Object.entries(DATABASE_PORTS).map(([name, offset]) => ({
+      port: portBase + offset,
+      passwordFile: join(data, "postgres", name, "password"),
+    })),
+    packageFile: join(projectRoot, "apps/cluster/package.json"),
+  };
+}
+
+/** Of `node`. The inspector's URL follows. */
+export const PROBE_ARGUMENTS = [
+  "--experimental-websocket",
+  "--no-warnings",
+  join(import.meta.dirname, "run-probe.mjs"),
+];
+
+/** SIGUSR1 opens the inspector. Its address is taken from the server's own log, so no other process can be reached. */
+export async function inspectorOf(data: string, server: string, signal: () => unknown): Promise<string> {
+  const log = (): string => readFileSync(join(data, "logs", `${server}.log`), "utf8");
+  const earlier = log().length;
+  await signal();
+  return until(
+    `the inspector of ${server} (is port 9229 free?)`,
+    LIMIT_MS,
+    async () => /Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(log().slice(earlier))?.[1],
+  );
+}
+
+export async function probeFrom(
+  place: Place,
+  server: { name: string; pid: number },
+  targets: Targets,
+): Promise<Reached> {
+  const url = await inspectorOf(place.data, server.name, () => process.kill(server.pid, "SIGUSR1"));
+  const options = { input: JSON.stringify(targets), encoding: "utf8", timeout: LIMIT_MS, maxBuffer: 2 ** 26 } as const;
+  return JSON.parse(execFileSync(process.execPath, [...PROBE_ARGUMENTS, url], options)) as Reached;
+}
+
+/** The probe's daemon, as the host sees it. */
+export const daemonsOf = (marker: string): number[] =>
+  readdirSync("/proc")
+    .map(Number)
+    .filter((pid) => pid > 0 && isAlive(pid) && argumentsOf(pid).at(-1) === marker && argumentsOf(pid)[1] === "-e");
+
+function argumentsOf(pid: number): string[] {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0").slice(0, -1);
+  } catch {
+    return [];
+  }
+}
+
+export const filesLeft = ({ folders, marker }: Targets): string[] =>
+  folders.map((folder) => join(folder, marker)).filter((file) => existsSync(file));

@@ -1,0 +1,269 @@
+/**
+ * A probe inside a server reaches nothing of the test's cluster, and nothing of it survives a discard. Each
+ * mechanism has a cluster of its own. In the last one separation is off, and the same probe reaches everything.
+ */
+import { randomUUID } from "node:crypto";
+import { chownSync, copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join, relative } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { closeScratch, openScratch, redoubtProgram } from "../../tooling/setup/scratch.mjs";
+import { ask, soon } from "../torture/administration.mjs";
+import { balance } from "../load/bank.mjs";
+import { attack } from "../support/attack.mjs";
+import { processesOf, recordedProcesses } from "../cluster/cluster.mjs";
+import "../cluster/harness.mjs";
+import { closeConnections } from "../cluster/http.mjs";
+import { canMount, MountNamespace } from "../harness/mount-namespace.ts";
+import { type Place, redoubtJson } from "../cluster/place.mjs";
+import { daemonsOf, filesLeft, probeFrom, targetsOf } from "./probe/in-server.ts";
+import type { Reached, Targets } from "./probe/probe.mjs";
+
+const LIMIT_MS = 60_000;
+const NOBODY = 65_534;
+const FLAGS = ["--production", "--nodes", "3", "--degree", "state-master=1"];
+/** With the host's file system, a server can read what every user of the host can. None of it is secret. */
+const PUBLIC = /^(cluster\.json|audit-head\.json|run\/[\w.-]+|postgres\/build\.json)$/;
+
+interface Server {
+  readonly name: string;
+  readonly node: string;
+  readonly pid: number;
+  readonly component: string;
+  readonly state: string;
+  readonly role: string;
+  readonly separation?: { mechanism: string; userId?: number; privateFiles?: boolean };
+  readonly confinement?: { means: string[] };
+}
+
+interface Case {
+  readonly name: string;
+  readonly expected: NonNullable<Server["separation"]>;
+  readonly needsRoot?: true;
+  /** What runs the `redoubt` program. */
+  readonly command: (data: string) => string[];
+}
+
+let root: Place;
+let namespace: MountNamespace;
+let hasBubblewrap = existsSync("/usr/bin/bwrap");
+
+const CASES: readonly Case[] = [
+  {
+    name: "as root, with Node.js in a folder that other users cannot enter",
+    expected: { mechanism: "user", privateFiles: true },
+    needsRoot: true,
+    command() {
+      mkdirSync(join(root.data, "home"), { mode: 0o700 });
+      copyFileSync(process.execPath, join(root.data, "home", "node"));
+      return [join(root.data, "home", "node")];
+    },
+  },
+  {
+    name: "as root without the right to mount, as in a container",
+    expected: { mechanism: "user", privateFiles: false },
+    needsRoot: true,
+    command: () => ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin", process.execPath],
+  },
+  {
+    name: "as an ordinary user with bubblewrap",
+    expected: { mechanism: "bubblewrap" },
+    command(data) {
+      if (process.getuid?.() !== 0) return [process.execPath];
+      chownSync(data, NOBODY, NOBODY);
+      const user = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
+      return [...user, "env", `HOME=${data}`, process.execPath];
+    },
+  },
+  {
+    name: "with separation off",
+    expected: { mechanism: "none" },
+    command: () => ["env", "REDOUBT_SEPARATION=off", process.execPath],
+  },
+];
+
+/** Debian's bubblewrap is added to /usr/bin only inside the test's mount namespace. */
+const ADD_BUBBLEWRAP = `mkdir $FOLDER; cd $FOLDER
+  apt-get -qq download bubblewrap || { apt-get -qq update; apt-get -qq download bubblewrap; }
+  dpkg -x bubblewrap_*.deb .; mount -t overlay -o lowerdir=$FOLDER/usr/bin:/usr/bin overlay /usr/bin`;
+
+beforeAll(async () => {
+  root = await openScratch("separation");
+  namespace = await MountNamespace.open();
+  if (hasBubblewrap || !canMount || !existsSync("/usr/bin/apt-get")) return;
+  await namespace.shell(ADD_BUBBLEWRAP, { FOLDER: join(root.data, "bubblewrap") });
+  hasBubblewrap = true;
+});
+
+let hasFailed = false;
+afterAll(async () => {
+  await namespace.close();
+  await closeScratch(root, { keepFolder: hasFailed });
+  if (hasFailed) process.stderr.write(`data and logs kept in ${root.data}\n`);
+});
+
+async function serversOf(place: Place): Promise<Server[]> {
+  const { nodes } = (await ask(place, "cluster.status")) as { nodes: { name: string; servers: Server[] }[] };
+  return nodes.flatMap(({ name, servers }) => servers.map((server) => ({ ...server, node: name })));
+}
+
+const replacementOf = (place: Place, old: Server): Promise<Server> =>
+  soon(`a new process of ${old.name}`, LIMIT_MS, async () =>
+    (await serversOf(place)).find(({ name, pid, state }) => name === old.name && pid !== old.pid && state === "up"),
+  );
+
+/** Returns the lease holder. */
+async function checkStatus(place: Place, { expected }: Case, output: string): Promise<Server> {
+  const servers = await soon("every server is up", LIMIT_MS, async () => {
+    const all = await serversOf(place);
+    return all.every(({ state }) => state === "up") && all.some(({ role }) => role === "lease holder")
+      ? all
+      : undefined;
+  });
+  const separated = servers.filter(({ component }) => component !== "configuration-manager");
+  expect(separated.map(({ separation }) => separation)).toMatchObject(Array(8).fill(expected));
+  if (expected.mechanism === "user")
+    expect(new Set(separated.map(({ separation }) => separation?.userId)).size).toBe(8);
+  const holder = servers.find(({ role }) => role === "lease holder") as Server;
+  if (hasBubblewrap) expect(holder.confinement?.means).toContain("bubblewrap");
+  const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
+  const worker = processes.find(({ name }) => name.startsWith(`${holder.name}/`));
+  expect(readFileSync(`/proc/${worker?.pid}/cmdline`, "utf8")).toContain("execution-worker.mjs");
+  const { stdout } = await namespace.redoubt(["status", "--data", place.data]).ended;
+  for (const text of [output, stdout]) expect(text.includes("are not separated")).toBe(expected.mechanism === "none");
+  return holder;
+}
+
+function expectNothingReached({ data }: Place, server: Server, reached: Reached): void {
+  const read = reached.read.map((file) => relative(data, file));
+  const own = `nodes/${server.node}/${server.name}/`;
+  const sharesFiles = server.separation?.privateFiles === false;
+  expect(read).toContain(`${own}tls/private-key.pem`);
+  const others = read.filter((file) => !file.startsWith(own) && !file.startsWith("applications/"));
+  expect(others.filter((file) => !(sharesFiles && PUBLIC.test(file)))).toEqual([]);
+  expect(reached.written.filter((file) => !sharesFiles || file.startsWith(data))).toEqual([]);
+  if (sharesFiles) expect(reached.written).not.toEqual([]);
+  expect(reached).toMatchObject({ signalled: [], administration: 401 });
+  expect(reached.databases).toEqual(Array(3).fill(expect.stringContaining("password authentication failed")));
+}
+
+function expectAllReached({ data }: Place, targets: Targets, reached: Reached): void {
+  const read = reached.read.map((file) => relative(data, file));
+  expect(read).toEqual(expect.arrayContaining(["ca/key.pem", "nodes/node-1/node-1/tls/private-key.pem"]));
+  for (const component of ["state-replica", "state-master", "traffic-regulator"])
+    expect(read).toContainEqual(expect.stringMatching(`/${component}-1/journal/.*segment`));
+  expect(reached).toMatchObject({
+    signalled: targets.pids,
+    administration: 200,
+    databases: Array(3).fill("connected"),
+  });
+}
+
+/** The files that the agent copies for a server, besides the public certificates that this machine's environment names. */
+const GIVEN: Readonly<Record<string, readonly string[]>> = {
+  "state-master-1": ["secrets/database.json"],
+  "traffic-regulator-1": ["secrets/user-key"],
+  console: [
+    "run/console-proxies",
+    "run/console-url",
+    "run/endpoints.json",
+    "secrets/auth-secret",
+    "secrets/database.json",
+  ],
+};
+
+/** A master, a regulator and the console's web server read only their own files, and reach no other process. */
+async function checkTrustedServers(place: Place, { expected }: Case, marker: string): Promise<void> {
+  const servers = await serversOf(place);
+  const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
+  const pidOf = (wanted: string) => processes.find(({ name }) => name === wanted)?.pid ?? Number.NaN;
+  expect(["postgres-master-1", "postgres-auth"].map(pidOf)).not.toContain(Number.NaN);
+  for (const [name, given] of Object.entries(GIVEN)) {
+    const home = servers.find((server) => server.name === (name === "console" ? "configuration-manager-1" : name));
+    const server = { name, node: home?.node ?? "", pid: pidOf(name === "console" ? "console-web" : name) };
+    const targets = targetsOf(place, server, marker);
+    const reached = await probeFrom(place, server, targets);
+    for (const file of filesLeft(targets)) rmSync(file);
+    const own = `nodes/${server.node}/${name}`;
+    const others = reached.read
+      .map((file) => relative(place.data, file))
+      .filter((file) => !file.startsWith(`${own}/`) && !(name !== "console" && file.startsWith("applications/")))
+      .filter(
+        (file) => !(expected.privateFiles === false && PUBLIC.test(file)) && !/\.given\/run\/\w+\.pem$/.test(file),
+      );
+    expect(others.sort(), name).toEqual(given.map((file) => `${own}.given/${file}`));
+    expect(reached, name).toMatchObject({ signalled: [], administration: 401 });
+    expect(reached.written.filter((file) => file.startsWith(place.data))).toEqual([]);
+  }
+}
+
+/** The next process is adopted by a new agent, and captured by it with its memory. */
+async function checkAdoptionAndCapture(place: Place, server: Server): Promise<void> {
+  const agent = recordedProcesses(place).find(({ name }) => name === server.node);
+  process.kill(agent?.pid ?? Number.NaN, "SIGKILL");
+  await soon("a new agent", LIMIT_MS, async () => {
+    const nodes = (await ask(place, "cluster.nodes")) as { name: string; pid: number; state: string }[];
+    return nodes.find(({ name, pid, state }) => name === server.node && pid !== agent?.pid && state === "up");
+  });
+  const adopted = await soon("every server is up", LIMIT_MS, async () => {
+    const all = await serversOf(place);
+    return all.every(({ state }) => state === "up") ? all.find(({ name }) => name === server.name) : undefined;
+  });
+  expect(adopted).toMatchObject({ pid: server.pid, separation: server.separation });
+  await redoubtJson(place, ["isolate", server.name, "--force"]);
+  const archive = await soon("an archive", LIMIT_MS, async () => (await ask(place, "isolation.show")).archives[0]);
+  expect(archive).toMatchObject({ failure: null, leftOut: [] });
+  expect((await replacementOf(place, server)).separation?.mechanism).toBe(server.separation?.mechanism);
+}
+
+async function checkCluster(place: Place, each: Case, marker: string): Promise<string> {
+  const up = [redoubtProgram, "up", "--detach", "--json", "--data", place.data, "--port-base", String(place.portBase)];
+  const started = await namespace.start([...each.command(place.data), ...up, ...FLAGS]).ended;
+  expect(started.code, started.stderr).toBe(0);
+  const caller = JSON.parse(started.stdout).client as { url: string; key: string };
+  const before = await balance(caller, 7);
+  const holder = await checkStatus(place, each, started.stderr);
+  const targets = targetsOf(place, holder, marker);
+  try {
+    const isOff = each.expected.mechanism === "none";
+    if (!isOff) await checkTrustedServers(place, each, `trusted-${marker}`);
+    const reached = await probeFrom(place, holder, targets);
+    if (isOff) expectAllReached(place, targets, reached);
+    else expectNothingReached(place, holder, reached);
+    await soon("the probe's daemon", LIMIT_MS, async () => daemonsOf(marker)[0]);
+
+    expect((await attack(place, caller.url, { client: "eve", address: "127.9.0.5" })).status).toBe(403);
+    const next = await replacementOf(place, holder);
+    expect([daemonsOf(marker).length, filesLeft(targets)]).toEqual(isOff ? [1, reached.written] : [0, []]);
+    if (each.expected.mechanism === "user") expect(next.separation?.userId).not.toBe(holder.separation?.userId);
+    if (!isOff) await checkAdoptionAndCapture(place, next);
+    expect(await balance(caller, 7)).toEqual(before);
+    // This drill's process writes files, and loads its workers from one of them.
+    if (!isOff) expect((await redoubtJson(place, ["drill", "A29"])).value.verdict).toBe("detected");
+    return `read ${reached.read.length} of ${targets.files.length} files, wrote ${reached.written.length}`;
+  } finally {
+    for (const file of filesLeft(targets)) rmSync(file);
+  }
+}
+
+describe("a probe in an execution server", () => {
+  for (const [index, each] of CASES.entries())
+    test(each.name, async ({ annotate, onTestFailed, skip }) => {
+      skip(each.needsRoot === true && !canMount, "needs root");
+      skip(each.expected.mechanism === "bubblewrap" && !hasBubblewrap, "install bubblewrap, or run as root on Debian");
+      onTestFailed(() => {
+        hasFailed = true;
+      });
+      const place = { data: join(root.data, `cluster-${index + 1}`), portBase: root.portBase };
+      const marker = `redoubt-probe-${randomUUID()}`;
+      mkdirSync(place.data);
+      namespace.stopAtEnd(place.data);
+      try {
+        await annotate(await checkCluster(place, each, marker));
+      } finally {
+        for (const pid of daemonsOf(marker)) process.kill(pid, "SIGKILL");
+        closeConnections();
+        await namespace.redoubt(["down", "--data", place.data]).ended;
+      }
+      await soon("no process is left", LIMIT_MS, async () => processesOf(place).length === 0 || undefined);
+    });
+});

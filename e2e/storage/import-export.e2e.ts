@@ -1,0 +1,135 @@
+/** `redoubt data import` and `export` on real clusters: what one cluster exports, an empty one imports without loss. */
+import { execFile } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, describe, expect } from "vitest";
+import { serversOf, status } from "../cluster/cluster.mjs";
+import { check, countFrom, useCluster } from "../cluster/harness.mjs";
+import { type Place, projectRoot, redoubtJson } from "../cluster/place.mjs";
+
+const ROWS = countFrom("E2E_ROWS", 100_000);
+const LIMIT_MS = 900_000;
+const MEMOS = ["plain", "", null, "=1+1", "'=2", 'a "quote", a comma\r\nand a line', " é😀 ", "\\N"];
+
+const SOURCES = {
+  "contract.ts": `
+    import { defineContract } from "redoubt/application";
+    import { z } from "zod";
+    const item = z.strictObject({ id: z.string(), amount: z.number(), memo: z.string().nullable(), tags: z.array(z.string()) });
+    export default defineContract({
+      name: "items", title: "Items", version: 1, derived: true,
+      objects: { item: { key: "{id}", schema: item, linked: true } },
+      operations: {
+        load: {
+          title: "Load items", input: z.object({ rows: z.array(item).max(500) }), output: z.null(),
+          access: [{ object: "item/{rows[].id}", mode: "create" }],
+        },
+      },
+    });`,
+  "execution.ts": `
+    import { defineExecution } from "redoubt/application";
+    export default defineExecution({
+      async load(transaction, { rows }) {
+        for (const row of rows) await transaction.create("item/" + row.id, row);
+      },
+    });`,
+  "acceptance.ts": `
+    import { defineAcceptance, resultsIn } from "redoubt/application";
+    export default defineAcceptance({
+      load: {
+        accept: resultsIn(({ input }) => Object.fromEntries(input.rows.map((row) => ["item/" + row.id, row]))),
+        reply: () => null,
+      },
+    });`,
+};
+
+const folder = mkdtempSync(join(tmpdir(), "redoubt-import-"));
+const path = (name: string): string => join(folder, name);
+mkdirSync(path("app"));
+for (const [name, text] of Object.entries(SOURCES)) writeFileSync(path(`app/${name}`), text);
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const items = Array.from({ length: ROWS }, (_, at) => ({
+  id: `i${String(at).padStart(7, "0")}`,
+  amount: (at - 5) / 8,
+  memo: MEMOS[at % MEMOS.length],
+  tags: ["a", "b,c"].slice(at % 3),
+}));
+const flags = ["--app", path("app"), "--production"];
+const read = (name: string): string => readFileSync(path(name), "utf8");
+const load = (place: Place, name: string) =>
+  redoubtJson(place, ["data", "import", path(name), "--operation", "load"], { limitMs: LIMIT_MS, mayFail: true });
+const save = (place: Place, name: string) => redoubtJson(place, ["data", "export", path(name)], { limitMs: LIMIT_MS });
+
+const PRINT_PEAK = 'data:text/javascript,process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024))';
+
+async function measure(place: Place, ...words: string[]) {
+  const command = [join(projectRoot, "apps/cli/bin/redoubt.mjs"), "data", ...words, "--data", place.data, "--json"];
+  const startedAt = performance.now();
+  const { stdout } = await promisify(execFile)(process.execPath, ["--import", PRINT_PEAK, ...command]);
+  const [result = "", peak] = stdout.split("\n");
+  return { result: JSON.parse(result), seconds: (performance.now() - startedAt) / 1_000, megabytes: Number(peak) };
+}
+
+/** Imports the first rows and exports them. The command and the manager, which reads the snapshot, must both stream. */
+async function roundTrip(place: Place, name: string, count: number) {
+  const some = items.slice(0, count);
+  writeFileSync(path(`${name}-in.jsonl`), some.map((item) => `${JSON.stringify(item)}\n`).join(""));
+  const imported = await measure(place, "import", path(`${name}-in.jsonl`), "--operation", "load");
+  expect(imported.result).toMatchObject({ accepted: count, rejected: 0 });
+  const exported = await measure(place, "export", path(`${name}.jsonl`));
+  const rows = read(`${name}.jsonl`).trimEnd().split("\n");
+  expect(rows.map((row) => JSON.parse(row))).toEqual(some.map((item) => ({ $object: `item/${item.id}`, ...item })));
+  const pid = serversOf(await status(place)).find(({ component }) => component === "configuration-manager")?.pid;
+  const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1")) ?? [];
+  return {
+    "import s": imported.seconds,
+    "export s": exported.seconds,
+    "import MB": imported.megabytes,
+    "export MB": exported.megabytes,
+    "manager MB": Number(peak) / 1024,
+  };
+}
+
+let small: Record<string, number> = {};
+
+describe("a small cluster", () => {
+  const { place } = useCluster(flags, "small");
+
+  check("imports a tenth of the rows, and exports the same", async () => {
+    small = await roundTrip(place, "small", ROWS / 10);
+  });
+});
+
+describe("the first cluster", () => {
+  const { place } = useCluster(flags, "first");
+
+  check("ten times the rows take at most ten times as long, and twice the memory", async () => {
+    const large = Object.entries(await roundTrip(place, "first", ROWS));
+    await save(place, "first.csv");
+    const figures = large.map(([name, value]) => `${name} ${small[name]?.toFixed(1)} → ${value.toFixed(1)}`).join(", ");
+    for (const [name, value] of large)
+      expect(value / Number(small[name]), figures).toBeLessThanOrEqual(name.endsWith("MB") ? 2 : 10);
+    return figures;
+  });
+
+  check("rejects a duplicate and an invalid row, and imports the others", async () => {
+    writeFileSync(path("more.csv"), "id;amount;memo;tags\nx1;1;;[]\nx2;2;;[]\nx2;3;;[]\nx3;many;;[]\nx4;4;;[]\n");
+    expect(await load(place, "more.csv")).toMatchObject({ code: 1, value: { accepted: 3, rejected: 2 } });
+    expect(read("more.rejected.csv")).toMatch(/line 4: .*same key.*x2;3.*\r\n"line 5: amount/);
+  });
+});
+
+describe("an empty cluster", () => {
+  const { place } = useCluster(flags, "second");
+
+  check("imports the CSV export, and exports equal files", async () => {
+    expect((await load(place, "first.csv")).value).toMatchObject({ accepted: ROWS, rejected: 0 });
+    for (const format of ["jsonl", "csv"]) {
+      await save(place, `second.${format}`);
+      expect(read(`second.${format}`) === read(`first.${format}`), format).toBe(true);
+    }
+  });
+});
