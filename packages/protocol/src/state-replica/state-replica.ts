@@ -220,6 +220,7 @@ function start(replica: Replica, step: Step): void {
   replica.store.clusters.restarted();
   for (const batch of replica.store.undecided()) replica.reports.watch(batch, step.now);
   replica.stream.restarted = replica.journal.next > 0;
+  if (replica.stream.restarted) replica.gaps.restartedAt = step.now;
   nameJournal(replica, step);
   replica.scrub.start(replica, step);
   const base = replica.store.snapshot?.base;

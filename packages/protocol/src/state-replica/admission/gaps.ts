@@ -5,12 +5,15 @@
  */
 import { type Epoch, LIMITS, type ObjectClusterNumber, type ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
+import { inRanges } from "../../ranges.ts";
 import type { Replica, Step } from "../context.ts";
 import { reportRefusal } from "./refusals.ts";
 
 const RESEND_MS = 50;
 const RESEND_FIRST_MS = 10;
 const REPORT_MS = 500;
+/** After a restart, a replica lacks changes because it was down, and takes a while to work off those that are resent. */
+const CATCH_UP_MS = 10_000;
 
 interface Gap {
   readonly cluster: ObjectClusterNumber;
@@ -27,6 +30,7 @@ export class Gaps {
   readonly #resendAskedAt = new Map<ServerName, number>();
   readonly #reportedAt = new Map<Epoch, number>();
   #checkAt: number | undefined;
+  restartedAt = Number.NEGATIVE_INFINITY;
 
   notice(replica: Replica, step: Step, gap: Omit<Gap, "since">): void {
     const known = this.#open.get(gap.cluster);
@@ -66,6 +70,7 @@ export class Gaps {
     this.#reportedAt.set(epoch, step.now);
     for (const master of replica.masters)
       put(step, send("state-master", master, { kind: "gap", epoch, cluster, fromSerial }));
+    if (step.now - this.restartedAt < CATCH_UP_MS || hasUnappliedEpoch(replica, cluster)) return;
     reportGap(replica, step, { from, key, cluster });
   }
 
@@ -73,6 +78,12 @@ export class Gaps {
     return this.#checkAt;
   }
 }
+
+/** The epoch of the gap has ended while this replica lags, so its holder has nothing left to resend. */
+const hasUnappliedEpoch = ({ stream }: Replica, cluster: ObjectClusterNumber): boolean =>
+  [...stream.slots.items()].some(({ decisions }) =>
+    decisions.some((decision) => decision.kind === "epochOpened" && inRanges(decision.clusters, cluster)),
+  );
 
 /** The sender keeps sending successors but not this change, despite retries. Reported as a partial multicast. */
 function reportGap(replica: Replica, step: Step, { from, key, cluster }: Pick<Gap, "from" | "key" | "cluster">): void {

@@ -23,10 +23,10 @@ const STEADY_MS = 500;
 const STEADY_WAIT_MAX_MS = 10_000;
 
 export function noteHeard(
-  { leases: { heard, silent, steadySince }, step: { now } }: LeasesContext,
+  { leases: { heard, silent, steadySince, returnedAt }, step: { now } }: LeasesContext,
   member: ServerName,
 ): void {
-  silent.delete(member);
+  if (silent.delete(member)) returnedAt.set(member, now);
   if (now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) > GAP_MS) steadySince.set(member, now);
   heard.set(member, now);
 }

@@ -26,6 +26,8 @@ export interface LeasesState {
   readonly silent: Set<ServerName>;
   /** Since when each member has answered without a gap. */
   readonly steadySince: Map<ServerName, number>;
+  /** When each member last ended a silence or lacked its ticket key, as one does that has restarted. */
+  readonly returnedAt: Map<ServerName, number>;
   readonly probedAt: Map<ServerName, number>;
   readonly keySentAt: Map<ServerName, number>;
   /** A request that every member holds, used for liveness probes. */
@@ -58,6 +60,7 @@ export const createLeasesState = (
   heard: new Map(),
   silent: new Set(),
   steadySince: new Map(),
+  returnedAt: new Map(),
   probedAt: new Map(),
   keySentAt: new Map(),
   lastReleased: undefined,

@@ -19,6 +19,7 @@ export function onKeyAsked(
   { regulatorEpoch }: AskTicketKeyMessage,
 ): void {
   if (!isPrimary(regulator) || regulatorEpoch !== regulator.epoch || !membersOf(regulator).has(member)) return;
+  regulator.leases.returnedAt.set(member, regulator.step.now);
   const sentAt = regulator.leases.keySentAt.get(member) ?? Number.NEGATIVE_INFINITY;
   if (regulator.step.now - sentAt >= KEY_SPACING_MS) sendTicketKey(regulator, member);
 }

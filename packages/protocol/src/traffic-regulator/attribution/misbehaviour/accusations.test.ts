@@ -94,6 +94,26 @@ describe("a tester whose verdicts are overdue", () => {
     expect(accusations(stage)).toMatchObject([{ server: LIAR, act: "withheld-verdict", accusation: WITH_HOLDER }]);
   });
 
+  function restarted(): Stage {
+    const stage = new Stage();
+    stage.message(LIAR, { kind: "askTicketKey", regulatorEpoch: stage.core.epoch });
+    return stage;
+  }
+
+  it("is not even reported if it has just restarted and they come late", () => {
+    const stage = restarted();
+    for (const request of overdue(stage)) stage.answer(LIAR, request, { verdict: PASS });
+    stage.pass(3_000);
+    expect(stage.factsOf("misbehaviour")).toEqual([]);
+  });
+
+  it("is accused despite a restart if they never come", () => {
+    const stage = restarted();
+    overdue(stage);
+    stage.pass(3_000);
+    expect(accusations(stage)).toMatchObject([{ server: LIAR, act: "withheld-verdict", accusation: WITH_HOLDER }]);
+  });
+
   it("is not accused if they come after the release", () => {
     const stage = new Stage();
     const requests = overdue(stage);

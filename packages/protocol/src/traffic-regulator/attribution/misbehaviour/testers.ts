@@ -21,6 +21,8 @@ const WITHHELD_TOLERATED = 4;
 const OVERDUE_AFTER_MS = { above: 100, through: 200 };
 /** A slow tester still sends its verdict after the release. One that is missing this much later counts as withheld. */
 const WITHHELD_AFTER_MS = 3_000;
+/** A member that has just returned is catching up and starting its testers. Only verdicts that never come count. */
+const WARM_UP_MS = 10_000;
 const OVERDUE_MAX = 64;
 
 /** An epoch has fewer than 2t+1 members while one is rebuilt, but t of them may still lie. */
@@ -126,10 +128,12 @@ export function noteWithheldVerdicts(regulator: AttributionContext, request: Pen
   for (const member of attempt.testers) {
     const vote = attempt.votes.get(member);
     if (!vote || vote.verdict) continue;
-    report(regulator, request, attempt, member, "withheld-verdict", vote.changeDigest, {
-      detail: "it stores the change and must test it, but sent no verdict",
-      tolerated: WITHHELD_TOLERATED,
-    });
+    const returnedAt = regulator.leases.returnedAt.get(member) ?? Number.NEGATIVE_INFINITY;
+    if (regulator.step.now - returnedAt >= WARM_UP_MS)
+      report(regulator, request, attempt, member, "withheld-verdict", vote.changeDigest, {
+        detail: "it stores the change and must test it, but sent no verdict",
+        tolerated: WITHHELD_TOLERATED,
+      });
     const { overdue } = regulator.attribution.inquiries;
     const expiresAt = regulator.step.now + WITHHELD_AFTER_MS;
     if (!overdue.has(request.requestId) && overdue.size < OVERDUE_MAX)
