@@ -31,7 +31,13 @@ import { refused } from "./refusals.ts";
 import { regroupings } from "./membership/regroupings.ts";
 import { replacements } from "./membership/replacements.ts";
 import { replicaOutages } from "./outages/replica-outages.ts";
-import { corruptSnapshots, crashesDuringDrops, rebuiltFromSnapshots, withRetention } from "./retention/horizons.ts";
+import {
+  corruptSnapshots,
+  crashesDuringDrops,
+  rebuiltFromSnapshots,
+  restartsAfterSnapshots,
+  withRetention,
+} from "./retention/horizons.ts";
 import { returns } from "./membership/returns.ts";
 import { slowHosts } from "./outages/slow-hosts.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
@@ -81,6 +87,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "retention-corruption": corruptSnapshots,
   "retention-crashes": crashesDuringDrops,
   "retention-rebuilds": rebuiltFromSnapshots,
+  "retention-restarts": restartsAfterSnapshots,
   returns,
   "silent-member": silentMember,
   "slow-hosts": slowHosts,

@@ -71,6 +71,14 @@ export function rebuiltFromSnapshots(plan: WorldPlan): WorldPlan {
   return calm(plan, events, [LIAR]);
 }
 
+/** A replica is down while the horizon passes it. It installs a snapshot, and later restarts from its checkpoints. */
+export function restartsAfterSnapshots(plan: WorldPlan): WorldPlan {
+  const random = randomOf(plan);
+  const servers = [anyReplica(random)];
+  const crash = (atMs: number, lastsMs: number): FaultEvent => ({ kind: "crash", servers, atMs, lastsMs });
+  return calm(plan, [crash(random.between(500, 700), 1_500), ...[3_100, 3_500, 3_900].map((atMs) => crash(atMs, 20))]);
+}
+
 /** Replicas crash between the steps of writing, fetching and dropping, and the power fails. */
 export function crashesDuringDrops(plan: WorldPlan): WorldPlan {
   const random = randomOf(plan);
