@@ -5,6 +5,7 @@
 import {
   type ChainLink,
   type ChangeName,
+  type ClaimPrimaryMessage,
   type ClusterRange,
   type Digest,
   type Epoch,
@@ -71,15 +72,7 @@ export type CloseCommand = {
   readonly home: ObjectClusterNumber;
 };
 
-export type ClaimPrimaryCommand = {
-  readonly kind: "claimPrimary";
-  readonly component: "traffic-regulator" | "configuration-manager";
-  readonly server: ServerName;
-  readonly nonce: string;
-
-  /** Epoch of another server's lease that this claim replaces; absent if the lease is the claimant's own. */
-  readonly replaces?: Epoch;
-};
+export type ClaimPrimaryCommand = ClaimPrimaryMessage & { readonly server: ServerName };
 
 /** Records the identity of a state replica's journal (docs/internals/protocol.md §10). */
 export type IdentifyCommand = {

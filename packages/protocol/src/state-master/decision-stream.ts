@@ -291,8 +291,9 @@ export class Followers {
   }
 
   #tell(follower: Follower, message: StreamMessage): void {
-    const isRegulator = follower.component === "traffic-regulator";
-    this.#context.send(follower.component, follower.server, isRegulator ? message : withoutSummaries(message));
+    const { pause = { version: 0 } } = this.#context.state;
+    const sent = follower.component === "traffic-regulator" ? { ...message, pause } : withoutSummaries(message);
+    this.#context.send(follower.component, follower.server, sent);
     follower.position = message.through;
     follower.sentAt = this.#context.now;
   }

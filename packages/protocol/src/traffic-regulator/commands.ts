@@ -6,6 +6,7 @@ import {
   type QuarantineOrderMessage,
   type ReadLogMessage,
   type RegulatorConfigurationMessage,
+  REPAIR_PRINCIPAL,
   type RequestId,
   type RequestTraceSeen,
   type ReviewDecision,
@@ -29,14 +30,14 @@ import { append, publish, sendTo } from "./context.ts";
 import { considerLearning, withdrawLessons } from "./learning/index.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
 import {
-  acceptsChoice,
   dispatchWaiting,
   endHold,
   makePending,
   onCancelRequest,
   pauseStatusOf,
-  pendingRepair,
+  pendingOf,
   readmit,
+  screenConfiguration,
   startRequest,
 } from "./lifecycle/index.ts";
 import { type MalformedEntry, reportEvent } from "./logs/index.ts";
@@ -49,18 +50,21 @@ const PAGE_CHARACTERS_MAX = 1_000_000;
 const PAYLOAD_SHOWN_MAX = 16_384;
 
 export function onConfiguration(regulator: RegulatorState, sent: RegulatorConfigurationMessage): void {
+  regulator.lifecycle.hasHeardManager = true;
   if (regulator.wanted && sent.version < regulator.wanted.version) return;
-  const { application: choice, ...others } = sent;
-  const former = regulator.wanted?.application;
-  const configuration = acceptsChoice(regulator, choice) ? sent : { ...others, ...(former && { application: former }) };
+  configure(regulator, screenConfiguration(regulator, sent));
+}
+
+export function configure(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
+  const isSwitch = configuration.application?.afterStep !== undefined;
   // The manager resends its configuration, so only changes are journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
   applyConfiguration(regulator, configuration);
-  // A pause must outlast a power failure, as the parts of its repair do, and so must a switch to other indexes.
-  const durability = configuration.pausedFor === undefined && choice?.afterStep === undefined ? "written" : "synced";
+  // Masters of an older release record neither a pause nor a switch.
+  const durability = configuration.pausedFor !== undefined || isSwitch ? "synced" : "written";
   if (isNews) append(regulator, { kind: "configuration", configuration }, durability);
   // Requests wait until the manager has the answer.
-  if (choice?.afterStep !== undefined) reportVersions(regulator);
+  if (isSwitch) reportVersions(regulator);
 }
 
 const contentOf = (configuration: RegulatorConfigurationMessage): string =>
@@ -93,7 +97,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
     else loseAttempts(regulator, process);
   }
   if (membersBefore !== configuration.members.join()) sendTicketKeys(regulator);
-  const part = configuration.pausedFor === undefined ? pendingRepair(regulator) : undefined;
+  const part = configuration.pausedFor === undefined ? pendingOf(regulator, REPAIR_PRINCIPAL) : undefined;
   if (part)
     onCancelRequest(regulator, { kind: "cancelRequest", requestId: part.requestId, by: "the end of its repair" });
   reviewPlacement(regulator);

@@ -25,7 +25,7 @@ import {
   RefusalTally,
 } from "./attribution/index.ts";
 import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
-import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./commands.ts";
+import { configure, onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./commands.ts";
 import { append, sendTo } from "./context.ts";
 import { advanceLearning, onSignatureQuestion } from "./learning/index.ts";
 import { noteHeard, onKeyAsked, sendEpochChanges } from "./leases/index.ts";
@@ -35,7 +35,6 @@ import {
   isAdmitting,
   judgeAndAct,
   markActivity,
-  mayHaveMissedSwitch,
   onAcceptance,
   onAnswer,
   onCancelRequest,
@@ -47,6 +46,7 @@ import {
   onStream,
   onTesterAsked,
   overdueMs,
+  reconcileRecord,
   runDueTimers,
   runMaintenance,
   sendOutcomeQuestions,
@@ -79,6 +79,8 @@ export function createTrafficRegulator(
       loadJournal(regulator, configuration, input);
       if (!regulator.started) return regulator.step.effects;
     } else route(regulator, refusals, input);
+    const recorded = reconcileRecord(regulator);
+    if (recorded) configure(regulator, recorded);
     if (isNews(input)) markActivity(regulator);
     runDueTimers(regulator);
     continueAudits(regulator);
@@ -127,7 +129,7 @@ export function createTrafficRegulator(
     },
     get configurationVersion() {
       // An old number makes the manager send its configuration again.
-      return mayHaveMissedSwitch(regulator) ? 0 : (regulator.wanted?.version ?? 0);
+      return regulator.lifecycle.hasHeardManager ? (regulator.wanted?.version ?? 0) : 0;
     },
     get epoch() {
       return regulator.epoch;

@@ -330,8 +330,8 @@ export class Stage {
         return;
       }
       case "claimPrimary": {
-        const { nonce } = message;
-        if (to === MASTERS[0] && this.mastersAnswer)
+        const { nonce, pause } = message;
+        if (to === MASTERS[0] && this.mastersAnswer && !pause)
           this.#queued.push(() => {
             const component = "traffic-regulator" as const;
             this.decide({ kind: "primary", component, server: "traffic-regulator-1", epoch: this.nextSlot, nonce });

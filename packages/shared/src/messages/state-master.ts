@@ -6,6 +6,7 @@ import type { PaxosMessage } from "./paxos.ts";
 import type { RetentionMessage, SnapshotTakenMessage } from "./retention.ts";
 import type { HistoryQuestion } from "./history.ts";
 import type { ChangedObjectsQuery } from "./index-builds.ts";
+import type { PauseRecord } from "./traffic-regulator.ts";
 
 /** Member or acceptance test server → masters (docs/internals/protocol.md §3). */
 export type ReportMessage = {
@@ -130,6 +131,8 @@ export type ClaimPrimaryMessage = {
   readonly nonce: string;
   /** On failover, the epoch of the lease whose logs the claimant has. Only the newest lease can be taken over. */
   readonly replaces?: Epoch;
+  /** The lease holder repeats its claim to have this recorded. */
+  readonly pause?: PauseRecord;
 };
 /** Regulator → masters: who holds the lease? */
 export type AskPrimaryMessage = {

@@ -12,6 +12,7 @@ import type {
   SnapshotBytesMessage,
   TakeSnapshotMessage,
 } from "./retention.ts";
+import type { PauseRecord } from "./traffic-regulator.ts";
 
 /**
  * Execution server → member. `at` requests specific versions (shadow run) instead of the newest. The input must match
@@ -92,6 +93,8 @@ export type StreamMessage = {
   readonly resume?: Resumption;
   /** The primary is idle and sends heartbeats less often. */
   readonly isResting?: boolean;
+  /** For regulators: the record as of `through` or later. Masters of 0.2.0 and older keep none. */
+  readonly pause?: PauseRecord;
 };
 export type PromiseMessage = {
   readonly kind: "promise";

@@ -212,6 +212,8 @@ export type RegulatorConfigurationMessage = {
   /** If absent, there is no canary period: senders are blamed for failures from the first request on. */
   readonly trial?: TrialRules;
 };
+/** The part of a configuration that the masters record for the next regulator. Version 0 if they have none. */
+export type PauseRecord = Pick<RegulatorConfigurationMessage, "version" | "pausedFor" | "application">;
 /** The canary period, during which failures are attributed to a new application version. */
 export type TrialRules = {
   /** Number of completed requests that ends an operation's canary period. */

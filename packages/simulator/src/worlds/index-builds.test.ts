@@ -8,6 +8,7 @@ const TIMEOUT_MS = 60_000;
 test.each([
   ["index-build-attacked", "byzantine:S-hide", 1],
   ["index-build-late-switch", "indexSwitchesRefused", 1],
+  ["index-build-takeover", "takeovers:gone", 1],
   ["index-build-duplicates", "", undefined],
 ])(
   "in the world %s the indexes end up right",

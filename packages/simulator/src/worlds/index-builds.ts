@@ -6,6 +6,7 @@ import type { DeploymentPlan } from "../cluster/deployment.ts";
 import { seededRandom } from "../random.ts";
 import { CALM } from "../runtime/network.ts";
 import type { WorldPlan } from "../world-plan.ts";
+import { withTakeoverAtSwitch } from "./outages/pauses.ts";
 
 /** Longer than the regulator's pause. */
 const LATE_SWITCH_MS = 4_500;
@@ -73,4 +74,5 @@ export const INDEX_BUILD_WORLDS: Readonly<Record<string, (plan: WorldPlan) => Wo
   "index-build-late-switch": calm({ firstSwitchMs: LATE_SWITCH_MS, crashesMs: [] }),
   // The build catches up between two requests, so only the pause keeps the next ones from the old version.
   "index-build-slow-switch": calm({ firstSwitchMs: 3_000, crashesMs: [] }, [], 1_500),
+  "index-build-takeover": (plan) => withTakeoverAtSwitch(calm({ startMs: 1_500, crashesMs: [] }, [], 200)(plan)),
 };

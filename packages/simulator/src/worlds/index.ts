@@ -26,6 +26,7 @@ import { INDEX_BUILD_WORLDS } from "./index-builds.ts";
 import { overtaken } from "./outages/overtaking.ts";
 import { plotted } from "./attacks/plot.ts";
 import { POISONING_WORLDS } from "./attacks/poisoning.ts";
+import { pausedTakeovers } from "./outages/pauses.ts";
 import { powerCuts } from "./outages/power-cuts.ts";
 import { refused } from "./refusals.ts";
 import { regroupings } from "./membership/regroupings.ts";
@@ -75,6 +76,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "joined-survivors": joinedSurvivors,
   "late-batches": lateBatches,
   overtaking: overtaken,
+  "paused-takeovers": pausedTakeovers,
   plot: plotted,
   ...POISONING_WORLDS,
   "power-cuts": powerCuts,

@@ -4,6 +4,7 @@ import { runSeed } from "../scenario.ts";
 import { admissions } from "./membership/admissions.ts";
 import { held } from "./attacks/held.ts";
 import { overtaken } from "./outages/overtaking.ts";
+import { pausedTakeovers } from "./outages/pauses.ts";
 import { regroupings } from "./membership/regroupings.ts";
 import { replacements } from "./membership/replacements.ts";
 import { returns } from "./membership/returns.ts";
@@ -21,6 +22,15 @@ test.each([1, 2, 3])(
     expect(violations).toEqual([]);
     expect(faults.reordering).toBeGreaterThan(500);
     expect(faults.cutOff).toBeGreaterThan(0);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  "a backup regulator that takes over in the pause of a repair serves nothing until it ends",
+  () => {
+    const { violations, faults } = runSeed(1, nodeHasher, { alter: pausedTakeovers });
+    expect([violations, faults["takeovers:gone"]]).toEqual([[], 1]);
   },
   TIMEOUT_MS,
 );

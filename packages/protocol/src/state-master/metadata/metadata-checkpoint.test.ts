@@ -23,6 +23,17 @@ describe("metadata in a checkpoint", () => {
     expect(restored.clusters[4]?.opened).toBe([...restored.openEpochs.values()][0]?.terms);
   });
 
+  test("has the newest pause that a regulator recorded while it held the lease", () => {
+    const run = begun();
+    const claim = { kind: "claimPrimary", component: "traffic-regulator", server: "one", nonce: "first" } as const;
+    const pause = { version: 5, pausedFor: 1 };
+    run.apply(claim);
+    // Masters of an older release ignore the command, and their decisions must be the same.
+    expect(run.apply({ ...claim, pause }, { ...claim, pause: { version: 4 } }).decisions).toEqual([]);
+    run.apply({ ...claim, nonce: "second" }, { ...claim, pause: { version: 6 } });
+    expect(unpackMetadata(nodeHasher, packMetadata(run.state)).pause).toEqual(pause);
+  });
+
   test("is read as earlier versions wrote it", () => {
     const { state } = begun();
     const { hasher: _, heads: __, outcomes: ___, ...small } = state;

@@ -157,8 +157,9 @@ export function applyClaimPrimary(
   slot: Slot,
   applied: Applied,
 ): void {
-  const { component, server, nonce } = command;
+  const { component, server, nonce, pause } = command;
   const lease = state.leases.get(component);
+  if (pause && lease?.nonce === nonce && pause.version > (state.pause?.version ?? 0)) state.pause = pause;
   if (state.nonces.has(nonce) || lease?.epoch === slot || !mayTake(lease, command)) return;
   state.nonces.add(nonce);
   trimOldest(state.nonces, NONCES_MAX);

@@ -16,6 +16,7 @@ import {
   type Mark,
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
+  type PauseRecord,
   type ServerName,
   type Slot,
   ZERO_DIGEST,
@@ -81,6 +82,7 @@ export interface MetadataState {
   readonly standings: Map<ServerName, MemberStatus>;
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;
+  pause?: PauseRecord;
   /** Absent until the first mark. */
   retention?: RetentionState;
 }

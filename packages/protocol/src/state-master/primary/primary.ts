@@ -247,12 +247,12 @@ export class Primary {
     this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes, ...(horizon && { horizon }) });
   }
 
-  #claimPrimary(from: Sender, { component, nonce, replaces }: ClaimPrimaryMessage): void {
+  #claimPrimary(from: Sender, { component, nonce, replaces, pause }: ClaimPrimaryMessage): void {
     if (from.component !== component || nonce === "" || nonce.length > NONCE_MAX) return;
-    if (this.#context.state.nonces.has(nonce)) return;
+    if (this.#context.state.nonces.has(nonce) && !pause) return;
     const claim = { component, server: from.server, ...(replaces === undefined ? {} : { replaces }) };
     if (mayTake(this.#context.state.leases.get(component), claim))
-      this.#context.propose({ kind: "claimPrimary", nonce, ...claim });
+      this.#context.propose({ kind: "claimPrimary", nonce, ...claim, ...(pause && { pause }) });
     else this.#sendPrimary(from);
   }
 

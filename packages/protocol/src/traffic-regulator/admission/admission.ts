@@ -16,7 +16,7 @@ import { append, respond } from "../context.ts";
 import { isLaneFull, screenLearned } from "../learning/index.ts";
 import { findAccess } from "../leases/index.ts";
 import {
-  admitsIndexStep,
+  admitsStep,
   answerBelowQuorum,
   hasPauseBacklog,
   heldResponse,
@@ -24,7 +24,6 @@ import {
   isAdmitting,
   isPastWindow,
   makePending,
-  pendingRepair,
   quarantineAtAdmission,
   quarantineResponse,
   refuseBelowQuorum,
@@ -93,7 +92,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const inputDigest = digestInput(dependencies.hasher, inputText);
   const requestId = computeRequestId(dependencies.hasher, client.id, key, operation, inputDigest);
   if (answerKnown(regulator, exchange, requestId)) return;
-  if (request.indexStep && !admitsIndexStep(regulator, key, request.indexStep)) {
+  if (!admitsStep(regulator, key, request)) {
     respond(regulator, exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
     return;
   }
@@ -144,9 +143,10 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuseForLane(regulator, exchange, record);
     return;
   }
+  // A repair goes on however many requests are waiting for its end.
   const refusal =
     operation === REPAIR_OPERATION
-      ? screenRepair(regulator)
+      ? undefined
       : (screenCapacity(regulator, client.id, address) ??
         (use === "unused" ? screenNewKey(regulator, record) : undefined));
   const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
@@ -166,12 +166,6 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   attach(regulator, pending, exchange, false);
   startRequest(regulator, pending);
 }
-
-/** The parts of a repair run in order, during its pause, and however many requests are waiting for that to end. */
-const screenRepair = (regulator: AdmissionContext): Refusal | undefined =>
-  regulator.wanted?.pausedFor === undefined || pendingRepair(regulator)
-    ? { problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 }
-    : undefined;
 
 function screenCapacity(regulator: AdmissionContext, principal: string, address: string): Refusal | undefined {
   const { logs, settings, attribution, admission, leases, traffic, step } = regulator;

@@ -22,7 +22,7 @@ export {
   probe,
 } from "./health.ts";
 export { moveLeases, repeatSplit } from "./lease-moves.ts";
-export { askMember, sendToMasters } from "./messages.ts";
+export { askMember, sendClaim, sendToMasters } from "./messages.ts";
 export { chainClusterOf, type Domain } from "./placement.ts";
 export { CAPACITY_MAX, type ExecutionServer, growCapacity } from "./servers.ts";
 export { type Ask, createLeasesState, type LeasesContext, type LeasesState } from "./state.ts";

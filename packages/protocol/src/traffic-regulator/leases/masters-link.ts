@@ -2,7 +2,7 @@
  * The regulator's connection to the state masters: it follows the decision stream in order and claims the role of
  * primary regulator (docs/internals/protocol.md §2, §7). It tracks positions and times, and does not interpret decisions.
  */
-import type { Epoch, ServerName, Slot, SlotDecisions, StreamMessage } from "@redoubt/shared";
+import type { Epoch, PauseRecord, ServerName, Slot, SlotDecisions, StreamMessage } from "@redoubt/shared";
 import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";
 
 const CLAIM_REPEAT_MS = 300;
@@ -21,6 +21,9 @@ export class MastersLink {
   hasLedBefore = false;
   /** The last applied slot. */
   through: Slot = 0;
+  /** What the masters have recorded, and what the next claims ask them to. */
+  recorded: PauseRecord | undefined;
+  proposed: PauseRecord | undefined;
   #primary: ServerName | undefined;
   #heardAt = Number.NEGATIVE_INFINITY;
   /** Resubscribe to the stream after this much silence. */
@@ -40,6 +43,7 @@ export class MastersLink {
     this.#heardAt = now;
     this.#silenceMs = silenceAfter(message);
     if (this.masters.includes(message.primary)) this.#primary = message.primary;
+    if (message.through >= this.through) this.recorded = message.pause;
     if (message.through <= this.through) return { slots: [], hole: false };
     if (message.after > this.through) return { slots: [], hole: true };
     const slots = message.slots.filter(({ slot }) => slot > this.through && slot <= message.through);
@@ -70,6 +74,11 @@ export class MastersLink {
     this.#claimedAt = Number.NEGATIVE_INFINITY;
   }
 
+  propose({ version, pausedFor, application }: PauseRecord): void {
+    this.proposed = { version, ...(pausedFor !== undefined && { pausedFor }), ...(application && { application }) };
+    this.#claimedAt = Number.NEGATIVE_INFINITY;
+  }
+
   isHeard(now: number, withinMs: number): boolean {
     return now - this.#heardAt <= withinMs;
   }
@@ -94,7 +103,7 @@ export class MastersLink {
 
   /** True when it is time to claim primacy (again). */
   claimDue(now: number): boolean {
-    if (this.claimed || now < this.#claimedAt + CLAIM_REPEAT_MS) return false;
+    if ((this.claimed && !this.proposed) || now < this.#claimedAt + CLAIM_REPEAT_MS) return false;
     this.#claimedAt = now;
     return true;
   }

@@ -8,6 +8,13 @@ export function sendToMasters(regulator: LeasesContext, message: MessagesTo["sta
     sendTo(regulator, "state-master", master, message);
 }
 
+export function sendClaim(regulator: LeasesContext): void {
+  if (!regulator.leases.link.claimDue(regulator.step.now)) return;
+  const { nonce, replaces, proposed: pause } = regulator.leases.link;
+  const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce, ...(pause && { pause }) } as const;
+  sendToMasters(regulator, replaces === undefined ? claim : { ...claim, replaces });
+}
+
 /** Asks a member about a request at the end of the step; several questions about one request become one. */
 export function askMember(regulator: LeasesContext, member: ServerName, ask: Ask): void {
   let asks = regulator.leases.asks.get(member);

@@ -5,14 +5,7 @@
  */
 
 import type { DispatchOrder, ServerName } from "@redoubt/shared";
-import {
-  applicationOf,
-  BATCHED_MAX,
-  enterShadowing,
-  needsShadowRunFirst,
-  takeOver,
-  testersOf,
-} from "../attribution/index.ts";
+import { applicationOf, BATCHED_MAX, enterShadowing, needsShadowRunFirst, testersOf } from "../attribution/index.ts";
 import { publish } from "../context.ts";
 import { routeOf } from "../learning/index.ts";
 import {
@@ -27,8 +20,7 @@ import {
   verdictsNeeded,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
-import { isHeldByPause, isOutdated, mayHaveMissedSwitch } from "./index-switch.ts";
-import { isPaused } from "./pause.ts";
+import { carryOver, isHeld } from "./pause.ts";
 import { tryDerivedRead } from "./reads/queue.ts";
 import type { LifecycleContext } from "./state.ts";
 import { FIRST_RETRY_MS, retryAdaptively, schedule } from "./timeouts/timers.ts";
@@ -45,7 +37,6 @@ const DEADLINE_GRACE_MS = 50;
 const DEADLINE_GRACE_SHARE = 0.05;
 /** This many answers to later requests cannot be a coincidence. */
 const OVERTAKEN_BY = 16;
-const OUTDATED = "cancelled by a version that has other indexes and does not accept this request";
 
 export function enterWaiting(regulator: LifecycleContext, request: PendingRequest): void {
   request.current = undefined;
@@ -58,10 +49,10 @@ export function enterWaiting(regulator: LifecycleContext, request: PendingReques
 
 /** True when it left the queue. */
 export function tryDispatch(regulator: LifecycleContext, request: PendingRequest): boolean {
-  if (isPaused(regulator, request) || isBehindEarlierRelease(regulator, request)) return false;
-  if (isHeldByPause(regulator, request) || mayHaveMissedSwitch(regulator)) return false;
-  if (isOutdated(regulator, request) && !takeOver(regulator, request)) {
-    request.cancellation = { cause: "request-cancelled", detail: OUTDATED };
+  if (isHeld(regulator, request) || isBehindEarlierRelease(regulator, request)) return false;
+  const cancelledBy = carryOver(regulator, request);
+  if (cancelledBy) {
+    request.cancellation = { cause: "request-cancelled", detail: `cancelled by ${cancelledBy}` };
     regulator.attribution.callbacks.advance(request, "malformed");
     return true;
   }

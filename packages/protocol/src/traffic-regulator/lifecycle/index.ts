@@ -22,13 +22,19 @@ export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
 export { quarantineAtAdmission, quarantineResponse } from "./quarantining.ts";
 export { schedule } from "./timeouts/timers.ts";
 export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
-export { acceptsChoice, admitsIndexStep, hasPauseBacklog, mayHaveMissedSwitch } from "./index-switch.ts";
 export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
 export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
 export { sendOutcomeQuestions } from "./master-queries.ts";
 export { onOutcomes, shed } from "./outcomes.ts";
-export { pauseStatusOf, pendingRepair } from "./pause.ts";
+export {
+  admitsStep,
+  hasPauseBacklog,
+  pauseStatusOf,
+  pendingOf,
+  reconcileRecord,
+  screenConfiguration,
+} from "./pause.ts";
 export { onLeaseConfirmed, onReadAnswer } from "./reads/answers.ts";
 export { advanceDerivedReads } from "./reads/rounds.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";

@@ -18,13 +18,6 @@ import { Deadlines } from "./timeouts/deadlines.ts";
 import { QuorumWatch } from "./timeouts/quorum.ts";
 import { FIRST_RETRY_MS } from "./timeouts/timers.ts";
 
-/** See index-switch.ts. */
-export interface IndexPause {
-  readonly until: number;
-  /** The key of the build's last request, if it was admitted. */
-  readonly lastStep: string | undefined;
-}
-
 export interface LifecycleState {
   readonly genesis: GenesisProgress;
   readonly quota: KeyQuota;
@@ -42,10 +35,9 @@ export interface LifecycleState {
   /** To be judged again before the step ends. */
   readonly toJudge: Set<PendingRequest>;
   readonly outcomeQuestions: Set<RequestId>;
-  pause: IndexPause | undefined;
-  /** When a pause was last asked for. */
-  pausedAt: number;
-  /** This process has received a configuration. */
+  /** The end of an index build's latest pause, and the key of its last step if that was admitted. */
+  pause: { readonly until: number; readonly lastStep?: string };
+  /** The configuration has come from the manager, not from the journal or the masters. */
   hasHeardManager: boolean;
   /** When members were last asked to expedite their reports to the masters. */
   expeditedAt: number;
@@ -78,9 +70,8 @@ export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
   waiting: new Set(),
   toJudge: new Set(),
   outcomeQuestions: new Set(),
-  pause: undefined,
+  pause: { until: Number.NEGATIVE_INFINITY },
   hasHeardManager: false,
-  pausedAt: Number.NEGATIVE_INFINITY,
   expeditedAt: Number.NEGATIVE_INFINITY,
   maintenanceAt: 0,
   lastActivityAt: 0,

@@ -24,8 +24,8 @@ import {
   moveLeases,
   ping,
   reviewPlacement,
+  sendClaim,
   sendTicketKey,
-  sendToMasters,
 } from "../../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
@@ -240,12 +240,7 @@ export function runMaintenance(regulator: LifecycleContext): void {
   const { settings } = regulator;
   if (now < regulator.lifecycle.maintenanceAt) return;
   maintainLateness(regulator, regulator.lifecycle.maintenanceAt);
-  if (link.claimDue(now)) {
-    const { nonce, replaces } = link;
-
-    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce } as const;
-    sendToMasters(regulator, replaces === undefined ? claim : { ...claim, replaces });
-  }
+  sendClaim(regulator);
   if (link.followDue(now)) follow(regulator);
   reviewPlacement(regulator);
   if (isPrimary(regulator) && regulator.leases.placement.domains.every((domain) => domain.settled && domain.epoch > 0))
