@@ -88,3 +88,4 @@ export type { LogoutInput } from "./users/logouts.ts";
 export * from "./users/sealing.ts";
 export { secret } from "./users/secret.ts";
 export type { AccountContract, UsersContract, UsersDefinition } from "./users/types.ts";
+export { withEarlierLogouts } from "./users/compare-users.ts";

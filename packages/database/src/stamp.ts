@@ -31,6 +31,7 @@ export type Essentials = Readonly<Record<string, readonly Record<string, unknown
 const ESSENTIAL_ROWS: Readonly<Record<string, string>> = {
   Degree: "true",
   Client: "true",
+  ApiToken: "true",
   AlertSubscription: `"verifiedAt" IS NOT NULL`,
   ClusterSetting: "key IN ('applications', 'index-builds', 'repairs', 'retention', 'clients.formerKeys')",
 };
@@ -39,7 +40,7 @@ const READ_ESSENTIALS = Object.entries(ESSENTIAL_ROWS)
   .map(
     ([table, condition]) =>
       `'${table}', (SELECT coalesce(jsonb_agg(r ORDER BY r::text), '[]') FROM
-        (SELECT to_jsonb(t) - 'lastSeenAt' AS r FROM "${table}" t WHERE ${condition}) rows)`,
+        (SELECT to_jsonb(t) - 'lastSeenAt' - 'lastUsedAt' AS r FROM "${table}" t WHERE ${condition}) rows)`,
   )
   .join(", ");
 

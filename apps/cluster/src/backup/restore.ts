@@ -11,6 +11,7 @@ import { type RunRecord, writeRunRecord } from "../archive/backup-records.ts";
 import { collect } from "../archive/byte-reader.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 import { ROWS_FOLDER } from "../archive/format.ts";
+import type { ManagerMemory } from "../configuration-manager/storage/memory.ts";
 import { checkAnswers, checkNames, recordDatabases } from "../launch/external-databases.ts";
 import { nodesHere, writeSecret } from "../launch/prepare.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
@@ -64,6 +65,9 @@ export async function restoreBackup(record: RunRecord, place: Place, reading: Re
     );
     refuseFormerDatabases(about, place.databases);
     await checkAnswers(place.databases, "new");
+    reading.progress.print(
+      `warning: passwords, tokens, client keys and secrets that were changed or revoked after ${about.moment} will be valid again; revoke them again (see docs/operate/backup.md#after-a-restore)`,
+    );
     return await restoreInto(new RestoreTarget(place.data), record, place, inspection, reading);
   } catch (error) {
     throw fileError(error, "write", place.data);
@@ -152,7 +156,7 @@ async function extract(
       mkdirSync(dirname(path), { recursive: true, mode: isCode ? 0o755 : 0o700 });
       folders.add(dirname(path));
       await pipeline(pieces, newFile(path, isCode ? 0o644 : 0o600));
-      if (merged && name === inventory.memoryFile) writeSecret(path, merged.memory);
+      if (name === inventory.memoryFile) writeSecret(path, withRestore(merged?.memory ?? inventory.memory));
     } catch (error) {
       throw fileError(error, "write", path);
     }
@@ -165,6 +169,11 @@ async function extract(
   const options = { key, pieces: source?.read(), signal: interrupted, onBytes };
   await readArchive(file, { about: checkSame, file: restoreEntry }, options);
   return folders;
+}
+
+function withRestore(text: string): string {
+  const memory = JSON.parse(text) as ManagerMemory;
+  return JSON.stringify({ ...memory, restores: [...(memory.restores ?? []), Date.now()] });
 }
 
 /** Only the first host has these files. Without them, `redoubt up` would print a password that no user has. */

@@ -75,12 +75,13 @@ export interface ApiParts {
 
 export function administrationRouter(manager: Manager, { audit, tokens, people, singleSignOn }: ApiParts) {
   const { database, alerts, rules, signatures, rejuvenation } = manager;
-  const { backups, retention, history, checks } = manager.storedData;
+  const { backups, retention, history, timeline, checks } = manager.storedData;
   const explorer = new StateExplorer(manager, retention);
   const values = new ObjectValues(manager);
   const search = new HistorySearch({ history, values, state: manager.state, applications: manager.applications });
   const exports = new Exports({
-    history: manager.storedData.history,
+    history,
+    timeline,
     names: objectNames(manager.state),
     applications: manager.applications,
     bundles: manager.server.layout.applications,
@@ -100,7 +101,11 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     drills: drillProcedures(manager.drills),
     effects: effectProcedures(manager.effects),
     health: healthProcedures(manager.history),
-    history: historyProcedures(search, checks, new ChangeFeed({ history, applications: manager.applications })),
+    history: historyProcedures(
+      search,
+      checks,
+      new ChangeFeed({ history, timeline, applications: manager.applications }),
+    ),
     hosts: hostProcedures(manager.blocks, signatures),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
     isolation: isolationProcedures(manager.isolation),

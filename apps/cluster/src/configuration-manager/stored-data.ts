@@ -6,6 +6,7 @@ import { messageOf } from "../archive/file-errors.ts";
 import { inStep } from "../runtime/in-step.ts";
 import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
+import { Timeline } from "./application/history/timeline.ts";
 import type { Manager } from "./manager.ts";
 import { Retention } from "./cluster/retention/retention.ts";
 import type { MemoryFile } from "./storage/memory.ts";
@@ -24,6 +25,7 @@ export class StoredData {
   readonly backups: Backups;
   readonly retention: Retention;
   readonly history: HistoryReader;
+  readonly timeline: Timeline;
   readonly checks: HistoryChecks;
   readonly relay: BackupRelay;
   readonly #manager: Manager;
@@ -54,6 +56,7 @@ export class StoredData {
           evidence: { what },
         }),
     });
+    this.timeline = new Timeline(this.history, memory.value.restores);
     const { database, applications } = manager;
     const removed = () => manager.repairs.removedBy();
     this.checks = new HistoryChecks({ history: this.history, applications, database, log, removed });

@@ -16,7 +16,7 @@ import type { HealthPart, ServerProcessHandlers } from "../runtime/server-proces
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
 import { RegulatorBackup, type Takeover } from "./backup.ts";
 import { ClientListener } from "./client-listener.ts";
-import { followUserKeys } from "./end-users/user-keys.ts";
+import { followUserKeys, keyDeriver } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
 import { RegulatorPeers } from "./regulator-peers.ts";
 import { ServedVersions } from "./served-versions.ts";
@@ -31,6 +31,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   const { server, settings } = basis;
   let role: Role | undefined;
   const versions = new ServedVersions(basis, (application) => role?.loaded(application));
+  const readUserKeys = followUserKeys(readableFiles(environment).userKey);
   const listener: ClientListener = new ClientListener({
     server,
     settings,
@@ -38,11 +39,11 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     clientOf: (digest) => (role instanceof RegulatorBackup ? role.clientOf(digest) : undefined),
     current: () => versions.of((role instanceof RegulatorBackup && peers.primaryVersion) || role?.applicationVersion),
     versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
-    readUserKeys: followUserKeys(readableFiles(environment).userKey),
+    readUserKeys,
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
   const tracing = traceRequests(server, listener, versions, () => role);
-  const dependencies = dependenciesOf(basis.hasher);
+  const dependencies = { ...dependenciesOf(basis.hasher), deriveKey: keyDeriver(readUserKeys) };
   const createCore = (): TrafficRegulator => {
     const { masters } = settings;
     const windowMs = idempotencyWindowOf(environment.settings);

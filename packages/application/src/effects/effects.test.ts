@@ -47,6 +47,16 @@ describe("emit", () => {
     expect(kit.effects()).toEqual(expect.arrayContaining([...effects]));
   });
 
+  it("gives an effect the same key whichever others the request emits", async () => {
+    const keyAfter = async (...others: [string, unknown][]) => {
+      const kit = openShop(emitting(...others, ["receipt", MAIL]), anyEffects);
+      const { outcome, record } = await kit.run("order", { note: "a" });
+      expect(outcome).toEqual({ pass: true });
+      return record.writes.filter(({ object }) => object.startsWith("$outbox/")).at(-1)?.object ?? expect.fail();
+    };
+    expect(await keyAfter(["ordered", { note: "a" }])).toBe(await keyAfter());
+  });
+
   it("runs a scheduled operation once when it is due, as the scheduler", async () => {
     const kit = openShop();
     await kit.run("order", { note: "a" });
@@ -117,6 +127,15 @@ describe("a compromised server", () => {
     expect(outcome).toMatchObject({ check: "emits", detail: 'the effect "ordered" must not be emitted' });
   });
 
+  it.each([0, 2, 4])("cannot hide an effect behind a gap (write %i)", async (at) => {
+    const kit = openShop(
+      undefined,
+      must<ViewOf<Shop, "order">>("none", ({ effects }) => effects.length === 0),
+    );
+    const alone = (writes: Write[]) => writes.slice(at, at + 2);
+    expect(judgeAltered(kit, await kit.execute("order", { note: "a" }), alone)).toMatchObject({ check: "none" });
+  });
+
   const secondReceipt = (writes: Write[]) => patch(3, { payload: MAIL })(patch(2, { name: "receipt" })(writes));
   const underOwnKey = (writes: Write[]) =>
     writes.map((write, at) => (at < 4 ? write : { ...write, object: write.object.replace(/\w{32}$/, "f".repeat(32)) }));
@@ -125,7 +144,6 @@ describe("a compromised server", () => {
     ["invents a name", patch(2, { name: "other" }), "effects"],
     ["breaks the payload's schema", patch(3, { payload: { note: 1 } }), "effects"],
     ["sends an oversized payload", patch(3, { payload: { note: "x".repeat(66_000), count: 1 } }), "effects"],
-    ["hides an effect behind a gap", (writes: Write[]) => writes.slice(2), "effects"],
     ["leaves a payload out", (writes: Write[]) => writes.slice(0, 5), "effects"],
     ["marks an effect as failed", patch(0, { state: "failed" }), "effects"],
     ["gives an entry another key", patch(0, { id: "f".repeat(32) }), "effects"],

@@ -29,6 +29,18 @@ type Write = { readonly object: string; readonly value: unknown };
 /** The label of the key of a request's effect at this position; in braces it is part of an access template. */
 export const effectLabel = (position: number): string => `$effect${position}`;
 
+const LABELS = Array.from({ length: EFFECT_LIMITS.perRequestMax }, (_, position) => effectLabel(position));
+
+/**
+ * Each name has its own positions, so a retry after a restore gives an effect the same key even if it emits others besides.
+ * Calls come first, so that they also keep their keys in a version with another mail or webhook.
+ */
+function firstPosition({ contract, operation }: Emitting, name: string): number {
+  const rank = (each: string): string => `${contract.effects?.[each]?.call ? 0 : 1} ${each}`;
+  const before = Object.entries(operation.effects ?? {}).filter(([each]) => rank(each) < rank(name));
+  return before.reduce((sum, [, { max }]) => sum + max, 0);
+}
+
 export function objectsOfEffect(
   { name, payload, at }: Effect,
   position: number,
@@ -78,26 +90,31 @@ export function emitterOf(request: Emitting, facts: Facts): Emit {
     const effect = { name, payload, at };
     const problem = problemOf(request, effect, emitted);
     if (problem !== undefined) throw new TypeError(problem);
-    return objectsOfEffect(effect, emitted.push(effect) - 1, request.operation.name, facts);
+    const position = firstPosition(request, name) + emitted.filter((each) => each.name === name).length;
+    emitted.push(effect);
+    return objectsOfEffect(effect, position, request.operation.name, facts);
   };
 }
 
 const isOfOutbox = ({ object }: RecordedWrite): boolean =>
   object.startsWith(`${OUTBOX_TYPE}/`) || object.startsWith(`${PAYLOAD_TYPE}/`);
 
-/** The effects that writes create, in the order in which they were emitted. */
-export function effectsIn(writes: readonly RecordedWrite[], id: Facts["id"]): Effect[] {
-  const effects: Effect[] = [];
-  if (!writes.some(isOfOutbox)) return effects;
-  const written = new Map(writes.map(({ object, after }) => [object, after]));
-  for (;;) {
-    const key = id(effectLabel(effects.length));
-    const entry = written.get(`${OUTBOX_TYPE}/${key}`) as OutboxEntry | undefined;
-    const stored = written.get(`${PAYLOAD_TYPE}/${key}`) as { readonly payload?: unknown } | undefined;
-    if (!entry || !stored) return effects;
-    effects.push({ name: entry.name, payload: stored.payload ?? null, at: entry.due });
-  }
+/** In the order in which they were emitted. Any position counts, because other versions assign them differently. */
+function placedEffects(writes: readonly RecordedWrite[], id: Facts["id"]): { effect: Effect; position: number }[] {
+  return writes.flatMap(({ object, before, after }) => {
+    if (before || !after || !object.startsWith(`${OUTBOX_TYPE}/`)) return [];
+    const key = object.slice(OUTBOX_TYPE.length + 1);
+    const position = LABELS.findIndex((label) => id(label) === key);
+    const stored = writes.find((write) => write.object === `${PAYLOAD_TYPE}/${key}`)?.after;
+    if (position < 0 || !stored) return [];
+    const [{ name, due }, { payload = null }] = [after as OutboxEntry, stored as { readonly payload?: unknown }];
+    return [{ effect: { name, payload, at: due }, position }];
+  });
 }
+
+/** The effects that writes create, in the order in which they were emitted. */
+export const effectsIn = (writes: readonly RecordedWrite[], id: Facts["id"]): Effect[] =>
+  placedEffects(writes, id).map(({ effect }) => effect);
 
 /** What a change writes to the outbox is exactly what `view.effects` shows, and the contract allows all of it. */
 export function checkEffects({ contract, operation, record, view }: JudgedChange): CheckFailure | undefined {
@@ -106,8 +123,8 @@ export function checkEffects({ contract, operation, record, view }: JudgedChange
   const effects: readonly Effect[] = view.effects;
   const written = new Map(record.writes.filter(isOfOutbox).map(({ object, after }) => [object, after]));
   if (written.size !== 2 * effects.length) return { check, detail: "the change has an incomplete or hidden effect" };
-  for (const [position, effect] of effects.entries()) {
-    const problem = problemOf({ contract, operation }, effect, effects.slice(0, position));
+  for (const [index, { effect, position }] of placedEffects(record.writes, view.id).entries()) {
+    const problem = problemOf({ contract, operation }, effect, effects.slice(0, index));
     if (problem !== undefined) return { check, detail: problem };
     if (jsonBytes({ payload: effect.payload }) > LIMITS.effectBytesMax)
       return { check, detail: `the payload of "${effect.name}" is too large` };

@@ -1,5 +1,7 @@
 /** What a new version of a contract may not change about end users and secrets. */
+import { SESSION_OPERATION } from "@redoubt/shared";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
+import { REVOKED } from "./account-state.ts";
 
 type Report = (where: string, field: string, message: string) => void;
 
@@ -22,4 +24,19 @@ export function compareUsers(before: ContractJson, after: ContractJson, problem:
     for (const field of is.filter((each) => !was.includes(each)))
       note(where, "input", `${field} is now a secret; values sent to earlier versions remain in the journals`);
   }
+}
+
+/**
+ * A version without a logout would accept the tokens that were logged out under another, so it takes over that one's check.
+ * @param served oldest first
+ */
+export function withEarlierLogouts(served: readonly ContractJson[], target: ContractJson): ContractJson {
+  const { objects, operations } = served.findLast((each) => REVOKED in each.objects) ?? {};
+  const [revoked, session] = [objects?.[REVOKED], operations?.[SESSION_OPERATION]];
+  if (!revoked || !session || !target.users || REVOKED in target.objects) return target;
+  return {
+    ...target,
+    objects: { ...target.objects, [REVOKED]: revoked },
+    operations: { ...target.operations, [SESSION_OPERATION]: session },
+  };
 }

@@ -13,7 +13,8 @@ import { receiveDispatch, receiveShadowRun } from "./dispatching.ts";
 import { type Engine, ObjectLines, type Step } from "./engine.ts";
 import { Outgoing } from "./outgoing.ts";
 import { fetchRefused, receiveFetched, refused, retryFetches } from "./replica-responses.ts";
-import { failExecution, finish } from "./scheduler.ts";
+import { hasRunBefore } from "./resolving.ts";
+import { failExecution, finish, finishDuplicate } from "./scheduler.ts";
 import type {
   ExecutionServerConfiguration,
   ExecutionServerDependencies,
@@ -42,7 +43,8 @@ export function createExecutionServer(
         if (execution) finish(engine, step, execution, input);
       } else if (input.kind === "failed") {
         const execution = engine.running.get(input.execution);
-        if (execution) failExecution(engine, step, execution, input.reason, input.detail, input.alsoInside);
+        if (execution && input.reason === "thrown" && hasRunBefore(execution)) finishDuplicate(engine, step, execution);
+        else if (execution) failExecution(engine, step, execution, input.reason, input.detail, input.alsoInside);
       }
       retryFetches(engine, step);
       closeDueBatches(engine, step, input.kind === "tick");

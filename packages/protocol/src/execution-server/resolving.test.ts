@@ -81,3 +81,28 @@ it("fetches upcoming index pages together with a missing one, and does not list 
   server.answerFetches();
   expect(server.changes()[0]?.reads.map(({ object }) => object)).toEqual(["row/1", "page/1"]);
 });
+
+it.each([
+  { what: "its own earlier object leaves the duplicate to the members", amount: 1, changes: 2, failures: 0 },
+  { what: "anything else is reported", amount: 2, changes: 1, failures: 1 },
+])("a handler that throws on $what", ({ amount, changes, failures }) => {
+  const server = new Server(linked);
+  server.dispatch(request(1, 1));
+  server.answerFetches();
+  server.finish(server.executions()[0]?.execution as string, { "new/1": 5 });
+  server.answerFetches();
+  server.dispatch(request(2, amount));
+  server.answerFetches();
+  const execution = server.last();
+  server.step({
+    now: server.now,
+    wall: 0,
+    kind: "failed",
+    execution,
+    reason: "thrown",
+    detail: "it already exists",
+    alsoInside: [],
+  });
+  server.wait(15);
+  expect([server.changes().length, server.failures().length]).toEqual([changes, failures]);
+});

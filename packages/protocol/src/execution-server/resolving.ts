@@ -3,7 +3,7 @@
  * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
  * the same index do not conflict.
  */
-import { epochOf, LIMITS, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
+import { epochOf, isAbsent, LIMITS, REPAIR_OPERATION, type StoredVersion } from "@redoubt/shared";
 import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
 import type { Effects, Engine, Execution } from "./engine.ts";
 
@@ -21,8 +21,8 @@ const readerOf =
   };
 
 /**
- * Before its first attempt, no client or lease holder knows a request's seed. An object that is named after it cannot exist,
- * and is not fetched. The replicas check its absence like any other read.
+ * Before its first attempt, no client or lease holder knows a request's seed. An object that is named after it can exist
+ * only if the request has run before, and is not fetched. The replicas check its absence like any other read.
  */
 function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution): ReadBytes | undefined {
   if (shadow || body.attempt > 1 || cache.epoch !== epochOf(body)) return undefined;
@@ -30,6 +30,18 @@ function readerOfNew({ cache }: Engine, { ticket: { body }, shadow }: Execution)
     cache.put(object, null);
     return null;
   };
+}
+
+/** Whether the run has met an object that is named after its own seed. */
+export function hasRunBefore({ data, shadow, ticket, input, snapshot }: Execution): boolean {
+  if (!data || shadow || ticket.body.operation === REPAIR_OPERATION) return false;
+  let exists = false;
+  const readNew: ReadBytes = (object) => {
+    exists ||= !isAbsent(snapshot.get(object)?.bytes ?? null);
+    return null;
+  };
+  data.resolve(ticket.body, input, () => undefined, readNew);
+  return exists;
 }
 
 /** Sets the execution's objects to its scope, as far as that is known. */

@@ -12,7 +12,7 @@ import { put, send } from "../core.ts";
 import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
 import { type Effects, type Engine, type Execution, type Handled, handledKey, type Sent, type Step } from "./engine.ts";
 import { cacheNeeds, fetch, shadowNeeds, takeSnapshot } from "./fetching.ts";
-import { resolveScope, withIndexWrites } from "./resolving.ts";
+import { hasRunBefore, resolveScope, withIndexWrites } from "./resolving.ts";
 
 const CONFLICTS_MAX = 16;
 const HANDLED_MAX = 32_768;
@@ -110,6 +110,14 @@ export function finishGenesis(engine: Engine, step: Step, execution: Execution):
   finish(engine, step, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes });
 }
 
+/**
+ * A handler fails on the objects that it created when the request first ran, which is nobody's fault. The members refuse any
+ * change of that request, and report its outcome to the regulator (docs/internals/protocol.md §7).
+ */
+export function finishDuplicate(engine: Engine, step: Step, execution: Execution): void {
+  finish(engine, step, execution, { reply: { status: 409, body: "null" }, reads: execution.objects, writes: [] });
+}
+
 export function finish(engine: Engine, step: Step, execution: Execution, outcome: Outcome): void {
   const { status, body } = outcome.reply;
   const reply = composeReply(status, body);
@@ -117,7 +125,8 @@ export function finish(engine: Engine, step: Step, execution: Execution, outcome
   const kept = status >= 400 ? { ...outcome, writes: [] } : outcome;
   const flaw = findFlaw(execution, kept, reply);
   if (flaw) {
-    failExecution(engine, step, execution, flaw[1], flaw[0]);
+    if (kept.writes.length > 0 && hasRunBefore(execution)) finishDuplicate(engine, step, execution);
+    else failExecution(engine, step, execution, flaw[1], flaw[0]);
     return;
   }
   const effects = { reply, reads: [...new Set(kept.reads)], writes: kept.writes };

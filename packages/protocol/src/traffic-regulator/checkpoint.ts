@@ -24,7 +24,7 @@ import { exportAssignments, restoreAssignments } from "./leases/index.ts";
 import type { HeldEntry } from "./logs/index.ts";
 import { applyRecord, noteFailed, recoverRequest } from "./recovery.ts";
 import type { RegulatorState } from "./state.ts";
-import type { AdmittedRecord, RegulatorRecord } from "./types.ts";
+import type { AdmittedRecord, RegulatorRecord, SeedGeneration } from "./types.ts";
 
 const FORMAT = "redoubt traffic regulator checkpoint 1";
 /** Log entries per serialised string. */
@@ -42,6 +42,7 @@ interface SmallState {
   /** Absent in checkpoints that predate held requests. */
   readonly held?: readonly HeldEntry[];
   readonly learning?: SavedLessons;
+  readonly seeds?: SeedGeneration;
 }
 
 /**
@@ -81,6 +82,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     facts: facts.export(),
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
+    seeds: logs.seeds,
   };
   const smallJson = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
   const smallBytes = smallJson.reduce((sum, { length }) => sum + length, 0);
@@ -131,6 +133,7 @@ export function restoreCheckpoint(
   const { logs } = regulator;
   regulator.attribution.quarantine.restore(small.quarantine);
   regulator.logs.facts.restoreAll(small.facts);
+  if (small.seeds) logs.seeds = small.seeds;
   logs.restoreInvalid(small.unqualified);
   for (const entry of small.held ?? []) logs.restoreHeld(entry);
   for (const { record, attempt } of readEntries<Pending>(reader)) {

@@ -91,6 +91,7 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
     }
     case "erased":
       eraseBefore(regulator, record.before);
+      if (record.seeds) regulator.logs.seeds = record.seeds;
       return;
     case "signatureRevoked":
       quarantine.revoke(record.signature);

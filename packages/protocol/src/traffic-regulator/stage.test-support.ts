@@ -101,6 +101,7 @@ export class Stage {
         random: () => this.random(),
         verifySignature: (publicKey, digest, signature) => signature === `${publicKey} signed ${digest}`,
         makeKey: () => digestText(hasher, "key", String(this.#keys++)),
+        deriveKey: (text) => digestText(hasher, "derived", text),
       },
       this.#configuration,
     );

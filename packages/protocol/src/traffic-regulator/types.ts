@@ -282,7 +282,7 @@ export type RegulatorRecord =
       readonly requestId: RequestId;
     }
   /** The retention horizon has moved: inputs and replies from before this time are dropped. */
-  | { readonly kind: "erased"; readonly before: number }
+  | { readonly kind: "erased"; readonly before: number; readonly seeds?: SeedGeneration }
   | { readonly kind: "signatureRevoked"; readonly signature: string }
   /** The application was at fault, so this quarantined request no longer counts against its sender. */
   | { readonly kind: "cleared"; readonly requestId: RequestId }
@@ -314,6 +314,13 @@ export type RegulatorRecord =
       readonly survivors?: readonly RequestId[];
     };
 
+export interface SeedGeneration {
+  /** The slot of the horizon with which it began. */
+  readonly name: number;
+  /** All of its requests are verified after this slot. */
+  readonly after: number;
+}
+
 export interface TrafficRegulatorDependencies {
   readonly hasher: Hasher;
   readonly random: Random;
@@ -321,6 +328,8 @@ export interface TrafficRegulatorDependencies {
   verifySignature(publicKey: string, digest: Digest, signature: string): boolean;
   /** 32 fresh random bytes, 64 hexadecimal digits. */
   makeKey(): string;
+  /** A keyed hash of the same form, whose key outlasts restores and rotations. Without one, all seeds are random. */
+  deriveKey?(text: string): string | undefined;
   /** Without it, screening rules are reported as unsupported. */
   readonly compileExpression?: CompileExpression;
 }

@@ -160,7 +160,9 @@ async function rollback(options: RollbackOptions): Promise<void> {
   const restored = await administer(options.data, async (administration) => {
     const { applications } = administration;
     const { to, reason } = options;
-    const target = to === undefined ? {} : { to: fullVersionHash(to, (await applications.status.query()).versions) };
+    const { versions, rollback: offer } = await applications.status.query();
+    const target = to === undefined ? {} : { to: fullVersionHash(to, versions) };
+    if (offer?.possible && (target.to ?? offer.to) === offer.to) note(offer.sentence);
     const returning = applications.rollback.mutate({ ...target, reason });
     return untilActive(administration, await whileFollowing(administration, ["deployment"], returning));
   });

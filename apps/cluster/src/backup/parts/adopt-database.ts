@@ -80,7 +80,9 @@ export async function adoptDatabase(target: Target, url: string, stamp: Stamp): 
   await migrateDeploy(url, migrationsDirectory(name));
   if (name === "auth") {
     await withStamps(url, (store) => store.replace(stamp));
-    return ["later changes to console users are undone: check redoubt people list"];
+    return [
+      "later changes to console users are undone, so passwords and sessions that were revoked since are valid again: check redoubt people list, and run redoubt rotate access",
+    ];
   }
   const { essentials } = readDatabaseRecord(data, name) ?? {};
   const memory = sharedMemoryOf(target);
@@ -98,7 +100,8 @@ export async function adoptDatabase(target: Target, url: string, stamp: Stamp): 
   return [
     essentials === undefined
       ? "this host has no record of the database: check the clients, the degrees, the application's version and the retention policy"
-      : "later changes to API tokens, rules and other settings are undone; clients, subscriptions, degrees and the application's version are current",
+      : "later changes to rules and other settings are undone; clients, subscriptions, degrees and the application's version are current",
+    ...(essentials?.ApiToken ? [] : ["API tokens that were revoked since are valid again: check redoubt token list"]),
     ...(hasHead ? [`later audit entries are lost; the signed head of the former log is now ${head}`] : []),
   ];
 }

@@ -66,6 +66,8 @@ export async function restoreParts(
     throw new RefusedError(`${file} is a backup of the cluster ${about.cluster}, not of ${cluster.name}`);
   const absent = targets.find(({ name }) => !(name in about.databases));
   if (absent) throw new RefusedError(`${file} was taken without the database ${absent.name}; use an earlier backup`);
+  if (parts.includes("auth"))
+    reading.progress.print(`warning: console logins that were revoked after ${about.moment} will be valid again`);
   const warnings: string[] = [];
   if (parts.includes("keys")) {
     reading.progress.step("restoring the keys", backup.bytes);

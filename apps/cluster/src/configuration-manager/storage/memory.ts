@@ -113,6 +113,8 @@ const memorySchema = z.object({
       regulator: z.string().optional(),
     })
     .optional(),
+  /** When this cluster and those that it descends from were restored from backups, oldest first. */
+  restores: z.array(z.number()).optional(),
   ...storedNodesShape,
   settings: storedSettingsSchema.optional(),
   rotation: storedRotationSchema.optional(),

@@ -124,6 +124,15 @@ export function followUserKeys(file: string): () => UserKeys {
 export const keyedDigest = (key: Buffer, ...texts: readonly string[]): Buffer =>
   createHmac("sha256", key).update(JSON.stringify(texts)).digest();
 
+/** Derives the seeds of requests from a key that is never rotated. It returns undefined until the file can be read. */
+export function keyDeriver(read: () => UserKeys): (text: string) => string | undefined {
+  let key: Buffer | undefined;
+  return (text) => {
+    key ??= tryOr(() => keyedDigest(read().salts, "seeds"), undefined);
+    return key && createHmac("sha256", key).update(text).digest("hex");
+  };
+}
+
 /** Signs reset and verification codes, with 128 bits. The manager's mailer uses it too. */
 export const codeSigner =
   ({ codes }: UserKeys): SignCode =>

@@ -101,6 +101,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuse(regulator, request, { problem: "key-reused", counted: "key-reused", clientId: client.id });
     return;
   }
+  const isFirstUse = use === "unused" && !application.isReadOnly(operation);
+  const derived = isFirstUse ? dependencies.deriveKey?.(`seed ${logs.seeds.name} ${requestId}`) : undefined;
   const record: AdmittedRecord = {
     kind: "admitted",
     requestId,
@@ -112,7 +114,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     inputText,
     inputDigest,
     admittedAt: Math.trunc(regulator.step.wall),
-    seed: dependencies.makeKey() as AdmittedRecord["seed"],
+    seed: (derived ?? dependencies.makeKey()) as AdmittedRecord["seed"],
   };
   const pause =
     use === "same-request" ? undefined : pauseOf(regulator.attribution.quarantine, record, regulator.step.wall);

@@ -18,7 +18,7 @@ import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index
 import { append, isPrimary, sendTo } from "../context.ts";
 import { eraseBefore } from "../learning/index.ts";
 import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
-import { noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
+import { generationAt, noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
 import { advance, finishFetching } from "./advance.ts";
 import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";
@@ -57,9 +57,11 @@ function skipToHorizon(regulator: LifecycleContext, { horizon, resume }: StreamM
 }
 
 /** Replies within the idempotency window stay, whatever the masters' clocks show. */
-function erase(regulator: LifecycleContext, { at }: Horizon): void {
+function erase(regulator: LifecycleContext, { at, slot }: Horizon): void {
+  const { logs, leases } = regulator;
   const before = Math.min(at, Math.trunc(regulator.step.wall) - regulator.settings.windowMs);
-  append(regulator, { kind: "erased", before });
+  logs.seeds = generationAt(logs.seeds, slot, leases.link.through);
+  append(regulator, { kind: "erased", before, seeds: logs.seeds });
   eraseBefore(regulator, before);
 }
 

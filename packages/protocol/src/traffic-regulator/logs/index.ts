@@ -22,6 +22,7 @@ export type {
 } from "./request.ts";
 export type { HeldEntry, MalformedEntry } from "./held-requests.ts";
 export { RequestLogs } from "./request-logs.ts";
+export { generationAt } from "./seed-generation.ts";
 export { note, noteAnswered, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
 export type { VerifiedEntry } from "./verified-log.ts";

@@ -10,6 +10,7 @@ import { EventOutbox } from "./event-outbox.ts";
 import { type HeldEntry, HeldRequests, type MalformedEntry } from "./held-requests.ts";
 import { KeyIndex } from "./key-index.ts";
 import type { PendingRequest } from "./request.ts";
+import { FIRST_GENERATION } from "./seed-generation.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
 import { VerifiedInputs } from "./verified-inputs.ts";
@@ -35,6 +36,7 @@ export class RequestLogs {
   readonly held = new HeldRequests();
   /** Calls of {@link eraseBefore} since the start. */
   erasures = 0;
+  seeds = FIRST_GENERATION;
   readonly #pending = new Map<RequestId, PendingRequest>();
   readonly #verified: ReplyCache;
   readonly #malformed = new Map<RequestId, MalformedEntry>();

@@ -29,6 +29,7 @@ function exportsOf(stored: Record<string, string | null>) {
       Object.keys(stored)
         .filter((name) => name > after)
         .slice(0, limit),
+    timeline: { publish: (cursor) => `${cursor}.77` },
     history: {
       end: async () => "5.0",
       hold: (_, cursor) => holds.add(cursor) && (() => void holds.delete(cursor)),
@@ -47,7 +48,7 @@ test("CSV has upgraded values, and no secrets, formulas, deleted or later object
     "account/e": `2:{"limit":1,"memo":"${VERIFIER}","pin":"1234"}`,
   });
   const { id, ...started } = await exports.start({ format: "csv", confidential: false }, ada);
-  expect(started).toEqual({ cursor: "5.0", types: ["account"], omitted: ["account.pin"] });
+  expect(started).toEqual({ cursor: "5.0.77", types: ["account"], omitted: ["account.pin"] });
   expect(await exports.page({ id, type: "account", after: "" }, ada)).toEqual({
     text: "$object,owner,memo,limit\r\naccount/a%40b,a@b,'=1,7\r\naccount/b,b,\\N,1\r\naccount/e,e,(omitted),1\r\n",
     objects: 3,

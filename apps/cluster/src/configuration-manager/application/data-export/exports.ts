@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { History, HistoryCursor } from "../history/stream-types.ts";
+import type { Timeline } from "../history/timeline.ts";
 import { currentValues } from "./current-values.ts";
 import { type ExportFormat, ExportRows, withoutVerifiers } from "./export-rows.ts";
 import type { ObjectNames } from "./object-names.ts";
@@ -16,6 +17,7 @@ const PAGE_OBJECTS = 256;
 
 export interface ExportParts {
   readonly history: Pick<History, "end" | "hold" | "valuesAt">;
+  readonly timeline: Pick<Timeline, "publish">;
   readonly names: ObjectNames;
   readonly applications: {
     readonly current: string;
@@ -68,7 +70,7 @@ export class Exports {
     const bundle = join(bundles, applications.current);
     this.#running.set(id, { owner, cursor, format, bundle, types, idle, release: history.hold("An export", cursor) });
     const omitted = chosen.flatMap((type) => omittedOf(type).map((field) => `${type.type}.${field}`));
-    return { id, cursor, types: [...types.keys()], omitted };
+    return { id, cursor: this.#parts.timeline.publish(cursor), types: [...types.keys()], omitted };
   }
 
   /** A field stays confidential if any deployed version declared it so. */

@@ -4,7 +4,8 @@ import { type ContractJson, isReserved } from "@redoubt/application";
 import { parseStored, trimOldest } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { compareCursors } from "./cursor.ts";
-import type { History, HistoryChange, HistoryCursor, HistoryWrite } from "./stream-types.ts";
+import type { History, HistoryChange, HistoryWrite } from "./stream-types.ts";
+import type { Timeline } from "./timeline.ts";
 import type { FeedChange, FeedPage } from "./types.ts";
 
 const JOB = "A change feed";
@@ -28,6 +29,7 @@ interface OpenFeed extends FeedScope {
 
 export interface FeedParts {
   readonly history: History;
+  readonly timeline: Timeline;
   readonly applications: { readonly contracts: readonly ContractJson[] };
 }
 
@@ -54,16 +56,17 @@ export class ChangeFeed {
     trimOldest(this.#open, OPEN_MAX);
     return {
       feed,
-      start: cursor,
+      start: this.#parts.timeline.publish(cursor),
       droppedBefore: droppedBefore === null ? null : new Date(droppedBefore).toISOString(),
     };
   }
 
-  async read(feed: string, from: HistoryCursor, actor: Actor): Promise<FeedPage> {
+  async read(feed: string, published: string, actor: Actor): Promise<FeedPage> {
     const open = this.#open.get(feed);
     if (open?.owner !== actor.name || performance.now() > open.endsAt)
       throw new AdministrationError("not-found", "This change feed is closed. Open it again.");
-    const { history } = this.#parts;
+    const { history, timeline } = this.#parts;
+    const from = await timeline.resolve(published);
     const objects = (object: string): boolean =>
       !isReserved(object) && (open.types.length === 0 || open.types.includes(typeOf(object)));
     const hidden = open.unmask ? new Map() : this.#confidentialFields();
@@ -72,13 +75,13 @@ export class ChangeFeed {
     let characters = 0;
     for await (const { changes, cursor } of history.read({ job: JOB, from, to, objects, withoutReads: true })) {
       for (const change of changes) {
-        if (change.writes.length > 0) page.changes.push(feedChangeOf(change, hidden));
+        if (change.writes.length > 0) page.changes.push(feedChangeOf(change, timeline.publish(change.cursor), hidden));
         for (const { after } of change.writes) characters += 200 + after.length;
       }
       page.cursor = cursor;
       if (characters > PAGE_CHARACTERS || performance.now() > endsAt) break;
     }
-    return { ...page, isAtEnd: compareCursors(page.cursor, to) >= 0 };
+    return { ...page, cursor: timeline.publish(page.cursor), isAtEnd: compareCursors(page.cursor, to) >= 0 };
   }
 
   /** By type, as any version declares them. */
@@ -91,7 +94,11 @@ export class ChangeFeed {
   }
 }
 
-function feedChangeOf(change: HistoryChange, hidden: ReadonlyMap<string, ReadonlySet<string>>): FeedChange {
+function feedChangeOf(
+  change: HistoryChange,
+  cursor: string,
+  hidden: ReadonlyMap<string, ReadonlySet<string>>,
+): FeedChange {
   const writeOf = ({ object, number, after }: HistoryWrite): FeedChange["writes"][number] => {
     const type = typeOf(object);
     const { schemaVersion, text } = parseStored(after);
@@ -99,6 +106,6 @@ function feedChangeOf(change: HistoryChange, hidden: ReadonlyMap<string, Readonl
     const value: unknown = JSON.parse(text, names && ((name, field: unknown) => (names.has(name) ? undefined : field)));
     return { type, key: object.slice(type.length + 1), version: number, schemaVersion, value };
   };
-  const { cursor, now, requestId, operation, writes } = change;
+  const { now, requestId, operation, writes } = change;
   return { cursor, at: new Date(now).toISOString(), requestId, operation, writes: writes.map(writeOf) };
 }

@@ -4,7 +4,8 @@ import { z } from "zod";
 import { AdministrationError } from "../../api/actor.ts";
 import type { HistoryCursor } from "./stream-types.ts";
 
-const FORMAT = /^([1-9]\d{0,14})\.(\d{1,9})$/;
+/** The third part is that of `timeline.ts`. */
+const FORMAT = /^([1-9]\d{0,14})\.(\d{1,9})(?:\.\d{1,15})?$/;
 const EXPECTED = "expected a cursor from an earlier response, such as 1042.0";
 
 export const cursorInput = z.string().regex(FORMAT, EXPECTED);

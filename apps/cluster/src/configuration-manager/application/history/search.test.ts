@@ -6,6 +6,7 @@ import { ChangeFeed } from "./change-feed.ts";
 import type { HistoryFilter } from "./filter.ts";
 import { HistorySearch, type SearchParts } from "./search.ts";
 import { FIRST_AT, StoredHistory } from "./stored-history.test-support.ts";
+import { Timeline } from "./timeline.ts";
 
 const contract = {
   objects: { user: { type: "user", confidential: [{ field: "phone" }] }, note: { type: "note", confidential: [] } },
@@ -81,7 +82,7 @@ test("an object as of a time includes a request that was admitted before it and 
 });
 
 test("the feed has the application's objects without secrets, for the one who opened it", async () => {
-  const feeds = new ChangeFeed({ history: history.reader, applications });
+  const feeds = new ChangeFeed({ history: history.reader, timeline: new Timeline(history.reader), applications });
   const { feed, start } = await feeds.open({ types: [], unmask: false }, admin);
   const { changes, isAtEnd } = await feeds.read(feed, start, admin);
   expect(changes.flatMap(({ writes }) => writes.map(({ key, value }) => [key, value]))).toEqual([
@@ -111,4 +112,16 @@ test("a request's caller is found by its slot, or by a replica's hint once the m
       principal: "user:ann",
       position: "3.0",
     });
+});
+
+test("a restored cluster's feed continues from the cursors of its backup, and refuses those of lost history", async () => {
+  const [first, second] = [Date.parse(at(1.5)), Date.parse(at(2.5))];
+  const timeline = new Timeline(history.reader, [first, second]);
+  const feeds = new ChangeFeed({ history: history.reader, timeline, applications });
+  const { feed, start } = await feeds.open({ types: [], unmask: false }, admin);
+  const { changes, cursor: end } = await feeds.read(feed, start, admin);
+  for (const cursor of ["2.0", `3.0.${first}`, end, ...changes.map((change) => change.cursor)])
+    expect((await feeds.read(feed, cursor, admin)).cursor).toBe(end);
+  for (const cursor of ["2.1", `3.1.${first}`, `1.0.${first + 1}`])
+    await expect(feeds.read(feed, cursor, admin)).rejects.toThrow("lost in a restore");
 });

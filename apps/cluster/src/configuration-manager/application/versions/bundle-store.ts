@@ -14,6 +14,7 @@ import {
   planIndexChange,
   storedTypes,
   usesBuilds,
+  withEarlierLogouts,
 } from "@redoubt/application";
 import { type LoadedApplication, loadApplication } from "../../../applications/load-application.ts";
 import { deriveBundle } from "../../../applications/packed-bundle.ts";
@@ -28,6 +29,8 @@ export interface Takeover {
   /** The contracts that have served, the active one last. */
   readonly served: readonly ContractJson[];
   readonly number: number;
+  /** It would accept tokens that were logged out. */
+  readonly forgetsLogouts: boolean;
   /** Why it cannot. */
   readonly obstacle: string | undefined;
 }
@@ -42,13 +45,16 @@ export function planTakeover(
   target: ContractJson,
   number: number,
 ): Takeover {
-  const change = planIndexChange(storedTypes(served), target, number);
+  const withLogouts = withEarlierLogouts(served, target);
+  // The releases that cannot build indexes know no logouts either.
+  const contract = target.buildsIndexes ? withLogouts : target;
+  const change = planIndexChange(storedTypes(served), contract, number);
   const needsOwnCode = change.built.length > 0 || usesBuilds(change.contract);
   const isPossible = target.buildsIndexes || (!needsOwnCode && (!hasWork(change) || served.at(-1)?.buildsIndexes));
   const obstacle = isPossible
     ? undefined
     : `Version ${target.version} has other indexes than those stored, and was bundled by a release that cannot build them. Deploy its source again under a higher version number.`;
-  return { source, change, served, number, obstacle };
+  return { source, change, served, number, obstacle, forgetsLogouts: contract !== withLogouts };
 }
 
 export function takeoverNotes({ change: { built, dropped, moved } }: Takeover): ApplicationProblem[] {

@@ -102,12 +102,17 @@ export function describeRollback(
 /** Adds what the indexes mean for a rollback to what the schemas do. */
 export function withIndexes(
   { isPossible, sentence }: ContractComparison["rollback"],
-  { change, obstacle }: Takeover,
+  { change, obstacle, forgetsLogouts }: Takeover,
 ): ApplicationCheck["rollback"] {
   const rebuilt =
     change.built.length > 0 ? `A rollback first builds ${change.built.map(titleOf).join(" and ")} again.` : "";
   if (!isPossible) return { possible: false, sentence };
-  return { possible: obstacle === undefined, sentence: `${sentence} ${obstacle ?? rebuilt}`.trim() };
+  const logouts =
+    forgetsLogouts && "A rollback makes logged-out tokens valid again: run redoubt rotate user-key first.";
+  return {
+    possible: obstacle === undefined,
+    sentence: [sentence, obstacle ?? rebuilt, logouts].filter(Boolean).join(" "),
+  };
 }
 
 /** The other bundles on this node, newest first. Skips derived bundles, and folders that are not intact bundles. */

@@ -1,5 +1,5 @@
 import { type ObjectContract, StoredData } from "@redoubt/application";
-import { composeStored, parseStored } from "@redoubt/shared";
+import { composeStored, parseStored, REHASH_OPERATION } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import type { HistoryChange } from "../../history/stream-types.ts";
 import { MemoryCluster, VERSION } from "../testing/memory-cluster.test-support.ts";
@@ -39,9 +39,10 @@ test("a password that the owner has reset stays, and one that would be valid aga
 });
 
 test.each([
-  ["logs out everywhere", "thief$fingerprint", []],
-  ["is refused without the theft", "other", [{ object: "account/ada", number: 0, bytes: "2" }]],
-])("a removed password is not kept by a later request that %s", async (_, after, reads) => {
+  ["logs out everywhere", "thief$fingerprint", [], "$logout"],
+  ["hashes it again", "rehashed", [], REHASH_OPERATION],
+  ["is refused without the theft", "other", [{ object: "account/ada", number: 0, bytes: "2" }], "password"],
+])("a removed password is not kept by a later request that %s", async (_, after, reads, operation) => {
   const result = { reply: '{"status":401}', writes: [], omittedWrites: 0 };
   const replay: PlannerPorts["replay"] = async () => ({
     kind: "passed",
@@ -53,7 +54,7 @@ test.each([
   });
   const theft = setting("theft", "own", "thief");
   const writes = [...theft.writes, { object: "account/ada", number: 0, before: "1", after: "2" }];
-  const later = { ...setting("later", "thief", after), reads };
+  const later = { ...setting("later", "thief", after), reads, operation };
   const { state } = await planWithout({ ...theft, writes }, [later], { ...new MemoryCluster().ports, replay });
   expect(state.overlay.get("$credential/ada")?.repaired).toBe(credential("own"));
 });

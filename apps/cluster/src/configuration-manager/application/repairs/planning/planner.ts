@@ -12,7 +12,14 @@ import {
   withoutFingerprint,
 } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { isAbsent, isoTime, isSystemPrincipal, REPAIR_OPERATION, SCHEDULER_PRINCIPAL } from "@redoubt/shared";
+import {
+  isAbsent,
+  isoTime,
+  isSystemPrincipal,
+  REHASH_OPERATION,
+  REPAIR_OPERATION,
+  SCHEDULER_PRINCIPAL,
+} from "@redoubt/shared";
 import { AdministrationError } from "../../../api/actor.ts";
 import type { ChangeFacts, HistoryChange, HistoryCursor, HistoryPage } from "../../history/stream-types.ts";
 import type { AffectedRequest } from "../types.ts";
@@ -169,7 +176,9 @@ export class Planner {
    * Otherwise removing a thief's change would undo the owner's reset, and the stolen password would work again.
    * Call the result afterwards: if the request no longer sets its password, the repaired credentials apply after all.
    */
-  #keepCredentials({ reads, writes }: HistoryChange): (() => void) | undefined {
+  #keepCredentials({ operation, reads, writes }: HistoryChange): (() => void) | undefined {
+    // It stores the same password under another hash, at any login.
+    if (operation === REHASH_OPERATION) return undefined;
     const { state } = this;
     const written = writes.find(({ object }) => object.startsWith(`${CREDENTIAL}/`));
     if (!written || isAbsent(written.before) || passwordIn(written.before) === passwordIn(written.after))
