@@ -32,7 +32,7 @@ test.each([true, false])("the generation survives a restart (from a checkpoint: 
   const restarted = seedAfter((stage) => {
     dropThrough(stage, 1);
     dropThrough(stage, 2);
-    stage.decide({ kind: "marked", mark: { slot: stage.nextSlot, at: 0, admittedThrough: 0 } });
+    stage.decide({ kind: "marked" });
     stage.restart(hasCheckpoint ? stage.checkpoint() : undefined);
   });
   expect(restarted).toBe(seedAfter((stage) => dropThrough(stage, 1)));

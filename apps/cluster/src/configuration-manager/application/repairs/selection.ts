@@ -87,16 +87,32 @@ export async function withEarlierRepairs(
   const written = store.records.flatMap((record) => (record.writtenAt ? [{ record, at: record.writtenAt }] : []));
   const removed = new Set(redo ? [] : selected);
   const redone = new Set(redo ? selected : []);
+  const redoneOn: Record<string, string> = {};
   const run = new Set<string>();
   let cursor = start;
   for (const { record, at } of written.sort((one, other) => compareCursors(other.at, one.at))) {
     if (compareCursors(at, cursor) < 0 || !isInEffect(record) || record.id === undoes) continue;
     cursor = earliest([cursor, record.from ?? cursor]) ?? cursor;
-    const document = await store.planned(record.id);
-    for (const requestId of document.selected) (record.redo ? redone : removed).add(requestId);
+    const document = await store.document(record.id);
+    if (!document)
+      throw new AdministrationError(
+        "refused",
+        `The selection reaches back before repair ${record.id}, whose plan was lost in a restore or erased by retention. Select later requests, or undo that repair first.`,
+      );
+    for (const requestId of document.selected) {
+      if (record.redo && !redone.has(requestId)) redoneOn[requestId] = record.version;
+      (record.redo ? redone : removed).add(requestId);
+    }
     for (const { requestId, status } of document.plan.requests)
       if (status.before !== 200 && status.after === 200) run.add(requestId);
   }
   const earlier = written.map(({ record }) => record.id);
-  return { removed: [...removed], redone: [...redone], mayRun: runRefused ? "all" : [...run], earlier, cursor };
+  return {
+    removed: [...removed],
+    redone: [...redone],
+    redoneOn,
+    mayRun: runRefused ? "all" : [...run],
+    earlier,
+    cursor,
+  };
 }

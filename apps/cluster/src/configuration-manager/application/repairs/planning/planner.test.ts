@@ -77,3 +77,30 @@ test("after an index of upgraded values was built, a repair and its rollback wri
   expect(part).toMatchObject([{ before: '{"balance":15}', after: composeStored(2, '{"balance":1000}') }]);
   expect(inverseOf(part)).toMatchObject([{ after: composeStored(2, '{"balance":1500}') }]);
 });
+
+test("a request is redone on the version of its first redo, also if that has other indexes on unrelated objects", async () => {
+  const cluster = new MemoryCluster();
+  await cluster.send({ key: "open", principal: "client", operation: "open", input: { id: "a" } });
+  const mint = await cluster.send({
+    key: "mint",
+    principal: "client",
+    operation: "mint",
+    input: { to: "a", amount: 5 },
+  });
+  const { requestId, position: cursor } = mint as HistoryChange;
+  const { contract } = VERSION;
+  const recorded = {
+    ...contract,
+    objects: { ...contract.objects, unrelated: contract.objects.account as ObjectContract },
+  };
+  const ranOn = new Set<string | undefined>();
+  const ports: PlannerPorts = {
+    ...cluster.ports,
+    versionOf: (hash) => ({ ...VERSION, hash, contract: hash === VERSION.hash ? recorded : contract }),
+    replay: (order) => ranOn.add(order.applicationVersion) && cluster.ports.replay(order),
+  };
+  const start = { removed: [], earlier: [], redone: [requestId], redoneOn: { [requestId]: "fixed" }, cursor };
+  const planner = new Planner(emptyPlan({ ...start, version: "rolled back" }), ports);
+  await planner.take({ changes: [mint as HistoryChange], cursor: "9.0" });
+  expect([...ranOn]).toEqual(["fixed"]);
+});

@@ -43,6 +43,8 @@ export interface Plan {
   readonly removed: readonly string[];
   /** Requests that are re-executed even if nothing that they read has changed. */
   readonly redone?: readonly string[];
+  /** Of those, the ones that an earlier repair has redone, each with the version that it chose. */
+  readonly redoneOn?: Readonly<Record<string, string>>;
   /** Refused requests that may succeed now: all, or those that an earlier repair has run. */
   readonly mayRun?: "all" | readonly string[];
   /** Earlier repairs. Their writes are skipped, and computed again from `removed`. */
@@ -102,13 +104,13 @@ export class Planner {
   #serving = "";
 
   constructor(plan: Plan, { valuesAt, replay, upgrade, versionOf }: PlannerPorts) {
-    const { version, removed, earlier, redone = [], mayRun = [] } = plan;
+    const { version, removed, earlier, redone = [], redoneOn = {}, mayRun = [] } = plan;
     const chosen = versionOf(version);
     if (!chosen)
       throw new AdministrationError("refused", "The plan's application version is gone. Plan the repair again.");
     this.#chosen = chosen;
     this.#versionOf = versionOf;
-    this.#start = { version, removed, earlier, redone, mayRun };
+    this.#start = { version, removed, earlier, redone, redoneOn, mayRun };
     this.upgrade = upgrade;
     this.#redone = new Set(redone);
     this.#mayRun = mayRun === "all" ? mayRun : new Set(mayRun);
@@ -300,15 +302,22 @@ export class Planner {
   /** The original version runs a request if the chosen one lacks its operation, or has indexes that did not exist then. */
   #versionFor(change: HistoryChange): Version {
     const recorded = this.#recordedVersion(change);
-    const { contract } = this.#chosen;
+    const earlier = this.#start.redoneOn?.[change.requestId];
+    const chosen = (earlier && this.#versionOf(earlier)) || this.#chosen;
+    const { contract } = chosen;
     const operation = operationOf(contract, change.operation);
     const hasSameIndexes = (type: string): boolean => indexesOf(contract, type) === indexesOf(recorded.contract, type);
     const fits = operation && (!operation.scoped || Object.keys(recorded.contract.objects).every(hasSameIndexes));
-    if (!fits && this.#redone.has(change.requestId))
+    if (fits) return chosen;
+    if (!this.#redone.has(change.requestId)) return recorded;
+    // The requests that depend on it run on their own version, which must be able to read what it writes.
+    const isStoredAlike = (type: string): boolean =>
+      hasSameIndexes(type) && contract.objects[type]?.version === recorded.contract.objects[type]?.version;
+    if (!operation?.access.every(({ object }) => isStoredAlike(object.split("/")[0] ?? "")))
       throw new AdministrationError(
         "refused",
         `Request ${change.requestId} cannot be redone on version ${contract.version}, which lacks its operation or has other indexes than its own version had. Choose another version.`,
       );
-    return fits ? this.#chosen : recorded;
+    return chosen;
   }
 }
