@@ -242,3 +242,11 @@ check(
     await expectIndexed();
   },
 );
+
+check("indexes agree with the objects while clients write", [seeded, after([measured])], async () => {
+  if ((await command("versions")).value.versions.length === 1) await command("deploy", second);
+  const { stop } = startLoad();
+  const { value } = await redoubtJson(place, ["data", "verify"], { limitMs: LIMIT_MS });
+  await stop();
+  expect(value.indexes).toMatchObject(["index", "unique"].map((kind) => ({ kind, differences: [] })));
+});

@@ -19,6 +19,7 @@ import { convictionProcedures } from "./incidents/convictions/procedures.ts";
 import { Exports } from "./application/data-export/exports.ts";
 import { objectNames } from "./application/data-export/object-names.ts";
 import { dataProcedures } from "./application/data-export/procedures.ts";
+import { Verifications } from "./application/data-export/verifications.ts";
 import { degreeProcedures } from "./replication/degrees/procedures.ts";
 import { detectorProcedures } from "./incidents/detectors/procedures.ts";
 import { drillProcedures } from "./incidents/drill-control/procedures.ts";
@@ -79,13 +80,15 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
   const explorer = new StateExplorer(manager, retention);
   const values = new ObjectValues(manager);
   const search = new HistorySearch({ history, values, state: manager.state, applications: manager.applications });
-  const exports = new Exports({
+  const snapshots = {
     history,
     timeline,
     names: objectNames(manager.state),
     applications: manager.applications,
     bundles: manager.server.layout.applications,
-  });
+    isDeploying: () => manager.applications.actions.length > 0,
+    hasTraffic: () => manager.traffic.current.requestsPerSecond > 0,
+  };
   return router({
     applications: applicationProcedures(manager.applications),
     audit: auditProcedures(audit),
@@ -95,7 +98,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     cluster: clusterProcedures(new ClusterView(manager, backups), manager.traffic, manager.feed),
     config: configProcedures(manager.configuration.settings),
     convictions: convictionProcedures(manager.convictions),
-    data: dataProcedures(exports),
+    data: dataProcedures(new Exports(snapshots), new Verifications(snapshots)),
     degrees: degreeProcedures(manager.advice, manager.degrees),
     detectors: detectorProcedures(manager.detectors),
     drills: drillProcedures(manager.drills),

@@ -136,6 +136,18 @@ function compareObject(
       note(where, "confidential", `"${field}" is no longer confidential`);
 }
 
+/** Why a type's declaration does not fit the objects that were stored under another. It does not try the upgrades. */
+export function storedProblems(stored: ObjectContract, reader: ObjectContract): string[] {
+  if (stored.key !== reader.key || stored.correlation !== reader.correlation)
+    return [`its key is "${stored.key}", and its correlation "${stored.correlation}"`];
+  if (stored.version < reader.version) return [];
+  const found =
+    stored.version === reader.version
+      ? narrowings(stored.schema, reader.schema)
+      : readableBy(reader.schema, stored.schema);
+  return found.map(({ path, message }) => at(path, message));
+}
+
 /** Checks whether the old version can read the new version's schemas. */
 function compareBack(before: ContractJson, after: ContractJson): ContractComparison["rollback"] {
   const unreadable: string[] = [];

@@ -158,6 +158,8 @@ export interface ObjectContract {
   readonly recordedBuilds?: Readonly<Record<string, number>>;
   /** By schema version: the indexed fields that the upgrade to it changes. */
   readonly upgradedFields?: Readonly<Record<string, readonly string[]>>;
+  /** Set by a deployment: older schema versions would misread objects of this one, so their requests must not run any more. */
+  readonly convertedAt?: number;
   /** Its objects are in the one object cluster that queries and references can reach. */
   readonly linked?: true;
   /** Its keys may contain any string, escaped. Keys of linked types always may. */

@@ -9,12 +9,14 @@ import type { ContractJson, JsonSchema, ObjectContract } from "../contract/contr
 import { alternativesOf, fieldSchemas, itemsOf, typesOf } from "../contract/http-contract.ts";
 import type { PathStep } from "../contract/template.ts";
 import { stepOf } from "../contract/upgrades.ts";
+import { literalsOf } from "./compare-data.ts";
 import { differsIn, indexedFields } from "./indexes/index-entries.ts";
 import { fieldsOf, valuesAt } from "./paths.ts";
 import { planOf } from "./plan.ts";
 
 /** Strings and numbers that are taken from an application's source. */
 const WORDS_MAX = 3_000;
+const RUNS_MAX = 300;
 const DEPTH_MAX = 5;
 const TEXTS = [
   " Mixed-Case_é 1 ",
@@ -29,6 +31,8 @@ const NUMBERS = [7, 0, -3, 1_234_567_890_123];
 interface Samples {
   readonly texts: readonly string[];
   readonly numbers: readonly number[];
+  /** The schema is that of the upgrade's argument, so its alternatives, listed values and bounds apply. */
+  readonly isExact?: true;
 }
 
 /**
@@ -66,6 +70,16 @@ export function checkUpgrades(
 export function upgradeIndexProblems(contract: ContractJson, upgrades: unknown, source: string): ContractProblem[] {
   const checked = checkUpgrades(contract, upgrades, source);
   return checked.ok ? [] : [...checked.error];
+}
+
+/** Values in the shape of a schema, made of the literals in `source`. Patterns and lengths are ignored. */
+export function sampleObjects(schema: JsonSchema, source: string): unknown[] {
+  const samples: Samples = { ...samplesIn(source), isExact: true };
+  const runs = Math.min(RUNS_MAX, samples.texts.length * samples.numbers.length);
+  return Array.from({ length: 2 * runs }, (_, at) => {
+    let fields = 0;
+    return JSON.parse(JSON.stringify(sampleOf(schema, samples, () => (at >> 1) + (at % 2) * fields++, 0)));
+  });
 }
 
 function samplesIn(source: string): Samples {
@@ -129,14 +143,17 @@ function attempt(step: (value: unknown) => unknown, sample: unknown): unknown {
   }
 }
 
-/** Only the newest schema is known, so strings and numbers ignore its constraints. */
-function sampleOf(schema: JsonSchema, samples: Samples, next: () => number, depth: number): unknown {
+/** Where only the newest schema is known, strings and numbers ignore its constraints. */
+function sampleOf(given: JsonSchema, samples: Samples, next: () => number, depth: number): unknown {
   const turn = next();
   const pick = <Value>(values: readonly Value[]): Value | undefined => values[turn % values.length];
+  const schema = (samples.isExact && pick(alternativesOf(given))) || given;
   const types = typesOf(schema);
   const items = itemsOf(schema);
   const object = alternativesOf(schema).find(({ type }) => type === "object");
   if (depth > DEPTH_MAX) return null;
+  const exact = samples.isExact && exactSamples(schema, samples, (inner) => sampleOf(inner, samples, next, depth + 1));
+  if (exact) return exact[Math.floor(turn / alternativesOf(given).length) % exact.length] ?? null;
   if (items) return [sampleOf(items, samples, next, depth + 1)];
   if (object)
     return Object.fromEntries(
@@ -151,6 +168,22 @@ function sampleOf(schema: JsonSchema, samples: Samples, next: () => number, dept
   if (types.has("string")) return pick(samples.texts);
   if (types.has("number")) return pick([0.125, ...samples.numbers]);
   return types.has("integer") ? pick(samples.numbers.filter(Number.isInteger)) : pick([true, false]);
+}
+
+/** Undefined where the schema says no more than its type. */
+function exactSamples(
+  schema: JsonSchema,
+  { numbers }: Samples,
+  of: (inner: JsonSchema) => unknown,
+): unknown[] | undefined {
+  const { type, prefixItems, properties, additionalProperties: values, minimum, maximum } = schema;
+  const literals = type === "null" ? [null] : literalsOf(schema);
+  if (literals) return literals;
+  if (Array.isArray(prefixItems)) return [prefixItems.map(of)];
+  if (!properties && typeof values === "object") return [{ key: of(values as JsonSchema) }];
+  if (type !== "integer" && type !== "number") return undefined;
+  const typed = type === "integer" ? numbers.filter(Number.isInteger) : [0.125, ...numbers];
+  return typed.map((each) => Math.min(Number(maximum ?? Infinity), Math.max(Number(minimum ?? each), each)));
 }
 
 /** Survives whatever a function does with a field whose type is not known. */

@@ -48,7 +48,7 @@ function valuesOf(object: JsonSchema, field: string): IndexedValues {
   return { schemas: alternativesOf(itemsOf(schema) ?? schema).filter(({ type }) => type !== "null"), mayBeNull };
 }
 
-const literalsOf = (schema: JsonSchema): unknown[] | undefined =>
+export const literalsOf = (schema: JsonSchema): unknown[] | undefined =>
   "const" in schema ? [schema.const] : (schema.enum as unknown[] | undefined);
 
 /** Whether an upgrade has to replace some kind of stored value. Bounds and patterns may narrow, since no value need break them. */

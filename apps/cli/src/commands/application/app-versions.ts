@@ -87,7 +87,7 @@ async function check(folder: string, options: CommonOptions): Promise<void> {
   if (options.json) return printJson(result);
   print(`version ${result.version} (${shortened(result.hash)}) can replace ${shortened(result.comparedWith)}`);
   for (const each of result.notes) print(`  note: ${lineOf(each)}`);
-  print(result.rollback.possible ? `it can be rolled back. ${result.rollback.sentence}` : result.rollback.sentence);
+  print(`it ${result.rollback.possible ? "can" : "cannot"} be rolled back. ${result.rollback.sentence}`);
 }
 
 function refuse<Result extends { readonly problems: readonly Problem[] }>(

@@ -20,7 +20,11 @@ const POLL_MS = 200;
 const PROGRESS_MS = 5_000;
 
 export function registerCheck(history: Command): void {
-  subcommand(history, "check", "list the stored changes that fail a version's acceptance tests; exits with 1 if any do")
+  subcommand(
+    history,
+    "check",
+    "list the stored changes that fail a version's acceptance tests; exits with 1 if any fail or cannot be judged",
+  )
     .option("--app <dir>", "the application's folder; default: the current version")
     .option("--since <time>", "only changes admitted from this time on, or this long ago, such as 2h", readSince)
     .option("--limit <n>", "maximum number of changes to list", wholeNumber(0, 50_000), 1_000)
@@ -30,7 +34,7 @@ export function registerCheck(history: Command): void {
         throw new CommandFailure(`check ${report.id} did not finish: ${report.problem ?? "it was cancelled"}`);
       if (options.json) printJson(report);
       else printReport(report);
-      if (report.counts.failed > 0) process.exitCode = 1;
+      if (report.counts.failed + report.counts.unjudged > 0) process.exitCode = 1;
     });
   subcommand(history, "cancel <check>", "stop a running check").action(async (id: string, options: CommonOptions) => {
     const summary = await apiOf(options.data).history.cancelCheck.mutate({ id });
@@ -78,8 +82,10 @@ function printReport({ id, version, counts, failed, unjudged, durationMs, droppe
       `${counts.passed} passed, ${counts.failed} failed, ${counts.unjudged} cannot be judged${repaired}`,
   );
   if (droppedBefore !== null) print(`retention has dropped the history before ${droppedBefore}`);
+  if (counts.unjudged > 0)
+    print("the check is incomplete; read the changes that cannot be judged with: redoubt history show POSITION");
   if (counts.failed > 0)
     print(
-      `plan their removal with: redoubt repair plan --check ${id}\nor, if they were honest, run them again with: redoubt repair plan --check ${id} --redo`,
+      `plan the removal of the failed changes with: redoubt repair plan --check ${id}\nor, if they were honest, run them again with: redoubt repair plan --check ${id} --redo`,
     );
 }

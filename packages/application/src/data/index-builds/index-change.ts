@@ -11,6 +11,8 @@ export interface ChangedPart extends IndexPart {
   readonly type: string;
 }
 
+export type StoredPart = Omit<ChangedPart, "fields">;
+
 export interface IndexChange {
   /** The contract with the stored names; the given one itself if they are all as it declares them. */
   readonly contract: ContractJson;
@@ -18,10 +20,19 @@ export interface IndexChange {
   readonly dropped: readonly ChangedPart[];
   /** Types whose objects move to the linked object cluster. */
   readonly moved: readonly string[];
+  readonly converted: readonly string[];
 }
 
-export const hasWork = ({ built, dropped, moved }: IndexChange): boolean =>
-  built.length + dropped.length + moved.length > 0;
+/** What the contracts do not show. */
+export interface StoredFindings {
+  /** Built again although their definitions are unchanged. */
+  readonly damaged?: readonly StoredPart[];
+  /** Types whose upgrade converts values, so that the two versions must not run side by side. */
+  readonly converted?: readonly string[];
+}
+
+export const hasWork = ({ built, dropped, moved, converted }: IndexChange): boolean =>
+  built.length + dropped.length + moved.length + converted.length > 0;
 
 /** Each type as the version that served it last has it. `served` is oldest first. */
 export const storedTypes = (served: readonly ContractJson[]): ReadonlyMap<string, ObjectContract> =>
@@ -32,22 +43,31 @@ export function planIndexChange(
   stored: ReadonlyMap<string, ObjectContract>,
   target: ContractJson,
   build: number,
+  { damaged = [], converted = [] }: StoredFindings = {},
 ): IndexChange {
   const [built, dropped, moved]: [ChangedPart[], ChangedPart[], string[]] = [[], [], []];
   const objects: Record<string, ObjectContract> = {};
   for (const declared of Object.values(target.objects)) {
     const { type } = declared;
     const old = stored.get(type);
-    const next = old ? withStoredNames(old, declared, build) : declared;
-    objects[type] = next;
+    const next = old ? withStoredNames(old, declared, build, damaged) : declared;
+    const convertedAt = converted.includes(type) ? declared.version : old?.convertedAt;
+    objects[type] = convertedAt === undefined ? next : { ...next, convertedAt };
     if (!old) continue;
     built.push(...lackedBy(old, next));
     dropped.push(...lackedBy(next, old));
     if (next.linked && !old.linked) moved.push(type);
   }
-  if (canonicalJson(objects) === canonicalJson(target.objects)) return { contract: target, built, dropped, moved };
+  if (canonicalJson(objects) === canonicalJson(target.objects))
+    return { contract: target, built, dropped, moved, converted };
   const operations = Object.values(target.operations).map((each) => [each.name, withIndexNames(each, target, objects)]);
-  return { contract: { ...target, objects, operations: Object.fromEntries(operations) }, built, dropped, moved };
+  return {
+    contract: { ...target, objects, operations: Object.fromEntries(operations) },
+    built,
+    dropped,
+    moved,
+    converted,
+  };
 }
 
 function lackedBy(one: ObjectContract, other: ObjectContract): ChangedPart[] {
@@ -56,11 +76,18 @@ function lackedBy(one: ObjectContract, other: ObjectContract): ChangedPart[] {
   return partsOf(other).flatMap((part) => (has(part) ? [] : [{ ...part, type: other.type }]));
 }
 
-function withStoredNames(old: ObjectContract, declared: ObjectContract, build: number): ObjectContract {
+function withStoredNames(
+  old: ObjectContract,
+  declared: ObjectContract,
+  build: number,
+  damaged: readonly StoredPart[],
+): ObjectContract {
   const changed = changedFields(old, declared);
   const usable = partsOf(old).filter(
-    ({ stored, fields }) =>
-      !fields.some((field) => changed.has(field)) && (old.recordedBuilds?.[buildOf(stored)] ?? 0) <= declared.version,
+    ({ kind, stored, fields }) =>
+      !damaged.some((each) => each.type === old.type && each.kind === kind && each.stored === stored) &&
+      !fields.some((field) => changed.has(field)) &&
+      (old.recordedBuilds?.[buildOf(stored)] ?? 0) <= declared.version,
   );
   const indexOf = ({ indexes }: ObjectContract, { kind, stored }: IndexPart): IndexContract | undefined =>
     kind === "index" ? indexes?.[stored] : undefined;
@@ -118,11 +145,11 @@ function withIndexNames(
 export const usesBuilds = ({ objects }: ContractJson): boolean =>
   Object.values(objects).some(({ uniqueNames, recordedBuilds }) => uniqueNames ?? recordedBuilds);
 
-/** By type: equal in two versions only if each can use the indexes that the other maintains. */
+/** By type: equal in two versions only if each can use the values and indexes that the other maintains. */
 export const indexLayoutOf = ({ objects }: ContractJson): ReadonlyMap<string, string> =>
   new Map(
     Object.values(objects).map((type) => {
       const parts = partsOf(type).map(({ kind, stored }) => `${kind} ${stored}`);
-      return [type.type, [type.linked === true, ...parts.sort()].join()];
+      return [type.type, [type.linked === true, ...parts.sort(), type.convertedAt ?? []].flat().join()];
     }),
   );

@@ -11,7 +11,7 @@ const DIGITS_MAX = 40;
 
 export const countIn = (totals: unknown): number => Number(Array.isArray(totals) ? totals[0] : totals);
 
-const sumIn = (totals: unknown, position: number): bigint =>
+export const sumIn = (totals: unknown, position: number): bigint =>
   Array.isArray(totals) ? BigInt(String(totals[position + 1]).slice(0, DIGITS_MAX)) : 0n;
 
 /** The totals after a row has joined or left the group; null when it is empty. */

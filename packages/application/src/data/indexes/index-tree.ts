@@ -38,7 +38,7 @@ export interface PageStore {
   set(object: string, value: unknown): void;
 }
 
-const LAST = "last";
+export const LAST = "last";
 const UPCOMING_PAGES = 15;
 
 /** If this is a write of a tree's highest page number, the pages from that number on. */

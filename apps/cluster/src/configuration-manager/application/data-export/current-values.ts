@@ -1,66 +1,122 @@
 /** Converts stored values to a version's schemas. Upgrades are application code, so they run in a confined process. */
-import { execFile } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { type ObjectContract, projected } from "@redoubt/application";
 import { parseStored } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../../../env.ts";
 import { nodePermissionFlags } from "../../../runtime/permission-flags.ts";
 import { AdministrationError } from "../../api/actor.ts";
 
+const ANSWER_MS = 30_000;
 const UPGRADE = `
-let input = "";
-for await (const chunk of process.stdin.setEncoding("utf8")) input += chunk;
-const { code, type, version, old } = JSON.parse(input);
-const { upgrades } = await import("data:text/javascript;base64," + code);
-const values = old.map(({ from, value }) => {
-  while (from < version) value = JSON.parse(JSON.stringify(upgrades[type][++from](value)));
-  return value;
+let upgrades;
+process.on("disconnect", () => process.exit(0)).on("message", async ({ code, type, version, old }) => {
+  if (code) ({ upgrades } = await import("data:text/javascript;base64," + code));
+  const results = old.map(({ from, value }) => {
+    try {
+      while (from < version) value = JSON.parse(JSON.stringify(upgrades[type][++from](value)));
+      return { value };
+    } catch {
+      return {};
+    }
+  });
+  process.send({ results, source: Object.values(upgrades?.[type] ?? {}).join("\\n") });
 });
-process.stdout.write("\\n" + JSON.stringify(values) + "\\n", () => process.exit(0));
 `;
 
-interface OldValue {
-  readonly object: string;
+interface Versioned {
   readonly from: number;
   readonly value: unknown;
 }
 
-/** By object, in the order of `stored`, without deleted objects. `bundle` is the folder of the version. */
-export async function currentValues(
-  bundle: string,
-  type: ObjectContract,
-  stored: readonly (readonly [object: string, bytes: string])[],
-): Promise<Map<string, unknown>> {
-  const values = new Map<string, unknown>();
-  const old: OldValue[] = [];
-  for (const [object, bytes] of stored) {
-    const { schemaVersion, text } = parseStored(bytes);
-    const value: unknown = JSON.parse(text);
-    if (value === null) continue;
-    values.set(object, schemaVersion > type.version ? projected(type.schema, value) : value);
-    if (schemaVersion < type.version) old.push({ object, from: schemaVersion, value });
-  }
-  const upgraded = old.length === 0 ? [] : await upgrade(bundle, type, old);
-  for (const [at, { object }] of old.entries()) values.set(object, upgraded[at]);
-  return values;
+interface Answer {
+  readonly results: readonly { readonly value?: unknown }[];
+  readonly source: string;
 }
 
-async function upgrade(
-  bundle: string,
-  { type, version }: ObjectContract,
-  old: readonly OldValue[],
-): Promise<unknown[]> {
-  const options = { cwd: bundle, env: APPLICATION_ENVIRONMENT, timeout: 30_000, maxBuffer: 256 * 2 ** 20 };
-  const flags = [...nodePermissionFlags(bundle), "--input-type=module", "--eval", UPGRADE];
-  const code = await readFile(join(bundle, "acceptance.mjs"), "base64");
-  const running = promisify(execFile)(process.execPath, flags, options);
-  running.child.stdin?.on("error", () => undefined).end(JSON.stringify({ code, type, version, old }));
-  try {
-    return JSON.parse((await running).stdout.trimEnd().split("\n").at(-1) ?? "") as unknown[];
-  } catch {
-    const range = `${old[0]?.object} to ${old.at(-1)?.object}`;
-    throw new AdministrationError("refused", `The upgrade of ${type} in acceptance.ts fails on one of ${range}.`);
+type Stored = readonly (readonly [object: string, bytes: string])[];
+
+/** Takes one call at a time. Its process starts when an upgrade is first needed, and runs until `close`. */
+export class Upgrader {
+  readonly #bundle: string;
+  readonly #closing = new AbortController();
+  #child: ChildProcess | undefined;
+
+  /** @param bundle the folder of the version */
+  constructor(bundle: string) {
+    this.#bundle = bundle;
   }
+
+  /** The values as this version reads them; undefined where an upgrade throws. */
+  async read(type: ObjectContract, values: readonly Versioned[]): Promise<unknown[]> {
+    const old = values.filter(({ from }) => from < type.version);
+    const results = old.length === 0 ? [] : (await this.#ask(type, old)).results;
+    let next = 0;
+    return values.map(({ from, value }) => {
+      if (from < type.version) return results[next++]?.value;
+      return from > type.version ? projected(type.schema, value) : value;
+    });
+  }
+
+  /** By object, in the order of `stored`, without deleted objects. */
+  async currentValues(type: ObjectContract, stored: Stored): Promise<Map<string, unknown>> {
+    const present = stored.flatMap(([object, bytes]) => {
+      const { schemaVersion: from, text } = parseStored(bytes);
+      const value: unknown = JSON.parse(text);
+      return value === null ? [] : { object, from, value };
+    });
+    const values = await this.read(type, present);
+    const failed = present[values.indexOf(undefined)];
+    if (failed)
+      throw new AdministrationError(
+        "refused",
+        `The upgrade of ${type.type} in acceptance.ts fails on ${failed.object}.`,
+      );
+    return new Map(present.map(({ object }, at) => [object, values[at]]));
+  }
+
+  /** The text of the type's upgrade functions. */
+  async sourceOf(type: ObjectContract): Promise<string> {
+    return type.version === 1 ? "" : (await this.#ask(type, [])).source;
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#child?.kill("SIGKILL");
+  }
+
+  async #ask({ type, version }: ObjectContract, old: readonly Versioned[]): Promise<Answer> {
+    const { signal } = this.#closing;
+    const timeout = setTimeout(() => this.close(), ANSWER_MS);
+    try {
+      const code = this.#child ? undefined : await readFile(join(this.#bundle, "acceptance.mjs"), "base64");
+      signal.throwIfAborted();
+      this.#child ??= this.#start();
+      this.#child.send({ code, type, version, old });
+      return (await once(this.#child, "message", { signal }))[0] as Answer;
+    } catch {
+      const text = `The upgrade of ${type} in acceptance.ts could not be loaded, crashed, or took over ${ANSWER_MS / 1_000} s.`;
+      throw new AdministrationError("refused", text);
+    } finally {
+      clearTimeout(timeout);
+    }
+  }
+
+  #start(): ChildProcess {
+    const flags = [...nodePermissionFlags(this.#bundle), "--input-type=module", "--eval", UPGRADE];
+    const child = spawn(process.execPath, flags, {
+      cwd: this.#bundle,
+      env: APPLICATION_ENVIRONMENT,
+      stdio: ["ignore", "ignore", "ignore", "ipc"],
+    });
+    return child.on("error", () => this.#closing.abort()).on("exit", () => this.#closing.abort());
+  }
+}
+
+/** {@link Upgrader.currentValues} for a single use. */
+export function currentValues(bundle: string, type: ObjectContract, stored: Stored): Promise<Map<string, unknown>> {
+  const upgrader = new Upgrader(bundle);
+  return upgrader.currentValues(type, stored).finally(() => upgrader.close());
 }

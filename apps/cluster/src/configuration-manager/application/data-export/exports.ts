@@ -1,5 +1,4 @@
 /** Exports in progress. Each reads the state as of one cursor, page by page, and holds the retention horizon meanwhile. */
-import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
@@ -8,11 +7,8 @@ import type { Timeline } from "../history/timeline.ts";
 import { currentValues } from "./current-values.ts";
 import { type ExportFormat, ExportRows, withoutVerifiers } from "./export-rows.ts";
 import type { ObjectNames } from "./object-names.ts";
+import { OpenSnapshots } from "./open-snapshots.ts";
 
-/** Exports that may run at the same time. @limit Sizes */
-const EXPORTS_MAX = 8;
-/** An export that reads no page for this long is ended. */
-const IDLE_MS = 120_000;
 const PAGE_OBJECTS = 256;
 
 export interface ExportParts {
@@ -35,18 +31,16 @@ export interface ExportRequest {
 }
 
 interface Running {
-  readonly owner: string;
   readonly cursor: HistoryCursor;
   readonly format: ExportFormat;
   readonly bundle: string;
   readonly types: ReadonlyMap<string, { readonly type: ObjectContract; readonly rows: ExportRows }>;
-  readonly idle: NodeJS.Timeout;
   readonly release: () => void;
 }
 
 export class Exports {
   readonly #parts: ExportParts;
-  readonly #running = new Map<string, Running>();
+  readonly #running = new OpenSnapshots<Running>("export");
 
   constructor(parts: ExportParts) {
     this.#parts = parts;
@@ -57,18 +51,20 @@ export class Exports {
     return applications.contractOf(applications.current);
   }
 
-  async start({ types: asked, format, confidential }: ExportRequest, { name: owner }: Actor) {
+  async start({ types: asked, format, confidential }: ExportRequest, actor: Actor) {
     const { history, applications, bundles } = this.#parts;
     const cursor = await history.end();
-    if (this.#running.size >= EXPORTS_MAX)
-      throw new AdministrationError("conflict", `${EXPORTS_MAX} exports are running; try again later.`);
     const chosen = chosenTypes(this.contract, asked);
     const omittedOf = ({ type }: ObjectContract): string[] => (confidential ? [] : this.#confidentialFields(type));
     const types = new Map(chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type)) }]));
-    const id = randomUUID();
-    const idle = setTimeout(() => this.#end(id), IDLE_MS).unref();
     const bundle = join(bundles, applications.current);
-    this.#running.set(id, { owner, cursor, format, bundle, types, idle, release: history.hold("An export", cursor) });
+    const id = this.#running.open(actor, () => ({
+      cursor,
+      format,
+      bundle,
+      types,
+      release: history.hold("An export", cursor),
+    }));
     const omitted = chosen.flatMap((type) => omittedOf(type).map((field) => `${type.type}.${field}`));
     return { id, cursor: this.#parts.timeline.publish(cursor), types: [...types.keys()], omitted };
   }
@@ -82,10 +78,9 @@ export class Exports {
   /** `after` is empty for a type's first page, and then the `next` of the page before. */
   async page(request: { readonly id: string; readonly type: string; readonly after: string }, actor: Actor) {
     const { id, after } = request;
-    const { cursor, format, bundle, types, idle } = this.#of(id, actor);
+    const { cursor, format, bundle, types } = this.#running.use(id, actor);
     const { type, rows } = types.get(request.type) ?? {};
     if (!type || !rows) throw new AdministrationError("invalid", "type: expected one of this export's types", "type");
-    idle.refresh();
     const names = await this.#parts.names({ prefix: `${type.type}/`, after, limit: PAGE_OBJECTS }, cursor);
     const found = await this.#parts.history.valuesAt(names, cursor);
     const stored = names.flatMap((object) => {
@@ -98,29 +93,13 @@ export class Exports {
   }
 
   end(id: string, actor: Actor): void {
-    this.#of(id, actor);
-    this.#end(id);
-  }
-
-  #of(id: string, actor: Actor): Running {
-    const running = this.#running.get(id);
-    if (running?.owner === actor.name) return running;
-    throw new AdministrationError(
-      "not-found",
-      "The export was idle for too long or the manager restarted; start it again.",
-    );
-  }
-
-  #end(id: string): void {
-    const running = this.#running.get(id);
-    clearTimeout(running?.idle);
-    running?.release();
-    this.#running.delete(id);
+    this.#running.use(id, actor);
+    this.#running.close(id);
   }
 }
 
 /** Redoubt's own objects, such as credentials, cannot be chosen. */
-function chosenTypes({ objects }: ContractJson, asked: readonly string[] | undefined): ObjectContract[] {
+export function chosenTypes({ objects }: ContractJson, asked: readonly string[] | undefined): ObjectContract[] {
   const all = Object.values(objects).filter(({ type }) => !isReserved(type));
   const names = all.map(({ type }) => type);
   const unknown = asked?.find((type) => !names.includes(type));

@@ -29,3 +29,21 @@ export const objectNames =
       }
     throw new AdministrationError("unavailable", "No state master can list the objects at the moment.");
   };
+
+const NAMES_PER_QUERY = 256;
+
+/** All names with a prefix. A page is yielded once it has at least `length` of them. */
+export async function* namePages(
+  names: ObjectNames,
+  prefix: string,
+  cursor: HistoryCursor,
+  length = NAMES_PER_QUERY,
+): AsyncGenerator<string[], void> {
+  const page: string[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const listed = await names({ prefix, after, limit: NAMES_PER_QUERY }, cursor);
+    page.push(...listed);
+    after = listed[NAMES_PER_QUERY - 1];
+    if (page.length >= (after === undefined ? 1 : length)) yield page.splice(0);
+  }
+}

@@ -1,12 +1,14 @@
-/** Exports of the application's data. Pages can be read only under an export, whose start is audited. */
+/** Exports and verifications of the application's data. Pages can be read only under an export, whose start is audited. */
 import { z } from "zod";
 import { identifierInput, reasonInput } from "../../api/inputs.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { Exports } from "./exports.ts";
+import type { Verifications } from "./verifications.ts";
 
+const typesInput = z.array(identifierInput).min(1).max(1_000).optional();
 const exportInput = z
   .object({
-    types: z.array(identifierInput).min(1).max(1_000).optional(),
+    types: typesInput,
     format: z.enum(["jsonl", "csv"]),
     confidential: z.boolean().default(false),
     reason: reasonInput.optional(),
@@ -16,7 +18,7 @@ const exportInput = z
     message: "expected why you need the confidential fields",
   });
 
-export const dataProcedures = (exports: Exports) => ({
+export const dataProcedures = (exports: Exports, verifications: Verifications) => ({
   export: change("data.export", exportInput, ({ types, confidential, reason }) => {
     const subject = types?.join(", ").slice(0, 200) ?? "all types";
     return { subject, reason, summary: `Export ${subject}${confidential ? ", with confidential fields" : ""}` };
@@ -30,4 +32,11 @@ export const dataProcedures = (exports: Exports) => ({
     subject: id,
     summary: "End an export",
   })).mutation(({ ctx, input }) => exports.end(input.id, ctx.actor)),
+  verify: change("data.export", z.object({ types: typesInput }), ({ types }) => {
+    const subject = types?.join(", ").slice(0, 200) ?? "all types";
+    return { subject, summary: `Verify the indexes of ${subject}` };
+  }).mutation(({ ctx, input }) => verifications.start(input.types, ctx.actor)),
+  verifyStep: read("data.export")
+    .input(z.object({ id: identifierInput }))
+    .query(({ ctx, input }) => verifications.step(input.id, ctx.actor)),
 });

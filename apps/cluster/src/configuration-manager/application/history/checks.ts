@@ -10,6 +10,7 @@ import type { BaseParts } from "../../links/base-parts.ts";
 import { CheckRun, FAILURES_MAX } from "./check-run.ts";
 import { rangeOf } from "./filter.ts";
 import { createJudge } from "./judge.ts";
+import { PastReadsJudge } from "./past-reads.ts";
 import type { History, HistoryCursor } from "./stream-types.ts";
 import type { CheckedChange, CheckOverview, CheckReport, CheckSummary } from "./types.ts";
 
@@ -61,7 +62,9 @@ export class HistoryChecks {
       startedBy: actor.name,
     };
     const onError = (error: unknown): void => log.warn({ error: String(error) }, "a history check failed");
-    const run = new CheckRun(about, { history, range, removed, onError, judge: createJudge(application) });
+    const contractOf = (version: string) => applications.bundle(version).contract;
+    const judge = new PastReadsJudge(createJudge(application), { contract: application.contract, contractOf, history });
+    const run = new CheckRun(about, { history, range, removed, onError, judge });
     this.#runs = [run, ...this.#runs].slice(0, RUNS_KEPT);
     const remember = async (): Promise<void> => {
       if (run.summary.state === "finished" && since === undefined)

@@ -24,6 +24,7 @@ beforeAll(async () => {
     state: { askAny: async () => undefined },
     request: async () => undefined,
     folder: dirname(first.directory),
+    objects: () => expect.unreachable("the probe has one schema"),
     memory,
     database: { answering: async () => undefined as never },
     membership: { version: 1, applicationsChanged: () => undefined },

@@ -9,7 +9,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type ContractJson, hasWork } from "@redoubt/application";
+import { type ContractJson, hasWork, type StoredPart } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
@@ -20,19 +20,14 @@ import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { ManagerFeed } from "../../storage/feed.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
-import { BundleStore, planTakeover, type Takeover } from "./bundle-store.ts";
-import {
-  type ApplicationStatusMessage,
-  describeBreakers,
-  describeContract,
-  describeRollback,
-  otherBundles,
-} from "./describe.ts";
+import { BundleStore } from "./bundle-store.ts";
+import { type ApplicationStatusMessage, describeBreakers, describeContract, otherBundles } from "./describe.ts";
 import { type IndexBuildParts, IndexBuilds } from "./index-builds.ts";
 import { buildAction, deploymentOf, loadedBy, notLoadedOn, POLL_MS, untilLoaded } from "./loading.ts";
-import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild, RollbackOffer } from "./types.ts";
+import type { StoredObjects } from "./stored-schemas.ts";
+import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
-import { candidateProblems, checkVersion, incompatible, notActivated } from "./version-check.ts";
+import { candidateProblems, incompatible, notActivated, VersionChecks } from "./version-check.ts";
 import { publishedVersions, type RecordedVersion, type VersionState, versionStateSchema } from "./version-state.ts";
 
 const SETTING = "applications";
@@ -49,6 +44,7 @@ type Action = "deployed" | "rolled-back";
 export interface ApplicationVersionsParts extends IndexBuildParts {
   readonly cluster: Pick<ClusterFile, "application" | "createdAt" | "development">;
   readonly folder: string;
+  readonly objects: () => StoredObjects;
   readonly memory: Pick<MemoryFile, "value" | "write">;
   readonly membership: Pick<Membership, "version" | "applicationsChanged">;
   readonly registry: Pick<Registry, "node" | "nodes" | "servers">;
@@ -62,6 +58,7 @@ export class ApplicationVersions {
   #loading: string | undefined;
   #loadingCandidate: string | undefined;
   readonly #bundles: BundleStore;
+  readonly #checks: VersionChecks;
   readonly #builds: IndexBuilds;
   #isBusy = false;
   /** The order number of the last version that this manager made active. */
@@ -78,6 +75,13 @@ export class ApplicationVersions {
       versions: [{ hash: cluster.application, deployedAt: cluster.createdAt, deployedBy: "first start" }],
     };
     this.#bundles = new BundleStore(parts.folder);
+    this.#checks = new VersionChecks({
+      ...parts,
+      bundles: this.#bundles,
+      deployed: () => this.deployed,
+      inProgress: () => Object.keys(this.#status?.inProgress ?? {}),
+      nextBuild: () => this.#builds.nextNumber,
+    });
     this.#builds = new IndexBuilds(parts, {
       order: () => this.#state.choice.order,
       status: () => this.#status,
@@ -172,7 +176,7 @@ export class ApplicationVersions {
       versions: this.#state.versions.map((recorded) => this.#describe(recorded)).reverse(),
       candidate: candidate === undefined ? null : { hash: candidate, version: this.contractOf(candidate).version },
       breakers: describeBreakers(this.#status),
-      rollback: replaces === undefined ? null : this.#offer(replaces),
+      rollback: replaces === undefined ? null : await this.#checks.rollback(replaces, current),
       bundles: await otherBundles(this.#parts.folder, new Set([current, ...sources])),
       ...(build && { build }),
     };
@@ -184,16 +188,10 @@ export class ApplicationVersions {
 
   /** @param breaking in development, allows changes that would break clients */
   async check(hash: string, breaking = false): Promise<ApplicationCheck> {
-    return checkVersion(this.#bundles, this.current, this.#takeover(hash), {
+    return this.#checks.deployment(hash, this.current, {
       isInUse: (operation) => Date.now() - (this.#status?.lastUsed[operation] ?? 0) < IN_USE_MS,
       hasNoClients: breaking && this.#parts.cluster.development,
     });
-  }
-
-  #takeover(hash: string): Takeover {
-    const source = this.#bundles.sourceOf(hash);
-    const served = this.deployed.map((each) => this.contractOf(each));
-    return planTakeover(served, source.hash, source.contract, this.#builds.nextNumber);
   }
 
   /** Requests are admitted under this bundle when it resolves, unless its state is `building`. */
@@ -201,9 +199,16 @@ export class ApplicationVersions {
     { hash, trialRequests, breaking }: { hash: string; trialRequests: number; breaking?: boolean | undefined },
     actor: Actor,
   ): Promise<ApplicationVersion> {
-    const { problems } = await this.check(hash, breaking);
+    const { problems, comparedWith } = await this.check(hash, breaking);
     if (problems.length > 0) throw incompatible("The contract is incompatible", problems);
-    return this.#choose(hash, { replaces: this.current, trialRequests }, actor, "deployed");
+    return this.#choose({ hash, from: comparedWith }, { replaces: comparedWith, trialRequests }, actor, "deployed");
+  }
+
+  /** Deploys the active version again, with these indexes built anew. The rollback target stays. */
+  async rebuild(damaged: readonly StoredPart[], actor: Actor): Promise<ApplicationVersion> {
+    const { current, ...choice } = this.#state.choice;
+    this.#checks.requireRebuildable(current, damaged);
+    return this.#choose({ hash: current, from: current, damaged }, { ...choice, trialRequests: 0 }, actor, "deployed");
   }
 
   async cancelBuild({ name }: Actor): Promise<IndexBuild> {
@@ -220,7 +225,7 @@ export class ApplicationVersions {
   async loadCandidate(hash: string, actor: Actor): Promise<ApplicationCheck> {
     if (this.#state.versions.some((version) => version.hash === hash || version.source === hash))
       throw new AdministrationError("conflict", "This version has been deployed, so it is loaded already.", "hash");
-    const [check, takeover] = [await this.check(hash), this.#takeover(hash)];
+    const [check, takeover] = [await this.check(hash), this.#checks.takeover(hash)];
     const fatal = candidateProblems(check, takeover);
     if (fatal.length > 0) throw incompatible("The contract does not fit the stored objects", fatal);
     await this.#setCandidate(await this.#bundles.serving(takeover), actor);
@@ -266,31 +271,21 @@ export class ApplicationVersions {
       throw new AdministrationError("not-found", "to: this version was never deployed; deploy it.", "to");
     if (this.#bundles.sourceOf(target).hash === this.#bundles.sourceOf(choice.current).hash)
       throw new AdministrationError("conflict", "This version is already serving.", "to");
-    const { possible, sentence } = this.#offer(target);
+    const { possible, sentence } = await this.#checks.rollback(target, choice.current);
     if (!possible) throw new AdministrationError("refused", sentence, "to");
-    return this.#choose(target, { trialRequests: 0 }, actor, "rolled-back");
-  }
-
-  #offer(to: string): RollbackOffer {
-    const sourceOf = (hash: string): ContractJson => this.#bundles.sourceOf(hash).contract;
-    return describeRollback(to, sourceOf(to), sourceOf(this.current), this.#takeover(to));
+    return this.#choose({ hash: target, from: choice.current }, { trialRequests: 0 }, actor, "rolled-back");
   }
 
   #describe({ hash, deployedAt, deployedBy }: RecordedVersion): ApplicationVersion {
     const { choice } = this.#state;
     const { loaded, missing } = loadedBy(this.#parts, hash);
     const isCurrent = hash === choice.current;
+    const inactive = hash === this.#loading ? "loading" : hash === choice.replaces ? "previous" : "retired";
     const trial = isCurrent && this.#status?.order === choice.order ? this.#status.trial : null;
     return {
       hash,
       ...describeContract(this.#bundles.load(hash)),
-      state: isCurrent
-        ? "current"
-        : hash === this.#loading
-          ? "loading"
-          : hash === choice.replaces
-            ? "previous"
-            : "retired",
+      state: isCurrent ? "current" : inactive,
       deployedAt: new Date(deployedAt).toISOString(),
       deployedBy,
       trial: trial && trial.requests < trial.of ? trial : null,
@@ -299,14 +294,15 @@ export class ApplicationVersions {
   }
 
   async #choose(
-    hash: string,
+    { hash, from, damaged }: { hash: string; from: string; damaged?: readonly StoredPart[] },
     terms: Pick<VersionState["choice"], "replaces" | "trialRequests">,
     { name: by }: Actor,
     action: Action,
   ): Promise<ApplicationVersion> {
+    if (from !== this.current) throw new AdministrationError("conflict", "Another version was activated meanwhile.");
     this.#beginChange();
     try {
-      const takeover = this.#takeover(hash);
+      const takeover = await this.#checks.activation(hash, from, damaged);
       const { source, change } = takeover;
       const [previous, current] = [this.current, await this.#bundles.serving(takeover)];
       const choice = { ...terms, current, order: this.#state.choice.order + 1 };

@@ -79,5 +79,5 @@ export function stepOf({ progress: { since, done }, total, scope }: Build, leftM
 export function duplicatesSentence(count: number): string {
   const objects =
     count === 1 ? "1 object has" : `${count}${count < DUPLICATES_LISTED_MAX ? "" : " or more"} objects have`;
-  return `${objects} a unique value that another has too. Change or delete them, and deploy again.`;
+  return `${objects} a unique value that another has too. Change or delete them, and try again.`;
 }

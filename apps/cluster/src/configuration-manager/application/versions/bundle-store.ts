@@ -12,6 +12,7 @@ import {
   hasWork,
   type IndexChange,
   planIndexChange,
+  type StoredFindings,
   storedTypes,
   usesBuilds,
   withEarlierLogouts,
@@ -44,11 +45,12 @@ export function planTakeover(
   source: string,
   target: ContractJson,
   number: number,
+  findings?: StoredFindings,
 ): Takeover {
   const withLogouts = withEarlierLogouts(served, target);
   // The releases that cannot build indexes know no logouts either.
   const contract = target.buildsIndexes ? withLogouts : target;
-  const change = planIndexChange(storedTypes(served), contract, number);
+  const change = planIndexChange(storedTypes(served), contract, number, findings);
   const needsOwnCode = change.built.length > 0 || usesBuilds(change.contract);
   const isPossible = target.buildsIndexes || (!needsOwnCode && (!hasWork(change) || served.at(-1)?.buildsIndexes));
   const obstacle = isPossible

@@ -14,6 +14,7 @@ import type { ToConfigurationManager } from "@redoubt/shared";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { loadApplication, type LoadedApplication } from "../../../applications/load-application.ts";
 import { type Takeover, titleOf } from "./bundle-store.ts";
+import type { Misreadings } from "./stored-schemas.ts";
 import type {
   ApplicationBundle,
   ApplicationCheck,
@@ -86,8 +87,9 @@ export function describeRollback(
   target: ContractJson,
   current: ContractJson,
   back: Takeover,
+  misreadings: Misreadings,
 ): RollbackOffer {
-  const { possible, sentence } = withIndexes(compareContracts(target, current).rollback, back);
+  const { possible, sentence } = withStoredData(compareContracts(target, current).rollback, back, misreadings);
   const serving = hasWork(back.change)
     ? `Version ${target.version} admits requests again once its indexes are in place.`
     : `Version ${target.version} admits requests again at once; what version ${current.version} admitted finishes on it.`;
@@ -99,19 +101,23 @@ export function describeRollback(
   };
 }
 
-/** Adds what the indexes mean for a rollback to what the schemas do. */
-export function withIndexes(
+/** Adds what upgrades and indexes mean for a rollback to what the schemas do. */
+export function withStoredData(
   { isPossible, sentence }: ContractComparison["rollback"],
   { change, obstacle, forgetsLogouts }: Takeover,
+  { problems, notes }: Misreadings,
 ): ApplicationCheck["rollback"] {
   const rebuilt =
     change.built.length > 0 ? `A rollback first builds ${change.built.map(titleOf).join(" and ")} again.` : "";
   if (!isPossible) return { possible: false, sentence };
+  if (problems.length > 0) return { possible: false, sentence: problems.map(({ message }) => message).join(" ") };
   const logouts =
     forgetsLogouts && "A rollback makes logged-out tokens valid again: run redoubt rotate user-key first.";
   return {
     possible: obstacle === undefined,
-    sentence: [sentence, obstacle ?? rebuilt, logouts].filter(Boolean).join(" "),
+    sentence: [sentence, ...notes.map(({ message }) => message), obstacle ?? rebuilt, logouts]
+      .filter(Boolean)
+      .join(" "),
   };
 }
 

@@ -38,6 +38,16 @@ const rollbackInput = z.object({
   reason: reasonInput,
 });
 
+const storedName = z.string().max(1_000);
+const rebuildInput = z.object({
+  /** As a verification names them. */
+  indexes: z
+    .array(z.object({ type: storedName, kind: z.enum(["index", "unique"]), stored: storedName }))
+    .min(1)
+    .max(1_000),
+  reason: reasonInput,
+});
+
 export const applicationProcedures = (applications: ApplicationVersions) => ({
   status: read("metadata.read").query(() => applications.overview()),
   /** Stores a bundle, so that the other procedures can name it by its hash. None of its code runs yet. */
@@ -51,6 +61,13 @@ export const applicationProcedures = (applications: ApplicationVersions) => ({
   deploy: change("application.deploy", deployInput, ({ hash, reason }) => ({ subject: hash, reason })).mutation(
     ({ ctx, input }) => applications.deploy(input, ctx.actor),
   ),
+  rebuild: change("application.deploy", rebuildInput, ({ indexes, reason }) => {
+    const subject = indexes
+      .map(({ type, stored }) => `${type}.${stored}`)
+      .join(", ")
+      .slice(0, 200);
+    return { subject, reason, summary: `Rebuild the indexes ${subject}` };
+  }).mutation(({ ctx, input }) => applications.rebuild(input.indexes, ctx.actor)),
   /** Servers run the candidate's acceptance tests as trusted code, so loading one needs the permission to deploy. */
   loadCandidate: change(
     "application.deploy",

@@ -1,9 +1,10 @@
 /** Decides whether a bundle can replace the active version. */
-import { compareContracts } from "@redoubt/application";
+import { compareContracts, type StoredFindings, type StoredPart } from "@redoubt/application";
 import { AdministrationError } from "../../api/actor.ts";
 import { type BundleStore, planTakeover, type Takeover, takeoverNotes } from "./bundle-store.ts";
-import { withIndexes } from "./describe.ts";
-import type { ApplicationCheck, IndexBuild } from "./types.ts";
+import { describeRollback, withStoredData } from "./describe.ts";
+import { type Misreadings, type Source, type StoredObjects, StoredSchemas } from "./stored-schemas.ts";
+import type { ApplicationCheck, IndexBuild, RollbackOffer } from "./types.ts";
 
 export interface CheckOptions {
   readonly isInUse: (operation: string) => boolean;
@@ -11,28 +12,96 @@ export interface CheckOptions {
   readonly hasNoClients: boolean;
 }
 
-export function checkVersion(
-  bundles: BundleStore,
-  current: string,
-  takeover: Takeover,
-  { isInUse, hasNoClients }: CheckOptions,
-): ApplicationCheck {
-  const { source: hash, change, served, number, obstacle } = takeover;
-  const before = bundles.sourceOf(current);
-  const { problems, notes, rollback } = compareContracts(before.contract, bundles.load(hash), { isInUse });
-  const waived = problems.filter(({ where }) => hasNoClients && where.startsWith("operation "));
-  const back = planTakeover([...served, change.contract], before.hash, before.contract, number + 1);
-  return {
-    hash,
-    version: change.contract.version,
-    comparedWith: current,
-    problems: [
-      ...problems.filter((problem) => !waived.includes(problem)),
-      ...(obstacle === undefined ? [] : [{ where: "contract", field: "indexes", message: obstacle }]),
-    ],
-    notes: [...waived, ...notes, ...takeoverNotes(takeover)],
-    rollback: withIndexes(rollback, back),
-  };
+export interface VersionCheckParts {
+  readonly bundles: BundleStore;
+  readonly folder: string;
+  readonly objects: () => StoredObjects;
+  /** The active version last. */
+  readonly deployed: () => readonly string[];
+  /** The versions of pending requests. */
+  readonly inProgress: () => readonly string[];
+  readonly nextBuild: () => number;
+}
+
+export class VersionChecks {
+  readonly #parts: VersionCheckParts;
+  readonly #schemas: StoredSchemas;
+
+  constructor(parts: VersionCheckParts) {
+    this.#parts = parts;
+    this.#schemas = new StoredSchemas(parts.folder, parts.objects);
+  }
+
+  takeover(hash: string, findings?: StoredFindings): Takeover {
+    const { bundles, deployed, nextBuild } = this.#parts;
+    const source = bundles.sourceOf(hash);
+    const served = deployed().map((each) => bundles.contractOf(each));
+    return planTakeover(served, source.hash, source.contract, nextBuild(), findings);
+  }
+
+  /** The takeover that activates a version. Only a bundle that can build indexes can take over in a pause. */
+  async activation(hash: string, current: string, damaged: readonly StoredPart[] = []): Promise<Takeover> {
+    const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
+    const converted = after.contract.buildsIndexes ? await this.#schemas.converted(before, after) : [];
+    return this.takeover(hash, { damaged, converted });
+  }
+
+  async deployment(given: string, current: string, { isInUse, hasNoClients }: CheckOptions): Promise<ApplicationCheck> {
+    const takeover = this.takeover(given);
+    const { source: hash, change, served, number, obstacle } = takeover;
+    const [before, after] = [this.#sourceOf(current), this.#sourceOf(hash)];
+    const { problems, notes, rollback } = compareContracts(before.contract, after.contract, { isInUse });
+    const waived = problems.filter(({ where }) => hasNoClients && where.startsWith("operation "));
+    const back = planTakeover([...served, change.contract], before.hash, before.contract, number + 1);
+    const stored = await this.#misreadings(after);
+    return {
+      hash,
+      version: change.contract.version,
+      comparedWith: current,
+      problems: [
+        ...problems.filter((problem) => !waived.includes(problem)),
+        ...stored.problems.filter(({ where }) => !problems.some((problem) => problem.where === where)),
+        ...(obstacle === undefined ? [] : [{ where: "contract", field: "indexes", message: obstacle }]),
+      ],
+      notes: [...waived, ...notes, ...stored.notes, ...takeoverNotes(takeover)],
+      rollback: withStoredData(rollback, back, await this.#schemas.judge(before, [before, after])),
+    };
+  }
+
+  /** One that cannot be checked is not offered. */
+  async rollback(to: string, current: string): Promise<RollbackOffer> {
+    const target = this.#sourceOf(to);
+    const misreadings = await this.#misreadings(target).catch((error: unknown) => {
+      if (!(error instanceof AdministrationError)) throw error;
+      return { problems: [{ where: "contract", field: "", message: error.message }], notes: [] };
+    });
+    return describeRollback(to, target.contract, this.#sourceOf(current).contract, this.takeover(to), misreadings);
+  }
+
+  /** Throws unless the active version has these indexes and can build them. */
+  requireRebuildable(current: string, damaged: readonly StoredPart[]): void {
+    const { change, obstacle } = this.takeover(current, { damaged });
+    if (change.dropped.length !== damaged.length)
+      throw new AdministrationError("conflict", "indexes: the active version has other ones; verify again.", "indexes");
+    if (obstacle !== undefined)
+      throw new AdministrationError(
+        "refused",
+        "The active version was bundled by a release that cannot build indexes. First deploy its source again under a higher version number.",
+      );
+  }
+
+  #misreadings(target: Source): Promise<Misreadings> {
+    const [deployed, inProgress] = [this.#parts.deployed(), this.#parts.inProgress()];
+    const running = deployed.filter((hash) => inProgress.includes(hash)).map((hash) => this.#sourceOf(hash).hash);
+    const served = deployed.map((hash) => this.#sourceOf(hash));
+    return this.#schemas.judge(target, served, running);
+  }
+
+  #sourceOf(served: string): Source {
+    const { bundles } = this.#parts;
+    const hash = bundles.contractOf(served).source ?? served;
+    return { hash, contract: bundles.contractOf(hash) };
+  }
 }
 
 /** A candidate's operations may differ from the active ones in any way, but it must fit the stored objects. */

@@ -1,0 +1,74 @@
+/** `redoubt data verify`: compares the indexes with the objects, and rebuilds those that differ. */
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { untilActive } from "../application/app-builds.ts";
+import { type CommonOptions, subcommand } from "../shared-options.ts";
+
+interface VerifyOptions extends CommonOptions {
+  readonly type?: string[];
+  readonly rebuild: boolean;
+  readonly reason: string;
+}
+
+type Indexes = NonNullable<Awaited<ReturnType<Administration["data"]["verifyStep"]["query"]>>["indexes"]>;
+
+const PROGRESS_MS = 5_000;
+
+export function registerVerify(data: Command): void {
+  subcommand(
+    data,
+    "verify",
+    "compare every index, count, sum and unique value with the objects; exits with 1 if any differ",
+  )
+    .option("--type <type...>", "object types to verify (default: all)")
+    .option("--rebuild", "build those that differ again, and verify the result", false)
+    .option("--reason <text>", "reason to record in the audit log for a rebuild", "they differed from the objects")
+    .action(async (options: VerifyOptions) => {
+      const result = await administer(options.data, (administration) => run(administration, options));
+      const wrong = differing(result.indexes).length;
+      if (wrong > 0) process.exitCode = 1;
+      if (options.json) return printJson(result);
+      if (result.indexes.length === 0) return print("there are no indexes or unique fields to verify");
+      printIndexes(result.indexes);
+      const hint = options.rebuild ? "" : "; build them again with: redoubt data verify --rebuild";
+      print(wrong === 0 ? "all agree with the objects" : `${wrong} of ${result.indexes.length} differ${hint}`);
+    });
+}
+
+const differing = (indexes: Indexes): Indexes => indexes.filter(({ differences }) => differences.length > 0);
+
+async function run(administration: Administration, { type, rebuild, reason, json }: VerifyOptions) {
+  const found = await verify(administration, type);
+  const rebuilt = rebuild ? differing(found.indexes) : [];
+  if (rebuilt.length === 0) return { ...found, rebuilt };
+  if (!json) printIndexes(rebuilt);
+  const indexes = rebuilt.map(({ type, kind, stored }) => ({ type, kind, stored }));
+  await untilActive(administration, await administration.applications.rebuild.mutate({ indexes, reason }));
+  note(`rebuilt ${rebuilt.map(({ title }) => title).join(" and ")}; verifying again`);
+  return { ...(await verify(administration, type)), rebuilt };
+}
+
+async function verify({ data }: Administration, types: string[] | undefined) {
+  const { id, cursor } = await data.verify.mutate({ types });
+  for (let shownAt = performance.now(); ; ) {
+    const { progress, indexes } = await data.verifyStep.query({ id });
+    if (indexes) return { cursor, indexes };
+    if (performance.now() < shownAt + PROGRESS_MS) continue;
+    shownAt = performance.now();
+    note(progress);
+  }
+}
+
+function printIndexes(indexes: Indexes): void {
+  printTable(
+    ["index", "objects", "result"],
+    indexes.map(({ title, objects, differences }) => [
+      title,
+      objects,
+      differences.length === 0 ? "ok" : `wrong ${differences.join(", ")}`,
+    ]),
+  );
+  for (const { title, examples } of indexes)
+    if (examples.length > 0) print(`${title} is wrong at least for ${examples.join(", ")}`);
+}

@@ -1,0 +1,139 @@
+/** Judges a version against every schema in which objects may be stored, including those of versions that were rolled back. */
+import { join } from "node:path";
+import { type ContractJson, isReserved, type ObjectContract, storedProblems } from "@redoubt/application";
+import { isAbsent, parseStored, RecentlyUsed } from "@redoubt/shared";
+import { namePages, type ObjectNames } from "../data-export/object-names.ts";
+import type { History } from "../history/stream-types.ts";
+import type { ApplicationCheck } from "./types.ts";
+import { type Side, type Trial, tryUpgrades } from "./upgrade-trials.ts";
+
+/** Objects of a type that are searched for a schema which a version would misread. If there are more, it counts as stored. @limit Administration */
+const SCHEMA_SEARCH_MAX = 10_000;
+const TRIALS_KEPT = 1_000;
+
+export interface StoredObjects {
+  readonly names: ObjectNames;
+  readonly history: Pick<History, "end" | "valuesAt">;
+}
+
+/** An uploaded bundle. */
+export interface Source {
+  readonly hash: string;
+  readonly contract: ContractJson;
+}
+
+export type Misreadings = Pick<ApplicationCheck, "problems" | "notes">;
+
+interface Writer extends Side {
+  readonly source: Source;
+}
+
+interface Finding {
+  readonly problem?: string;
+  readonly note?: string;
+}
+
+export class StoredSchemas {
+  readonly #folder: string;
+  readonly #objects: () => StoredObjects;
+  readonly #trials = new RecentlyUsed<string, Trial>(TRIALS_KEPT);
+
+  constructor(folder: string, objects: () => StoredObjects) {
+    this.#folder = folder;
+    this.#objects = objects;
+  }
+
+  /**
+   * @param served the active version last
+   * @param running other versions that may still write
+   */
+  async judge(target: Source, served: readonly Source[], running: readonly string[] = []): Promise<Misreadings> {
+    const found: Misreadings = { problems: [], notes: [] };
+    for (const type of Object.values(target.contract.objects)) {
+      const writers = isReserved(type.type) ? [] : this.#writersOf(type.type, served);
+      const reader = { type, bundle: join(this.#folder, target.hash) };
+      const active = writers.find(({ source }) => source === served.at(-1));
+      const about = { where: `object ${type.type}`, field: "version" };
+      for (const writer of writers) {
+        // The active version was judged against these, and the target is judged against the active version.
+        if (writer.type.version < Math.min(type.version, active?.type.version ?? 0)) continue;
+        const { problem, note } = await this.#compare(writer, reader, writers, active);
+        if (note !== undefined) found.notes.push({ ...about, message: note });
+        if (problem === undefined) continue;
+        const isWriting = writer === active || running.includes(writer.source.hash);
+        const evidence = isWriting ? `writes ${type.type}` : await this.#search(writer.type);
+        if (evidence === undefined) continue;
+        const stored = `Version ${writer.source.contract.version} ${evidence} in schema ${writer.type.version}`;
+        const message = `${stored}, which version ${target.contract.version} would misread (${problem}). Deploy a version that keeps that schema and its upgrade, or upgrades from it.`;
+        found.problems.push({ ...about, message });
+      }
+    }
+    return found;
+  }
+
+  /** The types whose objects would be converted twice if `before` rewrote what `after` has stored. */
+  async converted(before: Source, after: Source): Promise<string[]> {
+    const types: string[] = [];
+    for (const type of Object.keys(after.contract.objects)) {
+      const [older, newer] = isReserved(type) ? [] : this.#writersOf(type, [before, after]);
+      if (older && newer?.source === after && (await this.#try(older, newer, older)).converted.length > 0)
+        types.push(type);
+    }
+    return types;
+  }
+
+  /** For each schema number, the version that used it last, which was judged against the earlier ones. Ascending. */
+  #writersOf(name: string, served: readonly Source[]): Writer[] {
+    const writers = new Map<number, Writer>();
+    for (const source of served)
+      for (const type of Object.values(source.contract.objects))
+        if (type.type === name) writers.set(type.version, { source, type, bundle: join(this.#folder, source.hash) });
+    return [...writers.values()].sort((one, other) => one.type.version - other.type.version);
+  }
+
+  async #compare(writer: Writer, reader: Side, all: readonly Writer[], active: Writer | undefined): Promise<Finding> {
+    const [problem] = storedProblems(writer.type, reader.type);
+    if (problem !== undefined) return { problem };
+    const { version } = writer.type;
+    const upgrade = `upgrade of version ${writer.source.contract.version}`;
+    const isOlder = reader.type.version < version;
+    const base = isOlder ? reader : all.findLast(({ type }) => type.version < version);
+    if (!base) return {};
+    const trial = await this.#try(base, writer, reader);
+    const [changed, converted] = [trial.changed.join(", "), trial.converted.join(", ")];
+    if (isOlder) {
+      if (converted) return { problem: `the upgrade converts ${converted}, and a rollback does not convert it back` };
+      return changed ? { note: `The ${upgrade} changes ${changed}, and a rollback does not undo that.` } : {};
+    }
+    if (reader.type.version > version && trial.misshapen.length > 0)
+      return { problem: `its upgrades expect another schema ${version}, and get ${trial.misshapen.join(", ")} wrong` };
+    if (!changed) return {};
+    // A wrong upgrade must be correctable for the objects that it has not reached.
+    if (writer === active)
+      return { note: `The ${upgrade} gives ${changed} other values, which the objects that it has stored will keep.` };
+    return { problem: `their upgrades give ${changed} different values` };
+  }
+
+  async #try(base: Side, writer: Side, reader: Side): Promise<Trial> {
+    const key = [base.type.type, base.bundle, writer.bundle, reader.bundle].join();
+    const trial = this.#trials.get(key) ?? (await tryUpgrades(base.type, writer, reader));
+    this.#trials.set(key, trial, 1);
+    this.#trials.trim();
+    return trial;
+  }
+
+  /** Undefined if no object is stored in this schema. */
+  async #search({ type, version }: ObjectContract): Promise<string | undefined> {
+    const { names, history } = this.#objects();
+    const cursor = await history.end();
+    let searched = 0;
+    for await (const page of namePages(names, `${type}/`, cursor)) {
+      if (searched >= SCHEMA_SEARCH_MAX) return `may have stored ${type} objects`;
+      for (const [object, { bytes }] of await history.valuesAt(page, cursor))
+        if (bytes !== null && !isAbsent(bytes) && parseStored(bytes).schemaVersion === version)
+          return `has stored ${object}`;
+      searched += page.length;
+    }
+    return undefined;
+  }
+}
