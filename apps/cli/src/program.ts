@@ -19,6 +19,7 @@ import { registerBackup } from "./commands/cluster/backup.ts";
 import { registerRotate } from "./commands/security/rotate.ts";
 import { registerConfig } from "./commands/cluster/config.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
+import { registerJob } from "./commands/cluster/job.ts";
 import { registerJoin } from "./commands/cluster/join.ts";
 import { registerMasters } from "./commands/cluster/masters.ts";
 import { registerNode } from "./commands/cluster/node.ts";
@@ -75,6 +76,7 @@ export function buildProgram(): Command {
     registerBackup,
     registerRetention,
     registerStatus,
+    registerJob,
     registerAttempts,
     registerApp,
     registerEffects,

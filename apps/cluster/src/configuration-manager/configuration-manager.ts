@@ -37,7 +37,6 @@ import { People } from "./access/people/people.ts";
 import { ConsoleSessions } from "./access/people/sessions.ts";
 import { SingleSignOnProvider } from "./access/people/single-sign-on.ts";
 import { addRetentionMetrics } from "./cluster/retention/retention-metrics.ts";
-import { runRotations } from "./rotation-wiring.ts";
 import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
@@ -274,7 +273,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   manager.joining.start(audit);
   manager.configuration.start(audit);
   manager.moves.open(audit);
-  runRotations(manager, parts);
+  manager.rotation.open(parts);
   manager.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }

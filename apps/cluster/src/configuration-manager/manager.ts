@@ -22,8 +22,7 @@ import type { IndexBuildParts } from "./application/versions/index-builds.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
 import { Blocks } from "./quarantine/blocks/blocks.ts";
 import { Clients } from "./access/clients/clients.ts";
-import type { Convictions } from "./incidents/convictions/convictions.ts";
-import { convictionsOf } from "./convictions-wiring.ts";
+import { Convictions } from "./incidents/convictions/convictions.ts";
 import { DegreeAdvice } from "./replication/degrees/degree-advice.ts";
 import { Degrees } from "./replication/degrees/degrees.ts";
 import { MemberAdmission } from "./replication/degrees/member-admission.ts";
@@ -49,8 +48,7 @@ import { podsOf } from "./cluster/kubernetes/pods-wiring.ts";
 import { LeaseHolders } from "./links/lease-holders.ts";
 import { RegulatorLink } from "./links/regulator-link.ts";
 import { StateLink } from "./links/state-link.ts";
-import type { LongActions } from "./cluster/long-actions/long-actions.ts";
-import { longActionsOf } from "./long-actions-wiring.ts";
+import { LongActions } from "./cluster/jobs/long-actions.ts";
 import { CertificateIssuer, readMembershipKey } from "./membership/certificates.ts";
 import { HealthGate } from "./membership/health-gate.ts";
 import { parseServerHealth } from "./membership/health-schema.ts";
@@ -65,12 +63,10 @@ import { silentMachineOf } from "./replication/placement/layout.ts";
 import { Moves } from "./replication/placement/moves.ts";
 import type { FactIntake } from "./quarantine/review/facts.ts";
 import { Quarantine } from "./quarantine/review/quarantine.ts";
-import type { Rejuvenation } from "./cluster/rejuvenation/rejuvenation.ts";
-import { rejuvenationOf } from "./rejuvenation-wiring.ts";
+import { Rejuvenation } from "./cluster/rejuvenation/rejuvenation.ts";
 import type { Repairs } from "./application/repairs/repairs.ts";
 import { repairsOf } from "./repairs-wiring.ts";
-import type { Rotation } from "./cluster/rotation/rotation.ts";
-import { rotationOf } from "./rotation-wiring.ts";
+import { Rotation } from "./cluster/rotation/rotation.ts";
 import { Rules } from "./quarantine/rules/rules.ts";
 import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
 import { takeServerMessage } from "./server-messages.ts";
@@ -82,6 +78,11 @@ import type { ManagerDatabase, ManagerStorage } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
 import { MemoryFile } from "./storage/memory.ts";
 import { StoredData } from "./stored-data.ts";
+import { systemClock } from "./cluster/jobs/clock.ts";
+import { JobRunner } from "./cluster/jobs/runner.ts";
+import { withTasks } from "./cluster/jobs/task-actions.ts";
+import { type RestartCheck, restartProblemOf } from "./cluster/rejuvenation/restart-check.ts";
+import { lostWithout } from "./replication/degrees/node-loss.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
@@ -130,10 +131,16 @@ export class Manager {
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
   readonly monitoring: Monitoring;
-  readonly longActions: LongActions;
+  readonly jobs: JobRunner;
+  readonly longActions: LongActions = new LongActions({
+    running: () => withTasks([...this.jobs.actions, ...this.applications.actions], this.registry.servers),
+    nodeOf: (name) => this.registry.server(name)?.node ?? this.registry.node(name)?.name,
+  });
+  readonly restartProblem: RestartCheck = (target) => restartProblemOf(this, target);
+  readonly lostWithout = (nodes: readonly string[]): string | null => lostWithout(this, nodes);
   readonly storedData: StoredData;
   readonly configuration: Configuration;
-  readonly #memory: MemoryFile;
+  readonly memory: MemoryFile;
   readonly certificates: CertificateIssuer;
   readonly control: ProcessControl;
   readonly contract: ReturnType<typeof loadApplication>["contract"];
@@ -156,9 +163,10 @@ export class Manager {
     this.guards = guards;
     const { layout, environment, log } = server;
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
-    this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);
-    const memory = this.#memory;
+    this.memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);
+    const memory = this.memory;
     restoreSettings(environment.data, cluster, memory);
+    this.jobs = new JobRunner({ memory, log, clock: systemClock, isShuttingDown: () => existsSync(layout.ending) });
     this.certificates = new CertificateIssuer(authority, memory);
     this.feed = new ManagerFeed(this.database, log);
     this.incidents = new Incidents(this.database, this.feed, log);
@@ -177,10 +185,10 @@ export class Manager {
       signingKey: readMembershipKey(layout.authority),
       onPlaced: (placement) => this.registry.expect(placement),
     });
-    const { membership, registry, feed, incidents } = this;
+    const { membership, registry, feed, incidents, jobs } = this;
     this.joining = new Joining(this, memory);
     this.pods = podsOf(this);
-    const common = { cluster, database, memory, membership, registry, feed, incidents, log, pods: this.pods };
+    const common = { cluster, database, memory, membership, registry, feed, incidents, log, jobs, pods: this.pods };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator, certificates } = this;
@@ -189,8 +197,8 @@ export class Manager {
     this.holders = new LeaseHolders(this.state, () => registry.of("state-replica").some(({ unready }) => unready));
     this.traffic = new TrafficView(feed, database);
     this.admission = new MemberAdmission({ server, membership, registry, regulator, state: this.state });
-    this.moves = new Moves(this, memory);
-    this.degrees = new Degrees({ ...common, admission: this.admission, isMoving: () => this.moves.isRunning });
+    this.moves = new Moves(this);
+    this.degrees = new Degrees({ ...common, admission: this.admission });
     const { degrees } = this;
     this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
     this.failures = new Failures({
@@ -199,8 +207,8 @@ export class Manager {
       onCounted: () => this.advice.evaluateSoon(),
       onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
     });
-    this.rejuvenation = rejuvenationOf(this, memory);
-    this.rotation = rotationOf(this, memory);
+    this.rejuvenation = new Rejuvenation(this);
+    this.rotation = new Rotation(this);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
     const folder = layout.applications;
     const objects = () => ({ names: objectNames(this.state), history: this.storedData.history });
@@ -215,7 +223,6 @@ export class Manager {
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this, memory);
     this.effects = effectsOf(this);
-    this.longActions = longActionsOf(this);
     this.monitoring = new Monitoring(this, memory);
     this.storedData = new StoredData(this, memory);
     this.isolation = new Isolation({
@@ -224,7 +231,7 @@ export class Manager {
       degrees,
       discard: (...order) => this.control.discard(...order),
     });
-    this.convictions = convictionsOf(this, memory);
+    this.convictions = new Convictions(this);
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
     this.quarantine = new Quarantine(this);
     this.repairs = repairsOf(this);
@@ -243,9 +250,9 @@ export class Manager {
       this.registry.expectNodes(this.nodes.all);
       this.membership.resume();
     });
-    supplyAgents(this, this.#memory);
+    supplyAgents(this, this.memory);
     await openLinks();
-    if (this.#memory.existed) this.membership.resume();
+    if (this.memory.existed) this.membership.resume();
     else if (isFirst) this.degrees.placeFromFile();
     await this.joining.open();
     this.#beat(0);
@@ -255,11 +262,10 @@ export class Manager {
     this.server.onStop(async () => {
       endBeat();
       clearInterval(housekeeping);
-      const { registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects } = this;
-      const parts = [registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects];
-      const others = [this.applications, this.quarantine, this.repairs, this.monitoring, this.storedData];
-      for (const part of [...parts, ...others]) part.close();
-      this.#memory.write();
+      const { registry, regulator, holders, traffic, jobs, advice, drills, effects, monitoring, storedData } = this;
+      for (const part of [registry, regulator, holders, traffic, jobs, advice, drills, effects, monitoring, storedData])
+        part.close();
+      this.memory.write();
       await this.alerts.close();
     });
     this.server.onStop(() => this.database.stop());
@@ -270,8 +276,9 @@ export class Manager {
     const opening = await this.database.opening;
     this.quarantine.open(opening);
     await this.degrees.open(opening);
+    this.rejuvenation.jobs.open();
     if (this.pods) this.server.regularly(() => void this.pods?.sync(performance.now()), OWN_BEAT_MS);
-    await fetchMissingBundles(bundleSourcesOf(this), this.#memory.value.applications);
+    await fetchMissingBundles(bundleSourcesOf(this), this.memory.value.applications);
     this.nodes.onChange(() => void this.degrees.place());
     this.applications.open(opening);
     this.effects.open();

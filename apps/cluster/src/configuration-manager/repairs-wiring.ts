@@ -33,6 +33,7 @@ export function repairsOf(manager: Manager): Repairs {
   }, ERASE_MS);
   return new Repairs({
     store,
+    jobs: manager.jobs,
     log: manager.server.log,
     incidents: manager.incidents,
     history,

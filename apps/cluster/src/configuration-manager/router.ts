@@ -65,6 +65,7 @@ import { StateExplorer } from "./application/state-explorer/state-explorer.ts";
 import { VersionSearch } from "./application/state-explorer/version-search.ts";
 import type { ApiTokens } from "./access/tokens/api-tokens.ts";
 import { tokenProcedures } from "./access/tokens/procedures.ts";
+import { jobProcedures } from "./cluster/jobs/procedures.ts";
 
 /** What the API needs besides the manager's own objects. */
 export interface ApiParts {
@@ -112,6 +113,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     hosts: hostProcedures(manager.blocks, signatures),
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
     isolation: isolationProcedures(manager.isolation),
+    jobs: jobProcedures(manager.jobs),
     maintenance: maintenanceProcedures(alerts),
     masters: masterProcedures(new Masters(manager)),
     monitoring: monitoringProcedures(manager.monitoring),

@@ -34,14 +34,14 @@ export class StoredData {
   readonly #stops: (() => void)[] = [];
 
   constructor(manager: Manager, memory: MemoryFile) {
-    const { server, cluster, incidents, registry, state, degrees, regulator, membership } = manager;
+    const { server, cluster, incidents, registry, state, degrees, regulator, membership, jobs } = manager;
     const { log, layout, environment } = server;
     const { data } = environment;
     this.#manager = manager;
     this.#reports = new JournalReports({ memory, registry, state, degrees, regulator });
     const mayStart = (): boolean =>
       !existsSync(layout.ending) && (manager.monitoring.service.isServing || process.uptime() > START_SECONDS);
-    this.backups = new Backups({ data, cluster, incidents, log, mayStart });
+    this.backups = new Backups({ data, cluster, incidents, jobs, mayStart });
     this.history = new HistoryReader({
       state,
       hasTraffic: () => manager.traffic.current.requestsPerSecond > 0,
@@ -59,7 +59,7 @@ export class StoredData {
     this.timeline = new Timeline(this.history, memory.value.restores);
     const { database, applications } = manager;
     const removed = () => manager.repairs.removedBy();
-    this.checks = new HistoryChecks({ history: this.history, applications, database, log, removed });
+    this.checks = new HistoryChecks({ history: this.history, applications, database, log, jobs, removed });
     this.retention = new Retention(manager, () => this.history.holds);
     this.relay = {
       agents: manager.agents,
@@ -71,13 +71,14 @@ export class StoredData {
       log,
       nodeOf: (name) => membership.find(name)?.node,
       isSettled: (component) => this.#isSettled(component),
-      isBusy: () => degrees.isChanging || this.backups.isRunning || existsSync(layout.ending),
+      isBusy: () => jobs.active("degree-change", "moves", "backup").length > 0 || existsSync(layout.ending),
     });
   }
 
   /** To be called once the degrees have been read from the database. */
   async open(): Promise<void> {
     const { retention } = this;
+    this.checks.jobs.open();
     await retention.open();
     this.#repeat("the retention horizon could not be moved", REFRESH_MS, () => retention.moveHorizon());
     this.#repeat("dropped segments could not be archived", SWEEP_MS, () => retention.archive());
@@ -97,8 +98,6 @@ export class StoredData {
   }
 
   close(): void {
-    this.backups.close();
-    this.checks.close();
     for (const stop of this.#stops) stop();
   }
 

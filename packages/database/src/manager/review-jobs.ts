@@ -29,13 +29,9 @@ export class ReviewJobRepository extends Repository {
     return this.client.reviewJob.findMany({ orderBy: { at: "desc" }, take: limit, include: WITH_RESULTS });
   }
 
-  /** The runs that have no outcome yet, in the order in which they take place. */
-  waiting(limit: number): Promise<ReviewResult[]> {
-    return this.client.reviewResult.findMany({
-      where: { outcome: "waiting" },
-      orderBy: [{ job: { at: "asc" } }, { position: "asc" }],
-      take: limit,
-    });
+  /** Those with a run that has no outcome yet. */
+  unfinished(): Promise<ReviewJob[]> {
+    return this.client.reviewJob.findMany({ where: { results: { some: { outcome: "waiting" } } } });
   }
 
   async finish(

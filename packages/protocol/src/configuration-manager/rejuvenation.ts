@@ -44,9 +44,7 @@ export type RenewalStep =
   | { readonly kind: "standIn" | "standDown"; readonly component: ServerComponent }
   | { readonly kind: "postpone"; readonly server: ServerName; readonly because: string };
 
-/**
- * Managers go last, and the one that runs the rejuvenation after the others, because its successor would not resume it.
- */
+/** Managers go last, and the one that runs the rejuvenation after the others, so that there is only one takeover. */
 const LAST: ServerComponent = "configuration-manager";
 
 export function nextRenewal({ servers, asked, self, periodMs, wall, leewayOf }: RenewalQuestion): RenewalStep {

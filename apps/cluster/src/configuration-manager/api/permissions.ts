@@ -47,6 +47,8 @@ export const permissions = {
   "defence.pause": ["operator", "approver", "admin"],
   /** On-call staff need it for a request that holds up the others. */
   "request.cancel": ["operator", "admin"],
+  /** Each kind of job also needs a permission of its own. */
+  "job.cancel": ["operator", "reviewer", "approver", "admin"],
   "degree.plan": ["operator", "admin"],
   "degree.apply": admin,
   "application.deploy": admin,

@@ -9,6 +9,7 @@ import { toMastersStatus } from "../replication/masters/masters.ts";
 import { readyServers } from "../replication/placement/move-readiness.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Registry } from "./registry.ts";
+import { TestJobs } from "../testing/test-jobs.test-support.ts";
 
 const WANTED = { "state-master": 3, "state-replica": 3, "traffic-regulator": 2, "configuration-manager": 2 };
 const placement = Object.entries(WANTED).flatMap(([component, count]) =>
@@ -53,7 +54,12 @@ beforeEach(() => {
   const memory = { value: { nodes: {}, servers: {}, placement, discarded: [] }, changed: () => undefined };
   registry = new Registry(cluster, memory as unknown as MemoryFile);
   registry.expect(placement);
-  degrees = new Degrees({ cluster, registry, membership: { wanted: WANTED } } as unknown as DegreesParts);
+  degrees = new Degrees({
+    jobs: new TestJobs(),
+    cluster,
+    registry,
+    membership: { wanted: WANTED },
+  } as unknown as DegreesParts);
   slot = 100_000;
   run(2);
 });

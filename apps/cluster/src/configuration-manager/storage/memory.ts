@@ -19,6 +19,7 @@ import { moveJobSchema } from "./stored-moves.ts";
 import { storedNodesShape } from "./stored-nodes.ts";
 import { storedRotationSchema } from "./stored-rotation.ts";
 import { storedSettingsSchema } from "./stored-settings.ts";
+import { storedJobSchema } from "./stored-jobs.ts";
 
 const versionChoice = z.object({
   order: z.number().int(),
@@ -118,6 +119,8 @@ const memorySchema = z.object({
   ...storedNodesShape,
   settings: storedSettingsSchema.optional(),
   rotation: storedRotationSchema.optional(),
+  /** A manager of an earlier release drops this. Jobs are then adopted from what their subjects have stored. */
+  jobs: z.array(storedJobSchema).optional().catch(undefined),
   moveJob: moveJobSchema.optional(),
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),

@@ -21,6 +21,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/quarantine", "docs/security/quarantine.md#review"],
   ["/replication", "docs/operate/replication.md"],
   ["/requests", "docs/operate/console.md#tracing-a-request"],
+  ["/jobs", "docs/operate/jobs.md"],
   ["/retention", "docs/operate/retention.md"],
   ["/rules", "docs/security/rules.md"],
   ["/servers", "docs/operate/console.md#nodes-and-servers"],

@@ -40,6 +40,7 @@ export const sections = [
     title: "Cluster",
     tabs: [
       { href: "/nodes", title: "Nodes", also: "/servers" },
+      { href: "/jobs", title: "Jobs" },
       { href: "/backups", title: "Backups" },
       { href: "/retention", title: "Retention" },
       { href: "/settings", title: "Settings" },

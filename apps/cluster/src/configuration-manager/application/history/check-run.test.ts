@@ -4,17 +4,15 @@ import { rangeOf } from "./filter.ts";
 import { type Judge, judgementOf } from "./judge.ts";
 import { StoredHistory } from "./stored-history.test-support.ts";
 
-const about = { id: "1", version: { hash: "a", version: 2 }, since: null, droppedBefore: null, startedBy: "ada" };
-
 async function runWith(judge: Judge["judge"], removed: RunParts["removed"] = new Set()) {
   const stored = new StoredHistory();
   for (const operation of ["genesis", "pass", "conserves", "missing-evidence", "$repair", "pass", "conserves"])
     stored.add([{ operation }]);
   const history = stored.reader;
-  const errors: unknown[] = [];
   const range = await rangeOf(history, {});
   const parts = { history, range, removed, judge: { judge, close: async () => undefined } };
-  return { history, errors, run: new CheckRun(about, { ...parts, onError: (error) => errors.push(error) }) };
+  const [run, stop] = [new CheckRun(), new AbortController()];
+  return { history, run, stop, ended: run.check(parts, stop.signal) };
 }
 
 const byOperation: Judge["judge"] = async (changes) =>
@@ -23,27 +21,26 @@ const byOperation: Judge["judge"] = async (changes) =>
   );
 
 test("a check tests the application's changes, and keeps what cannot be judged apart from what fails", async () => {
-  const { run } = await runWith(byOperation);
-  await run.ended;
-  expect(run.summary).toMatchObject({
-    state: "finished",
+  const { run, ended } = await runWith(byOperation);
+  await ended;
+  expect(run).toMatchObject({
     progress: 1,
     counts: { checked: 5, passed: 2, failed: 2, unjudged: 1 },
   });
   expect(run.failed.map(({ position }) => position)).toEqual(["3.0", "7.0"]);
-  const again = (await runWith(byOperation, new Set([run.failed[0]?.requestId ?? ""]))).run;
+  const again = await runWith(byOperation, new Set([run.failed[0]?.requestId ?? ""]));
   await again.ended;
-  expect(again.summary.counts).toMatchObject({ failed: 1, repaired: 1 });
+  expect(again.run.counts).toMatchObject({ failed: 1, repaired: 1 });
 });
 
 test("a check that is cancelled while its thread hangs releases the horizon", async () => {
   let calls = 0;
-  const { run, history, errors } = await runWith(() => {
-    if (++calls === 2) queueMicrotask(() => run.cancel());
+  const { stop, history, ended } = await runWith(() => {
+    if (++calls === 2) queueMicrotask(() => stop.abort());
     return new Promise(() => undefined);
   });
-  await run.ended;
-  expect([run.summary.state, history.holds, errors]).toEqual(["cancelled", [], []]);
+  await expect(ended).rejects.toThrow("aborted");
+  expect(history.holds).toEqual([]);
 });
 
 test.each([

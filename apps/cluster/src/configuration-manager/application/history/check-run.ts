@@ -1,7 +1,6 @@
 /** One run of a version's acceptance tests over the history. */
 import { isReserved } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { AdministrationError } from "../../api/actor.ts";
 import { parseCursor } from "./cursor.ts";
 import type { FilteredRange } from "./filter.ts";
 import type { Judge, Judgement } from "./judge.ts";
@@ -20,7 +19,6 @@ export interface RunParts {
   readonly judge: Judge;
   /** Requests that a repair has removed. */
   readonly removed: Pick<ReadonlySet<string>, "has">;
-  readonly onError: (error: unknown) => void;
 }
 
 /** Redoubt's own operations have no tests that an application could tighten. */
@@ -30,55 +28,11 @@ const isOfApplication = ({ operation }: ChangeFacts): boolean =>
 export class CheckRun {
   readonly failed: CheckedChange[] = [];
   readonly unjudged: CheckedChange[] = [];
-  /** Never rejects. */
-  readonly ended: Promise<void>;
-  readonly #summary: CheckSummary;
-  readonly #stop = new AbortController();
-  readonly #startedAt = performance.now();
-
-  constructor(about: Pick<CheckSummary, "id" | "version" | "since" | "droppedBefore" | "startedBy">, parts: RunParts) {
-    this.#summary = {
-      ...about,
-      state: "running",
-      startedAt: new Date().toISOString(),
-      durationMs: 0,
-      progress: 0,
-      counts: { checked: 0, passed: 0, failed: 0, unjudged: 0, repaired: 0 },
-      problem: null,
-    };
-    this.ended = this.#run(parts);
-  }
-
-  get summary(): CheckSummary {
-    if (this.#summary.state === "running") this.#summary.durationMs = Math.round(performance.now() - this.#startedAt);
-    return structuredClone(this.#summary);
-  }
-
-  cancel(): void {
-    this.#end("cancelled");
-    this.#stop.abort();
-  }
-
-  #end(state: CheckSummary["state"], problem: string | null = null): void {
-    if (this.summary.state === "running") Object.assign(this.#summary, { state, problem });
-  }
-
-  async #run(parts: RunParts): Promise<void> {
-    try {
-      await this.#check(parts);
-      this.#end("finished");
-    } catch (error) {
-      const isExplained = error instanceof AdministrationError;
-      if (!isExplained && !this.#stop.signal.aborted) parts.onError(error);
-      this.#end("failed", isExplained ? error.message : "Internal error; see the manager's log.");
-    } finally {
-      await parts.judge.close();
-    }
-  }
+  readonly counts: CheckSummary["counts"] = { checked: 0, passed: 0, failed: 0, unjudged: 0, repaired: 0 };
+  progress = 0;
 
   /** The thread tests one page while the next is read. */
-  async #check({ history, range, judge, removed }: RunParts): Promise<void> {
-    const { signal } = this.#stop;
+  async check({ history, range, judge, removed }: RunParts, signal: AbortSignal): Promise<void> {
     const [first, last] = [parseCursor(range.from).slot, parseCursor(range.to).slot];
     const select: FilteredRange["select"] = (change, written) =>
       isOfApplication(change) && range.select(change, written);
@@ -96,14 +50,14 @@ export class CheckRun {
       }).then((judgements) => {
         if (signal.aborted) return;
         for (const [index, change] of changes.entries()) this.#count(change, judgements[index] as Judgement, removed);
-        this.#summary.progress = last === first ? 1 : (parseCursor(cursor).slot - first) / (last - first);
+        this.progress = last === first ? 1 : (parseCursor(cursor).slot - first) / (last - first);
       });
     }
     await testing;
   }
 
   #count(change: HistoryChange, judgement: Judgement, removed: RunParts["removed"]): void {
-    const { counts } = this.#summary;
+    const { counts } = this;
     counts.checked++;
     if (judgement.kind === "pass") counts.passed++;
     else if (removed.has(change.requestId)) counts.repaired++;

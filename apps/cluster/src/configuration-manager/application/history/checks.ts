@@ -1,8 +1,8 @@
-/** Starts history checks, one at a time, and keeps the latest results in memory. */
-import { randomBytes } from "node:crypto";
+/** Starts history checks, one at a time, and keeps the latest results in memory. The next manager repeats a running one. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { RequestId } from "@redoubt/shared";
+import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import type { ApplicationVersions } from "../versions/application-versions.ts";
@@ -13,13 +13,25 @@ import { createJudge } from "./judge.ts";
 import { PastReadsJudge } from "./past-reads.ts";
 import type { History, HistoryCursor } from "./stream-types.ts";
 import type { CheckedChange, CheckOverview, CheckReport, CheckSummary } from "./types.ts";
+import { cancelled, done, failed, type Job, type Status } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
+import { working } from "../../membership/waits.ts";
 
 /** The version that last checked the whole history. */
 const SETTING = "history.checked";
-const RUNS_KEPT = 10;
+/** How long a restarted manager waits for the cluster. */
+const RESUME_MS = 120_000;
+
+const aboutSchema = z.object({
+  version: z.object({ hash: z.string(), version: z.int() }),
+  since: z.string().nullable(),
+  droppedBefore: z.string().nullable(),
+});
+type About = z.infer<typeof aboutSchema>;
 
 export interface CheckParts extends BaseParts<"database" | "log"> {
   readonly history: History;
+  readonly jobs: JobRunner;
   readonly applications: Pick<ApplicationVersions, "current" | "deployed" | "candidate" | "bundle">;
   /** Requests that a repair has removed. */
   readonly removed: () => Promise<Pick<ReadonlySet<string>, "has">>;
@@ -27,16 +39,31 @@ export interface CheckParts extends BaseParts<"database" | "log"> {
 
 export class HistoryChecks {
   readonly #parts: CheckParts;
-  /** Newest first. */
-  #runs: CheckRun[] = [];
+  readonly jobs: Jobs<About>;
+  readonly #runs = new WeakMap<Job<About>, CheckRun>();
   #offer: { readonly versions: string; readonly offer: CheckOverview["offer"] } | undefined;
 
   constructor(parts: CheckParts) {
     this.#parts = parts;
+    const createdAt = parts.jobs.clock.now();
+    this.jobs = parts.jobs.define("check", {
+      schema: aboutSchema,
+      step: (job) =>
+        this.#check(job).catch((error: unknown) => {
+          const isResuming = job.stored.startedAt <= createdAt && parts.jobs.clock.now() < createdAt + RESUME_MS;
+          if (error instanceof AdministrationError)
+            return (isResuming && error.code === "unavailable" ? working : failed)(error.message);
+          if (!job.signal.aborted) parts.log.warn({ error: String(error) }, "a history check failed");
+          return failed("Internal error; see the manager's log.");
+        }),
+      poll: () => this.jobs.running.map((job) => job.report(working(describe(this.#summaryOf(job))))),
+      cancel: { needs: "history.check", run: ({ stored }) => this.cancel(stored.id) },
+    });
+    for (const job of this.jobs.running) this.#runs.set(job, new CheckRun());
   }
 
   async start(given: { hash?: string | undefined; since?: string | undefined }, actor: Actor): Promise<CheckSummary> {
-    const { history, applications, database, log } = this.#parts;
+    const { history, applications } = this.#parts;
     const { hash = applications.current, since } = given;
     const isLoaded = applications.deployed.includes(hash) || hash === applications.candidate;
     // Acceptance tests run as trusted code.
@@ -50,34 +77,49 @@ export class HistoryChecks {
         `This bundle is ${application.contract.name}, but the cluster runs ${name}.`,
       );
     const dropped = since === undefined ? (await history.start()).droppedBefore : null;
-    const [range, removed] = [await rangeOf(history, { since }), await this.#parts.removed()];
-    const running = this.#runs.find(({ summary }) => summary.state === "running")?.summary;
-    if (running)
-      throw new AdministrationError("conflict", `Check ${running.id} is still running. Wait for it, or cancel it.`);
+    // It refuses a time before the horizon.
+    await rangeOf(history, { since });
+    this.jobs.admit();
     const about = {
-      id: randomBytes(4).toString("hex"),
       version: { hash, version: application.contract.version },
       since: since ?? null,
       droppedBefore: dropped === null ? null : new Date(dropped).toISOString(),
-      startedBy: actor.name,
     };
-    const onError = (error: unknown): void => log.warn({ error: String(error) }, "a history check failed");
-    const contractOf = (version: string) => applications.bundle(version).contract;
-    const judge = new PastReadsJudge(createJudge(application), { contract: application.contract, contractOf, history });
-    const run = new CheckRun(about, { history, range, removed, onError, judge });
-    this.#runs = [run, ...this.#runs].slice(0, RUNS_KEPT);
-    const remember = async (): Promise<void> => {
-      if (run.summary.state === "finished" && since === undefined)
-        await database.answering((store) => store.settings.set(SETTING, hash, actor.name, new Date()));
-    };
-    run.ended.then(remember).catch(onError);
-    return run.summary;
+    const job = this.jobs.start({ title: "The history check", startedBy: actor.name, data: about });
+    this.#runs.set(job, new CheckRun());
+    return this.#summaryOf(job);
   }
 
-  #find(id: string): CheckRun {
-    const run = this.#runs.find(({ summary }) => summary.id === id);
-    if (run) return run;
-    const text = `There is no check ${id}. The manager keeps the last ${RUNS_KEPT} until it restarts, so run it again.`;
+  async #check(job: Job<About>): Promise<Status> {
+    const { history, applications, database } = this.#parts;
+    const [{ version, since }, run] = [job.data, new CheckRun()];
+    this.#runs.set(job, run);
+    const [range, removed] = [await rangeOf(history, { since: since ?? undefined }), await this.#parts.removed()];
+    const application = applications.bundle(version.hash);
+    const contractOf = (hash: string) => applications.bundle(hash).contract;
+    const judge = new PastReadsJudge(createJudge(application), { contract: application.contract, contractOf, history });
+    await run.check({ history, range, removed, judge }, job.signal).finally(() => judge.close());
+    // Without this note, the check is only offered again.
+    if (since === null && !job.signal.aborted)
+      await database
+        .answering((store) => store.settings.set(SETTING, version.hash, job.stored.startedBy, new Date()))
+        .catch(() => undefined);
+    return done(describe(run));
+  }
+
+  #summaryOf(job: Job<About>): CheckSummary {
+    const { id, state, detail, startedBy, startedAt, endedAt = this.#parts.jobs.clock.now() } = job.stored;
+    const { counts, progress } = this.#runs.get(job) as CheckRun;
+    const times = { startedAt: new Date(startedAt).toISOString(), durationMs: endedAt - startedAt };
+    const result = { progress, counts: { ...counts }, problem: state === "failed" ? detail : null };
+    return { id, ...job.data, state: state === "done" ? "finished" : state, startedBy, ...times, ...result };
+  }
+
+  #find(id: string) {
+    const job = this.jobs.all.find(({ stored }) => stored.id === id);
+    const run = job && this.#runs.get(job);
+    if (run) return { ...run, job, summary: this.#summaryOf(job) };
+    const text = `There is no check ${id}. The manager keeps the latest results until it restarts, so run it again.`;
     throw new AdministrationError("not-found", text);
   }
 
@@ -89,9 +131,8 @@ export class HistoryChecks {
   }
 
   cancel(id: string): CheckSummary {
-    const run = this.#find(id);
-    run.cancel();
-    return run.summary;
+    this.#find(id).job.report(cancelled("its results are incomplete"));
+    return this.#find(id).summary;
   }
 
   /** All changes that failed a finished check. */
@@ -109,7 +150,8 @@ export class HistoryChecks {
   async overview(): Promise<CheckOverview> {
     const offer = this.#changedTests();
     const checked = offer && (await this.#parts.database.answering((store) => store.settings.get(SETTING)));
-    return { checks: this.#runs.map(({ summary }) => summary), offer: checked === offer?.hash ? null : offer };
+    const checks = this.jobs.all.flatMap((job) => (this.#runs.has(job) ? this.#summaryOf(job) : [])).reverse();
+    return { checks, offer: checked === offer?.hash ? null : offer };
   }
 
   #changedTests(): CheckOverview["offer"] {
@@ -126,8 +168,7 @@ export class HistoryChecks {
     }
     return this.#offer.offer;
   }
-
-  close(): void {
-    for (const run of this.#runs) run.cancel();
-  }
 }
+
+const describe = ({ progress, counts }: Pick<CheckSummary, "progress" | "counts">): string =>
+  `${counts.checked} changes checked (${Math.floor(100 * progress)} %): ${counts.failed} failed, ${counts.unjudged} not judged`;

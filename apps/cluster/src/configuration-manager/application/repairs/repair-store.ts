@@ -55,6 +55,16 @@ export class RepairStore {
     this.#records = (settings.get(LIST) as RepairRecord[] | undefined) ?? [];
   }
 
+  /** Puts back a written repair, if a restore has set its record back. */
+  recall(written: RepairRecord): void {
+    const known = this.#records.find(({ id }) => id === written.id);
+    if (known?.writtenAt && (known.finishedAt !== null || written.finishedAt === null)) return;
+    const record = { ...written };
+    this.#records = [...this.#records.filter((each) => each !== known), record].sort((a, b) => a.id - b.id);
+    const undone = this.#records.find(({ id }) => id === record.undoes && record.state === "applied");
+    if (undone) Object.assign(undone, { state: "undone", undoneBy: record.id });
+  }
+
   get records(): readonly RepairRecord[] {
     return this.#records;
   }

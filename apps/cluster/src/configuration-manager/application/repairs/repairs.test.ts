@@ -261,7 +261,7 @@ describe("applying", () => {
   test("resumes after a crash, with requests paused from the start", async () => {
     const { run, repaired } = await planLarge(
       atSecondPart(async (send) => {
-        run.repairs.close();
+        run.repairs.jobs.close();
         return send();
       }),
     );
@@ -269,21 +269,22 @@ describe("applying", () => {
     expect(run.pausedFor).toBe(1);
     const next = run.restart();
     expect(run.pausedFor).toBe(1);
-    await next.idle();
+    await run.idle();
     expect([next.list()[0]?.state, run.pausedFor, run.cluster.objects()]).toEqual(["applied", undefined, repaired]);
   });
 
   test("is abandoned with an alert if a restore has lost its parts, and can be undone", async () => {
     const { run, recorded } = await planLarge(
       atSecondPart(async (send) => {
-        run.repairs.close();
+        run.repairs.jobs.close();
         return send();
       }),
     );
     const backup = await run.store?.planned(1);
     await run.apply({ id: 1 });
     if (backup) await run.store?.setDocument(1, backup);
-    await run.restart().idle();
+    run.restart();
+    await run.idle();
     expect([run.repairs.list()[0]?.state, run.pausedFor, run.incidents.size]).toEqual(["abandoned", undefined, 1]);
     await run.apply(await run.undo(1));
     expect(run.cluster.objects()).toEqual(recorded);

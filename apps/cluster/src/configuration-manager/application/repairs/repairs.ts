@@ -5,10 +5,8 @@
  *                   ▲                              │     │
  *                   └────── nothing is written ────┘     └──▶ rolling-back ──▶ cancelled, failed
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { ContractJson } from "@redoubt/application";
 import type { Logger } from "pino";
-import { messageOf } from "../../../archive/file-errors.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import type { HistoryCursor } from "../history/stream-types.ts";
@@ -30,8 +28,12 @@ import {
 import type { RepairAct, RepairDetails, RepairSummary, RepairValues } from "./types.ts";
 import { countsOf, detailsOf, NOTHING, summaryOf } from "./views.ts";
 import { abandon, type WritingParts, writeRepair } from "./writing.ts";
+import { type Job, LOST, type Status } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
+import { endingOf, isBusy, progressOf, type RepairJob, repairJobSchema } from "./repair-job.ts";
 
 export interface RepairsParts extends PreparingParts, WritingParts, SelectionSources {
+  readonly jobs: JobRunner;
   readonly log: Pick<Logger, "error">;
   readonly applications: { readonly deployed: readonly string[]; readonly contracts: readonly ContractJson[] };
   readonly needsTwoPersons: () => boolean;
@@ -61,34 +63,36 @@ const isOpen = ({ state }: RepairRecord): boolean => state === "planned" || stat
 
 export class Repairs {
   readonly #parts: RepairsParts;
-  readonly #closed = new AbortController();
-  #job: { readonly record: RepairRecord; readonly stop: AbortController; readonly done: Promise<void> } | undefined;
+  readonly jobs: Jobs<RepairJob>;
+  /** Of the running job. `stop` ends it before its first write, and only a resumed job retries. */
+  #run: { readonly stop: AbortController; readonly start?: Start; readonly retriesUntil?: number } | undefined;
 
   constructor(parts: RepairsParts) {
     this.#parts = parts;
+    this.jobs = parts.jobs.define("repair", {
+      schema: repairJobSchema,
+      step: (job) => this.#step(job),
+      poll: () => this.jobs.running.map((job) => job.report(progressOf(parts.store.get(job.data.id)))),
+      cancel: {
+        needs: "repair.plan",
+        run: ({ data: { id } }, by, reason) => this.cancel({ id, reason, force: false }, by),
+      },
+    });
   }
 
   /** Call before the regulator gets its first configuration, which would end the pause of a repair that is partly written. */
   open({ settings }: { readonly settings: ReadonlyMap<string, unknown> }): void {
     const { store, regulator } = this.#parts;
     store.open(settings);
-    for (const record of store.records) {
-      if (record.state === "planning")
-        Object.assign(record, { state: "failed", notice: "The manager was restarted. Plan it again." });
-      if (record.state !== "applying" && record.state !== "rolling-back") continue;
-      if (record.writtenAt !== null) regulator.pauseFor(record.id);
-      this.#start(record, (signal) => this.#apply(record, signal, performance.now() + RESUME_MS));
+    for (const { data } of this.jobs.all) {
+      const { written } = repairJobSchema.safeParse(data).data ?? {};
+      if (written) store.recall(written);
     }
-  }
-
-  close(): void {
-    this.#closed.abort();
-    this.#job?.stop.abort();
-  }
-
-  /** Resolves when nothing is being planned or applied. */
-  async idle(): Promise<void> {
-    await this.#job?.done;
+    for (const record of store.records.filter(isBusy)) {
+      if (record.writtenAt !== null) regulator.pauseFor(record.id);
+      this.#start(record, { retriesUntil: this.#parts.jobs.clock.monotonicMs() + RESUME_MS });
+    }
+    this.jobs.open();
   }
 
   list(): RepairSummary[] {
@@ -214,7 +218,7 @@ export class Repairs {
       throw new AdministrationError("refused", "Only an administrator can cancel a repair that is being applied.");
     const ended = { notice: `Cancelled by ${actor.name}: ${reason}`, finishedAt: new Date().toISOString() };
     if (writtenAt === null) {
-      if (this.#job?.record === record) this.#job.stop.abort();
+      if (isBusy(record)) this.#run?.stop.abort();
       await store.update(record, { ...ended, state: "cancelled" });
     } else if (force) {
       await abandon(this.#parts, record, ended.notice);
@@ -228,19 +232,31 @@ export class Repairs {
 
   #checkIdle(): void {
     this.#parts.checkServers();
-    const other = this.#job?.record;
-    if (other)
-      throw new AdministrationError("conflict", `Repair ${other.id} is still busy. Wait for it, or cancel it.`);
+    this.jobs.admit();
   }
 
-  #start(record: RepairRecord, work: (signal: AbortSignal) => Promise<void>): void {
-    const stop = new AbortController();
-    const done = work(stop.signal)
-      .catch((error: unknown) => this.#parts.log.error({ error: messageOf(error) }, "a repair could not be stored"))
-      .finally(() => {
-        this.#job = undefined;
+  #start({ id, state, plannedBy, requested }: RepairRecord, how: { start?: Start; retriesUntil?: number }): void {
+    const applies = state !== "planning";
+    const title = applies ? `Repair ${id}` : `The planning of repair ${id}`;
+    this.#run = { stop: new AbortController(), ...how };
+    this.jobs.start({ subject: String(id), title, startedBy: requested?.by ?? plannedBy, data: { id, applies } });
+  }
+
+  async #step(job: Job<RepairJob>): Promise<Status> {
+    const { store } = this.#parts;
+    const record = store.records.find(({ id }) => id === job.data.id);
+    // If an open plan is all that the database has, the order to apply it may be lost.
+    if (!record || (job.data.applies && !this.#run && isOpen(record))) return LOST;
+    const { stop = job, start, retriesUntil = 0 } = this.#run ?? {};
+    const signal = AbortSignal.any([job.signal, stop.signal]);
+    await store.update(record, {});
+    if (record.state === "planning")
+      await this.#plan(record, start, signal).catch(async (error: unknown) => {
+        if (!signal.aborted) await store.update(record, { state: "failed", notice: this.#noticeOf(error) });
       });
-    this.#job = { record, stop, done };
+    else if (isBusy(record)) await this.#apply(job, record, signal, retriesUntil);
+    if (record.writtenAt !== null) job.data.written = { ...record };
+    return endingOf(record);
   }
 
   #noticeOf(error: unknown): string {
@@ -288,18 +304,11 @@ export class Repairs {
       options: null,
       rollback: null,
     });
-    const stored = store.update(record, {});
-    this.#start(record, (signal) =>
-      this.#plan(record, start, signal).catch(async (error: unknown) => {
-        if (!signal.aborted) await store.update(record, { state: "failed", notice: this.#noticeOf(error) });
-      }),
-    );
-    const summary = summaryOf(record);
-    await stored;
-    return summary;
+    return this.#begin(record, { state: "planning" }, { start });
   }
 
-  async #plan(record: RepairRecord, start: Start, signal: AbortSignal): Promise<void> {
+  async #plan(record: RepairRecord, start: Start | undefined, signal: AbortSignal): Promise<void> {
+    if (!start) throw new AdministrationError("conflict", "The manager was restarted. Plan it again.");
     const { store, history, ports, currentVersion } = this.#parts;
     const { selected, from } = await start(signal);
     const begin = await withEarlierRepairs(store, record, selected, from);
@@ -320,20 +329,17 @@ export class Repairs {
     await store.update(record, signal.aborted ? {} : { state: "planned", from: begin.cursor, counts: countsOf(plan) });
   }
 
-  async #begin(record: RepairRecord, changes: Partial<RepairRecord>): Promise<RepairSummary> {
+  async #begin(record: RepairRecord, changes: Partial<RepairRecord>, how = {}): Promise<RepairSummary> {
     this.#checkIdle();
-    const stored = this.#parts.store.update(record, { ...changes, state: "applying" });
+    const stored = this.#parts.store.update(record, { state: "applying", ...changes });
     const summary = summaryOf(record);
-    this.#start(record, async (signal) => {
-      await stored;
-      await this.#apply(record, signal, 0);
-    });
+    this.#start(record, how);
     await stored;
     return summary;
   }
 
   /** @param retriesUntil until when it waits for a cluster that is unavailable */
-  async #apply(record: RepairRecord, signal: AbortSignal, retriesUntil: number): Promise<void> {
+  async #apply(job: Job<RepairJob>, record: RepairRecord, signal: AbortSignal, retriesUntil: number): Promise<void> {
     const { store, regulator, pauseEffects } = this.#parts;
     let pausedAt: number | undefined;
     const resumeEffects = await pauseEffects();
@@ -342,15 +348,16 @@ export class Repairs {
         const error = await this.#prepare(record, signal, (at) => (pausedAt = at));
         if (error === undefined || signal.aborted) break;
         const isTransient = error instanceof AdministrationError && error.code === "unavailable";
-        if (!isTransient || performance.now() > retriesUntil) {
+        if (!isTransient || this.#parts.jobs.clock.monotonicMs() > retriesUntil) {
           const notice = `Nothing was written. ${this.#noticeOf(error)}`;
           return await store.update(record, { state: "planned", requested: null, approved: null, notice });
         }
-        await sleep(RESUME_RETRY_MS, undefined, { ref: false });
+        await job.sleep(RESUME_RETRY_MS);
       }
       if (record.writtenAt === null) return;
-      await writeRepair(this.#parts, record, this.#closed.signal);
-      if (this.#closed.signal.aborted) return;
+      await job.save({ data: { ...job.data, written: { ...record } } });
+      await writeRepair(this.#parts, record, job.signal);
+      if (job.signal.aborted) return;
       regulator.pauseFor(undefined);
       if (pausedAt !== undefined) record.pausedMs = Math.round(performance.now() - pausedAt);
     } finally {

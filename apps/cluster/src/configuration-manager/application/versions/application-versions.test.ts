@@ -5,6 +5,7 @@ import type { LoadedApplication } from "../../../applications/load-application.t
 import { Bundles } from "../../../workers/testing.ts";
 import type { ManagerMemory } from "../../storage/memory.ts";
 import { ApplicationVersions } from "./application-versions.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const BUNDLE_MS = 60_000;
 const actor = { name: "ada", role: "admin", via: "local" } as const;
@@ -20,7 +21,7 @@ beforeAll(async () => {
   second = await bundles.probe({ version: 2 });
   versions = new ApplicationVersions({
     cluster: { application: first.hash, createdAt: 0, development: false },
-    log: { warn: () => undefined },
+    jobs: new TestJobs(),
     state: { askAny: async () => undefined },
     request: async () => undefined,
     folder: dirname(first.directory),

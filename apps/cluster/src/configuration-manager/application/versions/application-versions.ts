@@ -15,7 +15,7 @@ import type { LoadedApplication } from "../../../applications/load-application.t
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
-import type { RunningAction } from "../../cluster/long-actions/long-actions.ts";
+import type { RunningAction } from "../../cluster/jobs/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { ManagerFeed } from "../../storage/feed.ts";
@@ -23,7 +23,7 @@ import type { MemoryFile } from "../../storage/memory.ts";
 import { BundleStore } from "./bundle-store.ts";
 import { type ApplicationStatusMessage, describeBreakers, describeContract, otherBundles } from "./describe.ts";
 import { type IndexBuildParts, IndexBuilds } from "./index-builds.ts";
-import { buildAction, deploymentOf, loadedBy, notLoadedOn, POLL_MS, untilLoaded } from "./loading.ts";
+import { deploymentOf, loadedBy, notLoadedOn, POLL_MS, untilLoaded } from "./loading.ts";
 import type { StoredObjects } from "./stored-schemas.ts";
 import type { ApplicationCheck, ApplicationsStatus, ApplicationVersion, IndexBuild } from "./types.ts";
 import { storeUpload } from "./uploads.ts";
@@ -107,10 +107,6 @@ export class ApplicationVersions {
     if (stored.success || this.#builds.describe()) this.#publish();
   }
 
-  close(): void {
-    this.#builds.close();
-  }
-
   /** Content address of the version that admits requests. */
   get current(): string {
     return this.#state.choice.current;
@@ -133,8 +129,6 @@ export class ApplicationVersions {
   }
 
   get actions(): RunningAction[] {
-    const build = this.#builds.describe();
-    if (build?.state === "building") return [buildAction(build)];
     const loading = this.#loading ?? this.#loadingCandidate;
     if (loading !== undefined) return [deploymentOf(this.#parts, loading, false)];
     return (this.#status?.order ?? 0) < this.#chosenOrder ? [deploymentOf(this.#parts, this.current, true)] : [];
@@ -212,8 +206,8 @@ export class ApplicationVersions {
   }
 
   async cancelBuild({ name }: Actor): Promise<IndexBuild> {
-    this.#builds.cancel(name);
-    await this.#builds.untilEnded(CANCEL_WAIT_MS);
+    await this.#builds.cancel(name);
+    await this.#builds.jobs.running[0]?.untilEnded(CANCEL_WAIT_MS);
     const build = this.#builds.describe() as IndexBuild;
     if (build.state === "done") throw new AdministrationError("conflict", "The version was activated just before.");
     if (build.state === "building")
@@ -238,8 +232,7 @@ export class ApplicationVersions {
   }
 
   #beginChange(): void {
-    if (this.#builds.running)
-      throw new AdministrationError("conflict", "A deployment is building indexes; wait, or run redoubt app cancel.");
+    this.#builds.jobs.admit();
     if (this.#isBusy)
       throw new AdministrationError("conflict", "Another version is being deployed or loaded at this moment.");
     this.#isBusy = true;
@@ -310,7 +303,7 @@ export class ApplicationVersions {
         const builder = await this.#bundles.builder(takeover, previous);
         const { version } = change.contract;
         await this.#builds.start({ ...builder, action, by, choice, source, version, startedAt: Date.now() });
-        await this.#builds.untilEnded(BUILD_WAIT_MS);
+        await this.#builds.jobs.running[0]?.untilEnded(BUILD_WAIT_MS);
         const build = this.#builds.describe() as IndexBuild;
         if (build.state === "failed" || build.state === "cancelled") throw notActivated(build);
       } else {

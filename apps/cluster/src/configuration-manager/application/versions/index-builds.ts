@@ -2,19 +2,17 @@
  * Runs the deployments that change indexes, one at a time, and afterwards deletes the index objects that are left over
  * (ADR 0046). Its state is in the database, so the next manager continues where this one stopped.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import type { ManagerOpening } from "@redoubt/database";
 import {
   BUILD_START,
   type BuildOutcome,
   type BuildProgress,
-  type IndexBuildStep,
   type BuildSteps,
   buildIndexes,
   dropIndexes,
 } from "@redoubt/protocol";
 import { Countdown, INDEX_BUILD_OPERATION, INDEX_DROP_OPERATION } from "@redoubt/shared";
-import type { Logger } from "pino";
+import { z } from "zod";
 import { AdministrationError } from "../../api/actor.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import { type BuildLinks, type Caller, callBuilder, changeLister, countObjects } from "./build-calls.ts";
@@ -29,17 +27,19 @@ import {
 } from "./build-state.ts";
 import type { ApplicationStatusMessage } from "./describe.ts";
 import type { IndexBuild } from "./types.ts";
+import { done, failed, type Job, LOST, type Status } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
+import { working } from "../../membership/waits.ts";
 
 const SETTING = "index-builds";
 const SAVE_MS = 1_000;
-const RETRY_MS = 1_000;
 const POLL_MS = 10;
 /** A build rests between its steps only if a client's request came within this time. */
 const TRAFFIC_MS = 3_000;
 
 export interface IndexBuildParts extends BuildLinks {
   readonly database: Pick<ManagerDatabase, "answering">;
-  readonly log: Pick<Logger, "warn">;
+  readonly jobs: JobRunner;
 }
 
 /** What a build needs of the deployed versions. */
@@ -55,9 +55,8 @@ export interface BuildHost {
   commit(build: Build): Promise<void>;
 }
 
-interface Job {
+interface Work {
   readonly steps: BuildSteps;
-  readonly list: ReturnType<typeof changeLister>;
   readonly caller: Omit<Caller, "order">;
   readonly isInterrupted: () => boolean;
   readonly withProgress: (progress: BuildProgress) => BuildState;
@@ -66,33 +65,54 @@ interface Job {
 export class IndexBuilds {
   readonly #parts: IndexBuildParts;
   readonly #host: BuildHost;
-  readonly #closing = new AbortController();
+  /** A job has the number of its build. */
+  readonly jobs: Jobs<number>;
+  readonly #cleanups: Jobs<null>;
   #state: BuildState = { last: 0, bundles: [], cleanups: [] };
   /** Changes of the state, one after another. */
   #saving: Promise<unknown> = Promise.resolve();
   #savedAt = 0;
-  #isRunning = false;
-  #cancelledBy: string | undefined;
-  #waitsFor: string | undefined;
-  /** Of the first pass. */
-  #leftMs: number | null = null;
 
   constructor(parts: IndexBuildParts, host: BuildHost) {
     this.#parts = parts;
     this.#host = host;
+    this.jobs = parts.jobs.define("index-build", {
+      schema: z.int(),
+      step: async (job) => {
+        if (job.data !== this.#state.last) return LOST;
+        if (this.running) await this.#end(await this.#build(job, this.running));
+        return this.#state.build?.end ?? LOST;
+      },
+      cancel: { needs: "application.rollback", run: (_job, { name }) => this.cancel(name) },
+    });
+    this.#cleanups = parts.jobs.define("index-cleanup", {
+      schema: z.null(),
+      step: (job) => this.#clean(job),
+      poll: () => this.#startJobs(),
+      isActive: ({ wait }) => wait?.state === "working",
+      cancel: "it only deletes indexes that nothing uses.",
+    });
   }
 
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     this.#state = buildStateSchema.safeParse(settings.get(SETTING)).data ?? this.#state;
-    void this.#run();
+    this.#startJobs();
+    this.jobs.open();
+    this.#cleanups.open();
   }
 
-  close(): void {
-    this.#closing.abort();
+  #startJobs(): void {
+    const { last, cleanups, build } = this.#state;
+    if (!build) return;
+    const { by: startedBy, startedAt, version, end } = build;
+    const title = `The change of indexes for version ${version}`;
+    if (!end) this.jobs.start({ subject: String(last), title, startedBy, startedAt, data: last });
+    if (cleanups.length > 0) this.#cleanups.start({ title: "The removal of unused indexes", startedBy, data: null });
   }
 
+  /** A restored database may have forgotten a build whose objects are stored. */
   get nextNumber(): number {
-    return this.#state.last + 1;
+    return Math.max(this.#state.last, Number(this.jobs.all.at(-1)?.stored.subject ?? 0)) + 1;
   }
 
   get running(): Build | undefined {
@@ -119,151 +139,116 @@ export class IndexBuilds {
 
   describe(): IndexBuild | undefined {
     const { build, cleanups } = this.#state;
-    return build && describeBuild(build, this.#waitsFor ?? stepOf(build, this.#leftMs), cleanups.length > 0);
+    return build && describeBuild(build, this.jobs.running[0]?.stored.detail ?? "", cleanups.length > 0);
   }
 
   /** Resolves once the build is recorded. */
   async start(build: Omit<Build, "progress">): Promise<void> {
-    this.#cancelledBy = undefined;
-    this.#leftMs = null;
-    await this.#save(({ last, bundles, cleanups }) => ({
-      last: last + 1,
+    await this.#save(({ bundles, cleanups }) => ({
+      last: this.nextNumber,
       bundles: [...new Set([...bundles, build.source, build.builder, build.choice.current])],
       build: { ...build, progress: BUILD_START },
       cleanups,
     }));
-    void this.#run();
   }
 
   /** Takes effect after the current step, unless that activates the version. */
-  cancel(by: string): void {
+  async cancel(cancelledBy: string): Promise<void> {
     if (!this.running) throw new AdministrationError("conflict", "No deployment is building indexes.");
-    this.#cancelledBy = by;
+    await this.jobs.running[0]?.save({ cancelledBy });
   }
 
-  /** Resolves when the build has ended, or after this time. */
-  async untilEnded(limitMs: number): Promise<void> {
-    const limit = performance.now() + limitMs;
-    while (this.running && performance.now() < limit) await this.#pause(POLL_MS);
-  }
-
-  async #run(): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    while (!this.#closing.signal.aborted && (this.running || this.#state.cleanups.length > 0)) {
-      try {
-        await (this.running ? this.#build(this.running) : this.#clean());
-      } catch (error) {
-        if (this.#closing.signal.aborted) break;
-        this.#waitsFor = `it will be continued after an error: ${error instanceof Error ? error.message : error}`;
-        this.#parts.log.warn({ reason: this.#waitsFor }, "a change of indexes was interrupted");
-        await this.#pause(RETRY_MS).catch(() => undefined);
-      }
-    }
-    this.#isRunning = false;
-  }
-
-  async #build({ afterStep, choice, builder, scope, progress, total }: Build): Promise<void> {
-    const done: BuildEnd = { state: "done", detail: "the version was activated", duplicates: [] };
-    if (afterStep !== undefined && (await this.#switch(afterStep))) return this.#end(done);
-    const isInterrupted = (): boolean => this.#cancelledBy !== undefined;
+  async #build(job: Job, build: Build): Promise<BuildEnd> {
+    const { afterStep, choice, builder, scope, progress, total } = build;
+    const activated: BuildEnd = { state: "done", detail: "the version was activated", duplicates: [] };
+    if (afterStep !== undefined && (await this.#switch(job, afterStep))) return activated;
+    const isInterrupted = (): boolean => job.stored.cancelledBy !== undefined;
+    while (this.jobs.obstacle() && !isInterrupted()) await job.sleep(POLL_MS, this.jobs.obstacle());
     for (const hash of [builder, choice.current])
-      while (this.#host.notLoadedOn(hash).length > 0 && !isInterrupted()) {
-        this.#waitsFor = `waiting for ${this.#host.notLoadedOn(hash).join(", ")} to load it`;
-        await this.#pause(5 * POLL_MS);
-      }
-    this.#waitsFor = undefined;
+      while (this.#host.notLoadedOn(hash).length > 0 && !isInterrupted())
+        await job.sleep(5 * POLL_MS, working(`waiting for ${this.#host.notLoadedOn(hash).join(", ")} to load it`));
+    job.report(working(stepOf(build, null)));
     const counted = total ?? (await countObjects(this.#parts, scope.scanned));
     if (counted !== undefined) this.#state = withBuild(this.#state, { total: counted });
     const countdown = new Countdown();
-    const outcome = await this.#carryOut({
-      steps: buildIndexes({ prefixes: scope.scanned, progress, now: () => performance.now() }),
-      list: changeLister(this.#parts),
+    const outcome = await this.#carryOut(job, {
+      steps: buildIndexes({ prefixes: scope.scanned, progress, now: this.#parts.jobs.clock.monotonicMs }),
       caller: { operation: INDEX_BUILD_OPERATION, applicationVersion: builder },
       isInterrupted,
       withProgress: (next) => {
-        this.#leftMs = countdown.note((counted ?? 0) - next.done, performance.now()).leftMs;
+        const { leftMs } = countdown.note((counted ?? 0) - next.done, this.#parts.jobs.clock.monotonicMs());
+        job.report(working(stepOf({ ...build, progress: next, total: counted }, leftMs)));
+        job.progress = counted && next.since === 0 ? { done: Math.min(next.done, counted), total: counted } : null;
         return withBuild(this.#state, { progress: next });
       },
     });
-    if (!outcome) return this.#end({ state: "cancelled", detail: `cancelled by ${this.#cancelledBy}`, duplicates: [] });
-    return this.#end(outcome.kind === "done" ? done : failureOf(outcome));
+    if (!outcome) return { state: "cancelled", detail: `cancelled by ${job.stored.cancelledBy}`, duplicates: [] };
+    return outcome.kind === "done" ? activated : failureOf(outcome);
   }
 
   #end(end: BuildEnd): Promise<void> {
-    this.#waitsFor = undefined;
     return this.#save((state) => {
       const { builder, scope } = state.build as Build;
       const prefixes = end.state === "done" ? scope.obsolete : scope.abandoned;
       // Even without prefixes, its first request ends a pause.
       const cleanups = [...state.cleanups, { builder, prefixes, progress: BUILD_START }];
-      return { ...withBuild(state, { end: { ...end, at: Date.now() } }), cleanups };
+      return { ...withBuild(state, { end: { ...end, at: this.#parts.jobs.clock.now() } }), cleanups };
     });
   }
 
-  async #clean(): Promise<void> {
-    const { builder, prefixes, progress } = this.#state.cleanups[0] as BuildState["cleanups"][number];
-    const outcome = await this.#carryOut({
-      steps: dropIndexes({ prefixes, progress, now: () => performance.now() }),
-      list: changeLister(this.#parts),
+  async #clean(job: Job): Promise<Status> {
+    const [[cleanup], obstacle] = [this.#state.cleanups, this.#cleanups.obstacle()];
+    if (!cleanup || obstacle) return obstacle ?? done("they are deleted");
+    const { builder, prefixes, progress } = cleanup;
+    job.report(working(`${progress.done} index objects deleted`));
+    const outcome = await this.#carryOut(job, {
+      steps: dropIndexes({ prefixes, progress, now: this.#parts.jobs.clock.monotonicMs }),
       caller: { operation: INDEX_DROP_OPERATION, applicationVersion: builder },
-      isInterrupted: () => this.running !== undefined,
-      withProgress: (next) => ({
-        ...this.#state,
-        cleanups: this.#state.cleanups.with(0, { builder, prefixes, progress: next }),
-      }),
+      isInterrupted: () => this.#cleanups.obstacle() !== undefined,
+      withProgress: (next) => {
+        job.report(working(`${next.done} index objects deleted`));
+        return { ...this.#state, cleanups: this.#state.cleanups.with(0, { ...cleanup, progress: next }) };
+      },
     });
-    if (outcome?.kind === "failed") this.#parts.log.warn({ prefixes, ...outcome }, "unused index objects stay stored");
     if (outcome) await this.#save((state) => ({ ...state, cleanups: state.cleanups.slice(1) }));
+    return outcome?.kind === "failed" ? failed(`they stay stored: ${outcome.detail}`) : this.#clean(job);
   }
 
   /** Undefined if it was interrupted. */
-  async #carryOut(job: Job): Promise<BuildOutcome | undefined> {
-    for (let answer: unknown, isActive = false; isActive || !job.isInterrupted(); ) {
-      this.#closing.signal.throwIfAborted();
-      const { done, value } = job.steps.next(answer);
-      if (done) return value;
-      answer = await this.#perform(job, value);
-      isActive = value.kind === "switch" && answer === true;
+  async #carryOut(job: Job, { steps, caller, isInterrupted, withProgress }: Work): Promise<BuildOutcome | undefined> {
+    const list = changeLister(this.#parts);
+    for (let answer: unknown, isActive = false; isActive || !isInterrupted(); ) {
+      job.signal.throwIfAborted();
+      const { done: isOver, value: step } = steps.next(answer);
+      if (isOver) return step;
+      if (step.kind === "list") answer = await list(step);
+      else if (step.kind === "call")
+        answer = await callBuilder(this.#parts, { ...caller, order: this.#host.order() }, step);
+      else if (step.kind === "switch") answer = await this.#switch(job, step.afterStep);
+      else if (step.kind === "progress") {
+        this.#state = withProgress(step.progress);
+        // Progress that is not saved is only repeated.
+        if (this.#parts.jobs.clock.monotonicMs() > this.#savedAt + SAVE_MS)
+          this.#save((state) => state).catch(() => undefined);
+      } else if (step.kind === "wait" || this.#hasTraffic) await job.sleep(step.ms);
+      isActive = step.kind === "switch" && answer === true;
     }
     return undefined;
   }
 
-  async #perform({ list, caller, withProgress }: Job, step: IndexBuildStep): Promise<unknown> {
-    switch (step.kind) {
-      case "list":
-        return list(step);
-      case "call":
-        return callBuilder(this.#parts, { ...caller, order: this.#host.order() }, step);
-      case "wait":
-        return this.#pause(step.ms);
-      case "rest":
-        return this.#hasTraffic ? this.#pause(step.ms) : undefined;
-      case "progress":
-        this.#state = withProgress(step.progress);
-        // Progress that is not saved is only repeated.
-        if (performance.now() > this.#savedAt + SAVE_MS) this.#save((state) => state).catch(() => undefined);
-        return undefined;
-      case "switch":
-        return this.#switch(step.afterStep);
-    }
-  }
-
   get #hasTraffic(): boolean {
     const uses = Object.entries(this.#host.status()?.lastUsed ?? {});
-    return uses.some(([operation, at]) => !operation.startsWith("$") && Date.now() - at < TRAFFIC_MS);
+    return uses.some(([operation, at]) => !operation.startsWith("$") && this.#parts.jobs.clock.now() - at < TRAFFIC_MS);
   }
 
   /** The proposal is recorded first, because only the regulator knows afterwards whether it has accepted it. */
-  async #switch(afterStep: string): Promise<boolean> {
+  async #switch(job: Job, afterStep: string): Promise<boolean> {
     const build = this.running as Build;
     const { order } = build.choice;
     if (this.#host.order() >= order) return true;
     await this.#save((state) => withBuild(state, { afterStep }));
-    this.#waitsFor = "waiting for the traffic regulator to use it";
     while (this.#host.status()?.order !== order && this.#host.status()?.refusedStep !== afterStep)
-      await this.#pause(POLL_MS);
-    this.#waitsFor = undefined;
+      await job.sleep(POLL_MS, working("waiting for the traffic regulator to use it"));
     const isAccepted = this.#host.status()?.order === order;
     await (isAccepted ? this.#host.commit(build) : this.#save((state) => withBuild(state, { afterStep: undefined })));
     return isAccepted;
@@ -271,19 +256,16 @@ export class IndexBuilds {
 
   /** The change is made to the stored state first, and then to the one in memory, whose progress may have moved on. */
   #save(change: (state: BuildState) => BuildState): Promise<void> {
-    this.#savedAt = performance.now();
+    this.#savedAt = this.#parts.jobs.clock.monotonicMs();
     const saved = this.#saving.then(async () => {
       const state = change(this.#state);
       await this.#parts.database.answering((store) => store.settings.set(SETTING, state, "manager", new Date()));
       this.#state = change(this.#state);
+      this.#startJobs();
       this.#host.publish();
     });
     this.#saving = saved.catch(() => undefined);
     return saved;
-  }
-
-  #pause(ms: number): Promise<void> {
-    return pause(ms, undefined, { signal: this.#closing.signal });
   }
 }
 

@@ -2,11 +2,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ServerName } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
-import type { RunningAction } from "../../cluster/long-actions/long-actions.ts";
+import type { RunningAction } from "../../cluster/jobs/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { working } from "../../membership/waits.ts";
-import type { IndexBuild } from "./types.ts";
 
 export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
@@ -62,12 +61,6 @@ export async function untilLoaded(parts: LoadingParts, hash: string): Promise<vo
     await pause(POLL_MS);
   }
 }
-
-export const buildAction = ({ version, detail }: IndexBuild): RunningAction => ({
-  kind: "deployment",
-  title: `The change of indexes for version ${version}`,
-  wait: working(detail),
-});
 
 /** @param isLoaded the version is recorded as the active one, and only the regulator has yet to confirm it */
 export function deploymentOf(parts: LoadingParts, hash: string, isLoaded: boolean): RunningAction {

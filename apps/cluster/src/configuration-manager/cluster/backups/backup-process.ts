@@ -22,14 +22,15 @@ export const runBackupProcess = async (request: BackupProcessRequest): Promise<s
   (await launch("backup", request)) ?? "the backup process exited without a result";
 
 /** Resolves with the file's problem, or null if it has none. */
-export const runVerifyProcess = (request: FileRequest): Promise<string | null> => launch("verify", request);
+export const runVerifyProcess = (request: FileRequest, signal: AbortSignal) => launch("verify", request, signal);
 
 /** Resolves with the error, or null on success. */
-function launch(command: "backup" | "verify", request: FileRequest): Promise<string | null> {
+function launch(command: "backup" | "verify", request: FileRequest, stop?: AbortSignal): Promise<string | null> {
   const launcher = join(import.meta.dirname, "..", "..", "..", "launch.js");
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [launcher, JSON.stringify({ command, ...request })], {
       detached: true,
+      signal: stop,
       stdio: ["ignore", "ignore", "pipe"],
       env: inheritedEnvironment(),
     });

@@ -16,6 +16,7 @@ import type { Actor, AuditCompletion, AuditRecord } from "../../api/actor.ts";
 import { addBackupMetrics } from "./backup-metrics.ts";
 import type { BackupProcessRequest } from "./backup-process.ts";
 import { Backups } from "./backups.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const START = Date.parse("2026-03-01T12:00:00Z");
 const MINUTE = 60_000;
@@ -25,6 +26,7 @@ const admin: Actor = { name: "admin", role: "admin", via: "local" };
 const scratch = useScratch();
 let data: string;
 let schedule: BackupSchedule;
+let jobs: TestJobs;
 let backups: Backups;
 let started: (BackupProcessRequest & { exit: (reason: string) => void })[];
 let entries: (AuditRecord & Partial<AuditCompletion>)[];
@@ -38,15 +40,17 @@ const audit = {
 };
 
 function startManager(): void {
+  jobs = new TestJobs();
   backups = new Backups({
     data,
     cluster: { name: "redoubt-1", startedAt: START },
     incidents: { report: async ({ key }) => void open.add(key), close: async (key) => void open.delete(key) },
-    log: { warn: () => undefined },
+    jobs,
     mayStart: () => true,
     runVerification: async () => verdict,
     runProcess: (request) => new Promise((exit) => started.push({ ...request, exit })),
   });
+  backups.start(audit);
 }
 
 beforeEach(() => {
@@ -128,7 +132,8 @@ test("the progress of a backup is shown until it ends", async () => {
 
 test("a run stays recorded while the audit log is unavailable", async () => {
   writeRun({}, null);
-  await backups.poll({ append: () => Promise.reject(new Error("database is down")) });
+  await expect(backups.poll({ append: () => Promise.reject(new Error("database is down")) })).rejects.toThrow("down");
+  expect(jobs.active("backup"), "it holds up no replacement").toEqual([]);
   expect(readdirSync(join(data, "backup-runs"))).toHaveLength(1);
   await pollAt(0);
   expect([entries.length, readdirSync(join(data, "backup-runs"))]).toEqual([1, []]);
@@ -251,7 +256,7 @@ test("a damaged backup stops counting as good, and one that was moved away is no
     await backups.poll(audit);
   }
   rmSync(join(scratch.path, "newer"));
-  await expect(backups.verify(ids.newer)).rejects.toThrow("cannot read");
+  await expect(backups.verify(ids.newer, admin)).rejects.toThrow("cannot read");
   expect(backups.show().history[0]?.verification).toBeUndefined();
   writeFileSync(join(scratch.path, "newer"), "12345");
   for (const [error, lastGood] of [
@@ -259,8 +264,9 @@ test("a damaged backup stops counting as good, and one that was moved away is no
     [null, ids.newer],
   ] as const) {
     verdict = error;
-    await backups.verify(ids.newer);
-    await vi.waitFor(() => expect(backups.show().verifying).toBeNull());
+    await backups.verify(ids.newer, admin);
+    await jobs.step();
+    expect(backups.show().verifying).toBeNull();
     startManager();
     expect(backups.show()).toMatchObject({ lastGood: { id: lastGood }, history: [{ verification: { error } }, {}] });
   }

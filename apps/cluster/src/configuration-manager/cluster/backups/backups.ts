@@ -3,13 +3,12 @@
  * and opens an incident while the schedule fails or is overdue. It never waits for the backup folder, which may be a hung mount.
  */
 import { randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { isUrl, type S3Access } from "@redoubt/shared";
-import type { Logger } from "pino";
-import { isSameProcess } from "../../../adapters/supervisor/index.ts";
+import { z } from "zod";
 import { draftOf } from "../../../archive/archive-writer.ts";
 import {
   type BackupSchedule,
@@ -17,7 +16,6 @@ import {
   emptyState,
   type FinishedRun,
   finishedRun,
-  parseRunRecord,
   type RunRecord,
   type RunResult,
   readBackupState,
@@ -30,16 +28,19 @@ import { fileError, messageOf } from "../../../archive/file-errors.ts";
 import { RefusedError } from "../../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
-import { inStep } from "../../../runtime/in-step.ts";
-import { type Actor, AdministrationError, type AuditRecord, type AuditTrail } from "../../api/actor.ts";
+import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
 import { isOverdue, nextStartAt } from "./due-times.ts";
 import { MissingFiles } from "./missing-files.ts";
 import { prepareTarget, requireFiles } from "./targets.ts";
 import type { BackupStatus, BackupSummary } from "./types.ts";
+import { cancelled, done, failed, type Job, LOST, type Status } from "../jobs/job.ts";
+import type { JobRunner, Jobs } from "../jobs/runner.ts";
+import { working } from "../../membership/waits.ts";
+import { actorOf, auditRecordOf, failure, isWritten, readRunRecords, type Run } from "./runs.ts";
 
-const POLL_MS = 1_000;
+const IDLE_MS = 60 * 60_000;
 const CHECK_WAIT_MS = 1_000;
 const HISTORY_MAX = 20;
 const FAILED = "backup-failed";
@@ -47,25 +48,14 @@ const OVERDUE = "backup-overdue";
 
 export interface BackupParts {
   readonly data: string;
+  readonly jobs: JobRunner;
   readonly cluster: Pick<ClusterFile, "name" | "startedAt">;
   readonly incidents: Pick<Incidents, "report" | "close">;
-  readonly log: Pick<Logger, "warn">;
   /** False while the cluster starts or shuts down. */
   readonly mayStart: () => boolean;
   readonly runProcess?: typeof runBackupProcess;
   readonly runVerification?: typeof runVerifyProcess;
 }
-
-type Audit = AuditTrail;
-type Run = Omit<RunRecord, "process">;
-
-const failure = (error: string): RunResult => ({
-  endedAt: new Date().toISOString(),
-  error,
-  moment: null,
-  bytes: 0,
-  warnings: [],
-});
 
 export class Backups {
   readonly #parts: BackupParts;
@@ -76,14 +66,29 @@ export class Backups {
   /** The run that this manager has started, until its outcome is recorded. */
   #started: { readonly run: Run; exit?: string } | undefined;
   #liveRun: RunRecord | undefined;
-  #verifying: string | null = null;
-  #isPolling = false;
   /** The last problem reported for each kind of incident; null when it was closed. */
   readonly #reported = new Map<string, string | null>();
-  #stop: (() => void) | undefined;
+  /** A job of either kind has the ID of a run. */
+  readonly #jobs: Jobs<string>;
+  readonly #verifications: Jobs<string>;
+  #audit: AuditTrail | undefined;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
+    this.#jobs = parts.jobs.define("backup", {
+      schema: z.string(),
+      idleMs: IDLE_MS,
+      step: async (job) => this.#follow(job),
+      isActive: () => this.#liveRun !== undefined || this.#started !== undefined,
+      poll: () => this.#audit && this.poll(this.#audit),
+      cancel: { needs: "backup.run", run: ({ data }) => this.#interrupt(data) },
+    });
+    this.#verifications = parts.jobs.define("verification", {
+      schema: z.string(),
+      idleMs: IDLE_MS,
+      step: (job) => this.#verify(job),
+      cancel: { needs: "backup.run", run: (job, { name }) => job.report(cancelled(`cancelled by ${name}`)) },
+    });
     this.#missing = new MissingFiles(
       parts.data,
       () => this.#goodRuns(),
@@ -96,16 +101,14 @@ export class Backups {
     }
   }
 
-  start(audit: Audit): void {
-    this.#stop = inStep(() => void this.poll(audit), POLL_MS);
-  }
-
-  close(): void {
-    this.#stop?.();
+  start(audit: AuditTrail): void {
+    this.#audit = audit;
+    this.#jobs.open();
+    this.#verifications.open();
   }
 
   get isRunning(): boolean {
-    return this.#liveRun !== undefined || this.#started !== undefined;
+    return this.#jobs.running.length > 0;
   }
 
   /** Newest first, whether or not their files still exist. */
@@ -126,7 +129,7 @@ export class Backups {
   summary(): BackupSummary {
     const { schedule, lastScheduled } = this.#state;
     const isGone = lastScheduled !== null && this.#missing.ids.has(lastScheduled.id);
-    const now = Date.now();
+    const now = this.#parts.jobs.clock.now();
     const moment = this.#lastGood?.moment ?? null;
     return {
       lastGoodAt: moment,
@@ -151,7 +154,8 @@ export class Backups {
     const target = { folder: this.#folder, isDefault: schedule === null, isEncrypted: Boolean(schedule?.keyFile) };
     const files = { lastGood: this.#lastGood, pruned, missing: [...this.#missing.ids] };
     const progress = this.#liveRun?.progress ?? null;
-    return { ...this.summary(), progress, schedule, history, ...files, verifying: this.#verifying, target };
+    const verifying = this.#verifications.running[0]?.data ?? null;
+    return { ...this.summary(), progress, schedule, history, ...files, verifying, target };
   }
 
   get #folder(): string {
@@ -164,7 +168,7 @@ export class Backups {
 
   /** Backs up to the schedule's folder with its key, or else into the data folder. The file is never pruned. */
   startNow({ name, via }: Actor): BackupStatus {
-    if (this.isRunning) throw new AdministrationError("conflict", "A backup is already running.");
+    this.#jobs.admit();
     if (!this.#parts.mayStart()) throw new AdministrationError("unavailable", "The cluster is starting or stopping.");
     if (this.#state.schedule === null) mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     this.#launch({ name, via });
@@ -172,27 +176,29 @@ export class Backups {
   }
 
   /** Starts to verify the file of a recent backup. */
-  async verify(id: string): Promise<BackupStatus> {
-    const { data, log, runVerification = runVerifyProcess } = this.#parts;
+  async verify(id: string, { name }: Actor): Promise<BackupStatus> {
     const run = this.#state.history.find((each) => each.id === id && isWritten(each));
     if (!run) throw new AdministrationError("not-found", "id: no recent backup has this ID.", "id");
-    await requireFiles(data, run);
-    if (this.#verifying !== null) throw new AdministrationError("conflict", "Another backup is being verified.");
-    this.#verifying = id;
-    runVerification({ data, file: run.file, keyFile: run.keyFile })
-      .then((error) => this.#verified(run, error))
-      .catch((error: unknown) => log.warn({ error: messageOf(error) }, "a verification could not be recorded"));
+    await requireFiles(this.#parts.data, run);
+    this.#verifications.admit();
+    this.#verifications.start({ title: "The verification of a backup", startedBy: name, data: id });
     return this.show();
   }
 
   /** A damaged backup no longer counts as the last good one. */
-  #verified(run: FinishedRun, error: string | null): void {
+  async #verify(job: Job<string>): Promise<Status> {
+    const { data, runVerification = runVerifyProcess } = this.#parts;
+    const run = this.#state.history.find(({ id }) => id === job.data);
+    if (!run) return LOST;
+    job.report(working(`reading ${run.file}`));
+    const error = await runVerification({ data, file: run.file, keyFile: run.keyFile }, job.signal);
+    job.signal.throwIfAborted();
     const state = this.#state;
-    this.#verifying = null;
     run.verification = { at: new Date().toISOString(), error };
     if (error === null || state.lastGood?.id === run.id)
       state.lastGood = state.history.find((each) => this.#isGood(each)) ?? null;
     this.#save();
+    return error === null ? done(`${run.file} is intact`) : failed(error);
   }
 
   /**
@@ -212,7 +218,7 @@ export class Backups {
       const state = {
         ...this.#state,
         schedule,
-        scheduledAt: Date.now(),
+        scheduledAt: this.#parts.jobs.clock.now(),
         lastScheduled: null,
         lastScheduledGoodAt: null,
       };
@@ -235,30 +241,27 @@ export class Backups {
   }
 
   /** Called every second. */
-  async poll(audit: Audit): Promise<void> {
-    if (this.#isPolling) return;
-    this.#isPolling = true;
+  async poll(audit: AuditTrail): Promise<void> {
     try {
       await this.#collectRuns(audit);
       this.#startIfDue();
       this.#missing.checkIfDue();
-    } catch (error) {
-      this.#parts.log.warn({ error: messageOf(error) }, "a backup could not be recorded; retrying");
     } finally {
-      this.#isPolling = false;
       this.#reportIncidents();
     }
   }
 
-  async #collectRuns(audit: Audit): Promise<void> {
+  async #collectRuns(audit: AuditTrail): Promise<void> {
     const { data } = this.#parts;
     const exit = this.#started?.exit;
     const records = readRunRecords(data);
     this.#liveRun = records.find(({ result }) => result === undefined);
     for (const record of records) {
-      if (record.result === undefined) continue;
       // Still there if the state could not be written last time.
-      if (!this.#state.history.some(({ id }) => id === record.id)) await this.#record(record, record.result, audit);
+      const isNew = !this.#state.history.some(({ id }) => id === record.id);
+      if (isNew && record.action === "backup.create") this.#jobOf(record);
+      if (record.result === undefined) continue;
+      if (isNew) await this.#record(record, record.result, audit);
       this.#save();
       rmSync(runFile(data, record.id), { force: true });
     }
@@ -267,12 +270,42 @@ export class Backups {
     this.#save();
   }
 
+  #jobOf(run: Run): Job<string> {
+    const begun = { startedBy: actorOf(run).name, startedAt: Date.parse(run.startedAt) };
+    return this.#jobs.start({ ...begun, subject: run.id, title: "The backup", data: run.id });
+  }
+
+  /** The backup runs in a process of its own, which outlives this manager. */
+  #follow(job: Job<string>): Status {
+    const { data: id, startedAt, cancelledBy } = job.stored;
+    const { history } = this.#state;
+    const run = history.find((each) => each.id === id);
+    if (run)
+      return run.error === null ? done(`${run.file} is verified`) : (cancelledBy ? cancelled : failed)(run.error);
+    const records = readRunRecords(this.#parts.data);
+    const record = records.find((each) => each.id === id);
+    job.progress = record?.progress ? { done: record.progress.doneBytes, total: record.progress.totalBytes } : null;
+    if (record || this.#started?.run.id === id) return working(record?.progress?.step ?? "waiting for its process");
+    // A backup contains its own job.
+    const restores = [...records, ...history].filter(({ action }) => action === "backup.restore");
+    if (restores.some((each) => Date.parse(each.startedAt) >= startedAt)) return cancelled("the cluster was restored");
+    return failed("its process has left no result on this manager's host");
+  }
+
+  #interrupt(id: string): void {
+    const record = readRunRecords(this.#parts.data).find((each) => each.id === id && each.result === undefined);
+    if (!record) throw new AdministrationError("conflict", "The backup is just starting or ending; try again.");
+    if (!record.isScheduled && !record.requestedBy)
+      throw new AdministrationError("refused", `${record.user} runs this backup as a command; interrupt that instead.`);
+    process.kill(record.process.pid, "SIGTERM");
+  }
+
   /** An unreadable state file stays until somebody sets the schedule again, so that the problem survives a restart. */
   #save(): void {
     if (this.#stateProblem === null) writeBackupState(this.#parts.data, this.#state);
   }
 
-  async #record(record: Run, result: RunResult, audit: Audit): Promise<void> {
+  async #record(record: Run, result: RunResult, audit: AuditTrail): Promise<void> {
     const run = finishedRun(record, result);
     const entry = await audit.append(auditRecordOf(run));
     await entry.finish({ outcome: run.error === null ? "succeeded" : "failed", error: run.error ?? undefined });
@@ -280,6 +313,8 @@ export class Backups {
     const state = this.#state;
     state.history = [run, ...state.history].slice(0, HISTORY_MAX);
     if (run.action !== "backup.create") return;
+    const job = this.#jobOf(run);
+    job.report(this.#follow(job));
     if (run.error === null) state.lastGood = run;
     else if ((run.isScheduled || run.requestedBy) && !isUrl(run.file))
       void rm(draftOf(run.file), { force: true }).catch(() => undefined);
@@ -290,14 +325,14 @@ export class Backups {
     }
     const startedAt = Date.parse(run.startedAt);
     // It began under an earlier schedule, unless the clock has been set back since.
-    if (startedAt < state.scheduledAt && state.scheduledAt <= Date.now()) return;
+    if (startedAt < state.scheduledAt && state.scheduledAt <= this.#parts.jobs.clock.now()) return;
     state.lastScheduled = run;
     if (run.error === null) state.lastScheduledGoodAt = startedAt;
   }
 
   #startIfDue(): void {
     const { schedule } = this.#state;
-    const now = Date.now();
+    const now = this.#parts.jobs.clock.now();
     if (schedule === null || this.isRunning || now < nextStartAt(schedule, this.#state, now)) return;
     if (this.#parts.mayStart()) this.#launch();
   }
@@ -306,7 +341,7 @@ export class Backups {
   #launch(by?: RunRecord["requestedBy"]): void {
     const { data, cluster, runProcess = runBackupProcess } = this.#parts;
     const { keep = 0, keyFile = null } = this.#state.schedule ?? {};
-    const startedAt = new Date().toISOString();
+    const startedAt = new Date(this.#parts.jobs.clock.now()).toISOString();
     const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
     const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
     const id = randomUUID();
@@ -314,6 +349,7 @@ export class Backups {
     const run: Run = { id, action: "backup.create", file, isScheduled: !by, isEncrypted, user: "", startedAt };
     const started: { run: Run; exit?: string } = { run: { ...run, ...(by && { requestedBy: by }) } };
     this.#started = started;
+    this.#jobOf(started.run);
     const origin = by ? { requested: { id, by } } : { scheduled: { id, keep } };
     void runProcess({ data, file, keyFile: keyFile ?? undefined, ...origin }).then((exit) => {
       started.exit = exit;
@@ -342,40 +378,4 @@ export class Backups {
     const evidence = { folder: schedule?.folder ?? null };
     void incidents.report({ key: kind, kind, title, severity, subject: "backups", detail: text, text, evidence });
   }
-}
-
-const isWritten = ({ action, error }: FinishedRun): boolean => action === "backup.create" && error === null;
-
-/** Oldest first. A run whose process is gone without a result gets one. */
-function readRunRecords(data: string): RunRecord[] {
-  const folder = dataLayout(data).backupRuns;
-  const files = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
-  const records = files.flatMap((name): RunRecord[] => {
-    const read = () => parseRunRecord(readFileSync(join(folder, name), "utf8"));
-    const record = read();
-    if (record === undefined) return [];
-    if (record.result !== undefined || isSameProcess(record.process)) return [record];
-    // It may have finished between the two checks.
-    return [{ result: failure("the backup process was killed before it finished"), ...(read() ?? record) }];
-  });
-  return records.sort((left, right) => left.startedAt.localeCompare(right.startedAt));
-}
-
-function auditRecordOf(run: FinishedRun): AuditRecord {
-  const { id, action, file, isScheduled, isEncrypted, user, requestedBy, startedAt, moment, bytes } = run;
-  const verb = action === "backup.restore" ? "Restore the cluster from" : "Back up the cluster to";
-  return {
-    actor: {
-      name: isScheduled ? "backup schedule" : `${user} (command line)`,
-      role: "admin",
-      via: "local",
-      ...requestedBy,
-    },
-    at: new Date(startedAt),
-    action,
-    subject: file,
-    reason: null,
-    detail: JSON.stringify({ id, isEncrypted, moment, bytes }),
-    summary: run.summary ?? `${verb} ${file} (${isEncrypted ? "encrypted" : "not encrypted"})`,
-  };
 }

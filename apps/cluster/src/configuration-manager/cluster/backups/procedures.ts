@@ -17,7 +17,7 @@ export const backupProcedures = (backups: Backups) => ({
   verify: change("backup.run", z.object({ id: identifierInput }), ({ id }) => ({
     subject: id,
     summary: "Start to verify a backup",
-  })).mutation(({ input }) => backups.verify(input.id)),
+  })).mutation(({ ctx, input }) => backups.verify(input.id, ctx.actor)),
   setSchedule: change("backup.schedule", scheduleInput, (schedule) =>
     schedule === null
       ? { subject: "backups", summary: "Turn scheduled backups off" }

@@ -1,72 +1,57 @@
 /**
  * Rejuvenation: a rolling replacement of all server and node agent processes with clean ones, by age or on request.
  * `nextRenewal` chooses the next step. This file releases a server, replaces it, and waits until it is running and
- * counts towards the degree again.
+ * counts towards the degree again. An agent is told to exit, and that of another node starts it again.
  */
-import { setTimeout as pause } from "node:timers/promises";
-import {
-  type Leeway,
-  nextRenewal,
-  type RenewableServer,
-  type RenewalStep,
-  type ServerComponent,
-} from "@redoubt/protocol";
+import { type Leeway, nextRenewal, type RenewableServer, type ServerComponent } from "@redoubt/protocol";
 import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
-import type { Logger } from "pino";
-import { inStep } from "../../../runtime/in-step.ts";
+import { z } from "zod";
 import { startedAtOf } from "../../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
-import type { SurgeServers } from "../../replication/degrees/surge-servers.ts";
-import type { RunningAction } from "../long-actions/long-actions.ts";
-import type { Membership } from "../../membership/membership.ts";
-import type { Registry } from "../../membership/registry.ts";
+import type { NodeView } from "../../membership/registry.ts";
 import { blockedBy, groupWait, queued, type Wait, working } from "../../membership/waits.ts";
-import type { AgentRenewal } from "./agent-renewal.ts";
-import type { RestartTarget } from "./restart-check.ts";
+import type { RestartCheck, RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
-import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
+import { ToleranceTimeline } from "./tolerance-timeline.ts";
 import type { RenewalRound } from "./types.ts";
+import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
+import type { JobRunner, Jobs } from "../jobs/runner.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
 
-const POLL_MS = 1_000;
 /** The polling interval while a process is being replaced, because the next ones wait for it. */
 const FOLLOW_MS = 200;
 const DRAIN_MS = 300;
 /** The delay before retrying to add or remove surge servers. */
 const REFUSED_MS = 5 * 60_000;
-export const REJUVENATION_PERIOD_MS = 24 * 60 * 60_000;
+/** After this timeout the next agent is restarted. An agent that stays down raises the usual alert. */
+const AGENT_LIMIT_MS = 60_000;
+const REJUVENATION_PERIOD_MS = 24 * 60 * 60_000;
 const NEXT = queued("waiting for the next process that can be restarted safely");
 
-export interface RejuvenationParts {
-  /** This manager. */
-  readonly self: ServerName;
-  readonly membership: Pick<Membership, "replace" | "find">;
-  readonly registry: Pick<Registry, "server" | "servers" | "of" | "node">;
-  readonly degrees: Pick<Degrees, "statusOf" | "isChanging"> & {
-    readonly surge: Pick<SurgeServers, "has" | "begin" | "end">;
-  };
+export interface RejuvenationParts extends BaseParts<"server" | "cluster" | "memory" | "membership" | "registry"> {
+  readonly jobs: JobRunner;
+  readonly degrees: Pick<Degrees, "statusOf" | "surge">;
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
-  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isInProgress" | "wait">;
-  /** Stores the fault tolerance timeline. */
-  readonly memory: TimelineParts["memory"];
-  readonly log: Logger;
-  readonly periodMs: () => number;
-  /** A server is restarting for another reason. */
-  readonly isPaused?: () => boolean;
-  /** Why a new process might not start. */
-  readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
+  readonly restartProblem: RestartCheck;
 }
 
-interface Renewal {
-  readonly server: ServerName;
-  readonly component: ServerComponent;
-  /** The process to replace. */
-  readonly incarnation: string;
-  wait: Wait;
-}
+const roundSchema = z.object({
+  /** The servers and agents that are requested and have not begun, each with whether it may get surge servers. */
+  asked: z.record(z.string(), z.boolean()),
+  /** The process that is being replaced. */
+  current: z.object({ name: z.string(), process: z.string(), orderedAt: z.number().optional() }).optional(),
+  replaced: z.int(),
+  /** Agents that did not come back in time. */
+  missing: z.array(z.string()),
+});
+type Round = z.infer<typeof roundSchema>;
+type Renewal = NonNullable<Round["current"]>;
 
-const restarting = (server: ServerName): Wait => working(`waiting for the new process of ${server}`);
+/** In a container, a new agent often has the PID of the previous one. */
+const processOf = ({ pid, startedAt }: NodeView): string => `${pid} ${startedAt}`;
+const isReporting = ({ state, pid }: NodeView): boolean => state === "up" && pid !== null;
 
 /** The rejuvenation schedule of one server. */
 export interface RenewalOutlook {
@@ -78,34 +63,51 @@ export interface RenewalOutlook {
 
 export class Rejuvenation {
   readonly #parts: RejuvenationParts;
-  readonly #asked = new Set<ServerName>();
-  /** The requested servers that get no surge servers. */
-  readonly #alone = new Set<ServerName>();
+  readonly jobs: Jobs<Round>;
   /** Components whose surge servers could not be added or removed, and why. */
   readonly #refused = new Map<ServerComponent, { readonly because: string; readonly until: number }>();
-  readonly #rest: () => void;
   readonly #timeline: ToleranceTimeline;
   readonly #guard: RestartGuard;
-  #renewal: Renewal | undefined;
-  /** Why a due replacement is postponed. */
+  /** Why a process that is due by age has no job yet. */
   #postponed: Wait | undefined;
-  #isPolling = false;
 
   constructor(parts: RejuvenationParts) {
     this.#parts = parts;
-    this.#guard = new RestartGuard(parts.restartProblem);
+    this.#guard = new RestartGuard(parts.restartProblem, parts.jobs.clock);
     this.#timeline = new ToleranceTimeline({
       memory: parts.memory,
       toleratedBy: (component) => this.#toleratedBy(component),
     });
-    this.#rest = inStep(
-      () => void this.#poll(),
-      () => (this.#renewal ? FOLLOW_MS : POLL_MS),
-    );
+    this.jobs = parts.jobs.define("rejuvenation", {
+      schema: roundSchema,
+      stepMs: FOLLOW_MS,
+      step: (job) => this.#step(job).finally(() => this.noteTolerance()),
+      poll: () => this.#poll(),
+      isActive: ({ data }) => data.current !== undefined && !parts.registry.node(data.current.name),
+      cancel: {
+        needs: "server.renew",
+        run: ({ data, wait }) =>
+          Object.assign(data, { asked: {} }, wait?.state === "blocked" && { current: undefined }),
+      },
+    });
   }
 
-  close(): void {
-    this.#rest();
+  get #round(): Round {
+    return this.jobs.running[0]?.data ?? { asked: {}, replaced: 0, missing: [] };
+  }
+
+  /** A later request joins the job that runs. */
+  #job(startedBy = "rejuvenation schedule"): Job<Round> {
+    return this.jobs.start({ title: "Rejuvenation", startedBy, data: this.#round });
+  }
+
+  get #periodMs(): number {
+    return Number(this.#parts.cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
+  }
+
+  #isDue(name: string, startedAt: number | null | undefined): boolean {
+    const now = this.#parts.jobs.clock.now();
+    return Object.hasOwn(this.#round.asked, name) || (this.#periodMs > 0 && now - (startedAt ?? now) >= this.#periodMs);
   }
 
   /**
@@ -113,8 +115,9 @@ export class Rejuvenation {
    * @param options.standIns false: add no surge servers
    */
   async ask(servers: readonly ServerName[], actor: Actor, { standIns = true } = {}): Promise<ServerName[]> {
-    const { registry, membership, agents, log } = this.#parts;
-    const ofAgents = servers.length === 0 ? agents.names : servers.filter((name) => agents.names.includes(name));
+    const { registry, membership } = this.#parts;
+    const agents = registry.nodes.map(({ name }) => name);
+    const ofAgents = servers.length === 0 ? agents : servers.filter((name) => agents.includes(name));
     const ofServers = servers.filter((name) => !ofAgents.includes(name));
     for (const server of ofServers)
       if (!membership.find(server))
@@ -124,8 +127,8 @@ export class Rejuvenation {
     if (ended !== undefined)
       throw new AdministrationError("conflict", `${ended} is stopped; starting it gives it a new process.`, "servers");
     const all = registry.servers.map(({ server }) => server).filter((server) => !isEnded(server));
-    const asked = servers.length > 0 ? ofServers : all;
-    for (const target of this.#targets([...asked, ...ofAgents])) {
+    const asked = [...(servers.length > 0 ? ofServers : all), ...ofAgents];
+    for (const target of this.#targets(asked)) {
       const problem = await this.#parts.restartProblem(target);
       if (problem !== undefined)
         throw new AdministrationError(
@@ -133,14 +136,11 @@ export class Rejuvenation {
           `Nothing was restarted: ${target.name} might not start again: ${problem}`,
         );
     }
-    for (const server of asked) {
-      this.#asked.add(server);
-      if (!standIns) this.#alone.add(server);
-    }
-    agents.ask(ofAgents);
+    const job = this.#job(actor.name);
+    for (const name of asked) job.data.asked[name] = standIns;
     this.noteTolerance();
-    log.info({ servers: [...asked, ...ofAgents], by: actor.name }, "rejuvenation requested");
-    return [...asked, ...ofAgents];
+    await job.save({ cancelledBy: undefined });
+    return asked;
   }
 
   /** Processes that are due, but are left running because a new one might not start. */
@@ -148,40 +148,19 @@ export class Rejuvenation {
     return this.#guard.blocked;
   }
 
-  /** The process of a server is being replaced. */
-  get isReplacing(): boolean {
-    return this.#renewal !== undefined;
-  }
-
   /** Whether this node's agent is being replaced deliberately. */
   isRenewing(node: string): boolean {
-    return this.#parts.agents.isInProgress(node);
+    return this.#round.current?.name === node;
   }
 
   outlookOf({ server, startedAt }: Pick<RenewableServer, "server" | "startedAt">): RenewalOutlook {
-    const { agents } = this.#parts;
-    const periodMs = this.#parts.periodMs();
-    const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
-    const renewal = this.#renewal?.server === server ? this.#renewal : undefined;
-    if (renewal?.wait.state === "blocked") return { dueAt, now: renewal.wait.detail };
-    if (renewal || agents.isInProgress(server)) return { dueAt, now: "its process is being replaced" };
+    const dueAt = this.#periodMs > 0 && startedAt !== undefined ? startedAt + this.#periodMs : undefined;
+    const wait = this.jobs.running[0]?.wait ?? this.#postponed ?? NEXT;
+    if (this.isRenewing(server))
+      return { dueAt, now: wait.state === "blocked" ? wait.detail : "its process is being replaced" };
     const problem = this.#guard.problemOf(server);
     if (problem !== undefined) return { dueAt, now: `a new process might not start: ${problem}` };
-    const isDue = this.#asked.has(server) || agents.isAsked(server) || (dueAt !== undefined && dueAt <= Date.now());
-    return { dueAt, now: isDue ? (this.#wait ?? NEXT).detail : undefined };
-  }
-
-  get actions(): RunningAction[] {
-    const action = { kind: "rejuvenation", title: "Rejuvenation" } as const;
-    const wait = this.#wait;
-    if (this.#isInProgress) return [{ ...action, wait: wait ?? NEXT }];
-    // Nobody is waiting for a scheduled round that has not begun, so a short outage of a server needs no second alert.
-    return wait?.state === "blocked" ? [{ ...action, wait: { ...wait, state: "working" } }] : [];
-  }
-
-  get #wait(): Wait | undefined {
-    const ofAgents = this.#parts.agents.wait;
-    return this.#renewal?.wait ?? (ofAgents?.state === "working" ? ofAgents : (this.#postponed ?? ofAgents));
+    return { dueAt, now: this.#isDue(server, startedAt) ? wait.detail : undefined };
   }
 
   /** To be called whenever a server goes up or down. */
@@ -195,10 +174,8 @@ export class Rejuvenation {
   }
 
   get #isInProgress(): boolean {
-    const { agents, degrees } = this.#parts;
-    const isOfAgents = agents.names.some((name) => agents.isAsked(name) || agents.isInProgress(name));
-    const hasSurgeServers = SERVER_COMPONENTS.some((component) => degrees.surge.has(component));
-    return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasSurgeServers;
+    const hasSurgeServers = SERVER_COMPONENTS.some((component) => this.#parts.degrees.surge.has(component));
+    return this.#round.current !== undefined || Object.keys(this.#round.asked).length > 0 || hasSurgeServers;
   }
 
   /** A suspect server counts as present, because many report late on a busy machine. */
@@ -212,30 +189,45 @@ export class Rejuvenation {
   }
 
   async #poll(): Promise<void> {
-    if (this.#isPolling) return;
-    this.#isPolling = true;
-    try {
-      if (this.#renewal) await this.#follow(this.#renewal);
-      else await this.#startNext();
-    } catch (error) {
-      this.#postponed = working(error instanceof Error ? error.message : String(error));
-      this.#parts.log.warn({ error: this.#postponed.detail }, "rejuvenation postponed");
-    } finally {
-      this.#isPolling = false;
-      this.noteTolerance();
-    }
+    if (this.jobs.running.length > 0) return;
+    this.#postponed = await this.#startNext();
+    if (this.#isInProgress || this.#postponed?.state === "blocked") this.#job();
+    this.noteTolerance();
   }
 
-  async #startNext(): Promise<void> {
-    const { agents } = this.#parts;
-    const periodMs = this.#parts.periodMs();
-    const due = this.#servers().filter(
-      ({ server, startedAt }) =>
-        this.#asked.has(server) || (periodMs > 0 && startedAt !== undefined && Date.now() - startedAt >= periodMs),
-    );
-    await this.#guard.review(this.#targets([...agents.due, ...due.map(({ server }) => server)]));
-    // An agent that is being replaced cannot start anything.
-    if (!agents.step((node) => this.#guard.problemOf(node) === undefined)) await this.#take(this.#next());
+  async #step(job: Job<Round>): Promise<Status> {
+    const { data } = job;
+    const present = [...this.#servers().map(({ server }) => server), ...this.#parts.registry.nodes.map((n) => n.name)];
+    for (const name of Object.keys(data.asked)) if (!present.includes(name)) delete data.asked[name];
+    const left = Object.keys(data.asked).length + (data.current ? 1 : 0);
+    job.progress = { done: data.replaced, total: data.replaced + left };
+    const following = data.current && (await this.#follow(job, data.current));
+    if (following) return following;
+    if (data.current)
+      await job.save({ data: Object.assign(data, { current: undefined, replaced: data.replaced + 1 }) });
+    const wait = await this.#startNext();
+    if (this.#isInProgress) return wait ?? NEXT;
+    if (job.stored.cancelledBy !== undefined) return cancelled(`cancelled by ${job.stored.cancelledBy}`);
+    // Nobody is waiting for a scheduled round that has not begun, so a short outage of a server needs no second alert.
+    if (wait?.state === "blocked" && data.replaced === 0) return { ...wait, state: "working" };
+    if (data.missing.length > 0) return failed(`no new agent has reported from ${data.missing.join(", ")}`);
+    return done(`${data.replaced} ${data.replaced === 1 ? "process was" : "processes were"} replaced`);
+  }
+
+  /** Resolves with what a due process waits for. */
+  async #startNext(): Promise<Wait | undefined> {
+    const { nodes } = this.#parts.registry;
+    const agents = nodes.filter(({ name, startedAt }) => this.#isDue(name, startedAt));
+    const due = this.#servers().filter(({ server, startedAt }) => this.#isDue(server, startedAt));
+    await this.#guard.review(this.#targets([...agents.map(({ name }) => name), ...due.map(({ server }) => server)]));
+    // Only when all agents are up: two down at once would weaken the ring that restarts them.
+    const agent = nodes.every(isReporting) && agents.find(({ name }) => this.#guard.problemOf(name) === undefined);
+    if (agent) return this.#choose(agent.name, processOf(agent));
+    const wait = this.jobs.obstacle() ?? (await this.#nextServer());
+    const down = nodes.filter(({ state }) => state === "down").map(({ name }) => name);
+    if (wait || down.length === 0 || agents.length === 0) return wait;
+    const detail = `waiting for ${down.join(", ")}: agents are restarted only while all nodes are up`;
+    return { state: "blocked", detail, subject: down[0] };
   }
 
   #targets(names: readonly string[]): RestartTarget[] {
@@ -256,107 +248,102 @@ export class Rejuvenation {
       }));
   }
 
-  #next(): RenewalStep {
-    const { self, degrees, periodMs, isPaused } = this.#parts;
-    if (isPaused?.()) return { kind: "nothing" };
-    if (degrees.isChanging) {
-      this.#postponed = queued("servers are being added, removed or moved");
-      return { kind: "nothing" };
-    }
-    this.#postponed = undefined;
+  async #nextServer(): Promise<Wait | undefined> {
+    const { server: own, registry, jobs } = this.#parts;
     // A blocked server keeps its process, and does not hold up the others.
     const servers = this.#servers().filter(({ server }) => this.#guard.problemOf(server) === undefined);
     const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);
-    return nextRenewal({ self, servers, asked: this.#asked, periodMs: periodMs(), wall: Date.now(), leewayOf });
+    const [self, asked] = [own.environment.server, new Set(Object.keys(this.#round.asked))];
+    const step = nextRenewal({ self, servers, asked, periodMs: this.#periodMs, wall: jobs.clock.now(), leewayOf });
+    if (step.kind === "nothing") return undefined;
+    if (step.kind === "renew") return this.#begin(step.server);
+    if (step.kind !== "postpone") return this.#change(step.kind, step.component);
+    const { server, because } = step;
+    const component = registry.server(server)?.component;
+    const wait = component ? groupWait(this.#parts, component, because) : working(because);
+    return { ...wait, detail: `${server}: ${because}${wait.state === "blocked" ? `; ${wait.detail}` : ""}` };
   }
 
   #leewayOf(component: ServerComponent): Leeway {
     const { degrees, registry } = this.#parts;
     const { faultsToleratedNow: now, faultsToleratedByDesign: byDesign } = degrees.statusOf(component);
-    const isAlone = registry.servers.some((each) => each.component === component && this.#alone.has(each.server));
+    const isAlone = registry.of(component).some(({ server }) => this.#round.asked[server] === false);
     const refused = this.#refused.get(component);
     const because = isAlone
       ? "temporary servers were turned off for this run"
-      : refused && refused.until > Date.now() && refused.because;
+      : refused && refused.until > this.#parts.jobs.clock.now() && refused.because;
     const standIns = degrees.surge.has(component) ? "there" : because ? { because } : "possible";
     return { now, byDesign, standIns };
   }
 
-  async #take(step: RenewalStep): Promise<void> {
-    if (step.kind === "renew") await this.#begin(step.server);
-    else if (step.kind === "postpone") this.#postpone(step.server, step.because);
-    else if (step.kind !== "nothing") await this.#change(step.kind, step.component);
-  }
-
-  #postpone(server: ServerName, because: string): void {
-    const component = this.#parts.registry.server(server)?.component;
-    const wait = component ? groupWait(this.#parts, component, because) : working(because);
-    const detail = wait.state === "blocked" ? `${because}; ${wait.detail}` : because;
-    this.#postponed = { ...wait, detail: `${server}: ${detail}` };
-  }
-
-  async #change(kind: "standIn" | "standDown", component: ServerComponent): Promise<void> {
-    const { degrees, log } = this.#parts;
+  async #change(kind: "standIn" | "standDown", component: ServerComponent): Promise<Wait | undefined> {
+    const { degrees, server } = this.#parts;
     const refused = this.#refused.get(component);
-    if (refused && refused.until > Date.now()) {
-      this.#postponed = working(refused.because);
-      return;
-    }
+    if (refused && refused.until > this.#parts.jobs.clock.now()) return working(refused.because);
     this.#refused.delete(component);
     try {
       await (kind === "standIn" ? degrees.surge.begin(component) : degrees.surge.end(component));
     } catch (error) {
       if (!(error instanceof AdministrationError)) throw error;
-      this.#refused.set(component, { because: error.message, until: Date.now() + REFUSED_MS });
-      log.info({ kind, component, because: error.message }, "temporary servers could not be added or removed");
+      this.#refused.set(component, { because: error.message, until: this.#parts.jobs.clock.now() + REFUSED_MS });
+      server.log.info({ kind, component, because: error.message }, "temporary servers could not be added or removed");
     }
+    return this.jobs.obstacle();
   }
 
-  async #begin(server: ServerName): Promise<void> {
-    const { registry, membership, admission, log } = this.#parts;
-    const view = registry.server(server);
-    if (!view) {
-      this.#forget(server);
-      return;
-    }
-    const { component, report } = view;
-    if (report === undefined) {
-      this.#postponed = working(`the agent of ${view.node} has not reported yet`);
-      return;
-    }
+  async #begin(name: ServerName): Promise<Wait | undefined> {
+    const view = this.#parts.registry.server(name);
+    if (!view?.report) return working(`the agent of ${view?.node} has not reported yet`);
+    const { component, node, report } = view;
     // A server that is not yet a member makes the group weaker than it looks.
-    const waitsFor = await admission.waitsFor(component);
-    if (waitsFor !== undefined) {
-      this.#postponed = groupWait(this.#parts, component, waitsFor);
-      return;
-    }
-    if ((await this.#guard.checkNow({ name: server, component, node: view.node })) !== undefined) return;
-    this.#forget(server);
-    const { incarnation } = report;
-    this.#renewal = { server, component, incarnation, wait: restarting(server) };
-    log.info({ server, startedAt: startedAtOf(incarnation) }, "replacing the server's process");
-    const isDrained = component === "execution-server";
-    if (isDrained) {
-      admission.release([server]);
-      await pause(DRAIN_MS);
-    }
-    membership.replace(server);
-    if (isDrained) admission.endRelease([server]);
+    const waitsFor = await this.#parts.admission.waitsFor(component);
+    if (waitsFor !== undefined) return groupWait(this.#parts, component, waitsFor);
+    if ((await this.#guard.check({ name, component, node }, 0)) !== undefined) return undefined;
+    return this.jobs.obstacle() ?? this.#choose(name, report.incarnation);
   }
 
-  #forget(server: ServerName): void {
-    this.#asked.delete(server);
-    this.#alone.delete(server);
+  /** The choice is stored before the next step stops the process. */
+  async #choose(name: string, process: string): Promise<Wait> {
+    const job = this.#job();
+    job.data.current ??= { name, process };
+    delete job.data.asked[job.data.current.name];
+    await job.save();
+    return working(`waiting for the new process of ${name}`);
   }
 
-  async #follow(renewal: Renewal): Promise<void> {
+  /** Undefined once the new process counts. */
+  async #follow(job: Job<Round>, renewal: Renewal): Promise<Wait | undefined> {
     const { registry, admission } = this.#parts;
-    const { server, component, incarnation } = renewal;
-    const view = registry.server(server);
-    const isNew = view?.state === "up" && view.report !== undefined && view.report.incarnation !== incarnation;
-    const progress = isNew ? await admission.waitsFor(component) : undefined;
-    if (!view || (isNew && progress === undefined)) this.#renewal = undefined;
-    else if (progress !== undefined) renewal.wait = groupWait(this.#parts, component, progress);
-    else renewal.wait = blockedBy(this.#parts, [server]) ?? restarting(server);
+    const { name, process, orderedAt } = renewal;
+    const restarting = working(`waiting for the new process of ${name}`);
+    if (orderedAt === undefined) return this.#order(job, renewal).then(() => restarting);
+    const [agent, view] = [registry.node(name), registry.server(name)];
+    if (agent && !(isReporting(agent) && processOf(agent) !== process)) {
+      if (Math.abs(this.#parts.jobs.clock.now() - orderedAt) < AGENT_LIMIT_MS)
+        return working(`waiting for the new agent of ${name}`);
+      if (!job.data.missing.includes(name)) job.data.missing.push(name);
+    }
+    if (!view) return undefined;
+    if (view.state !== "up" || (view.report?.incarnation ?? process) === process)
+      return blockedBy(this.#parts, [name]) ?? restarting;
+    const progress = await admission.waitsFor(view.component);
+    return progress === undefined ? undefined : groupWait(this.#parts, view.component, progress);
+  }
+
+  async #order(job: Job<Round>, renewal: Renewal): Promise<void> {
+    const { registry, membership, admission, server } = this.#parts;
+    const { name } = renewal;
+    server.log.info({ server: name }, "replacing the server's process");
+    const isDrained = registry.server(name)?.component === "execution-server";
+    if (isDrained) {
+      admission.release([name]);
+      await job.sleep(DRAIN_MS);
+    }
+    // It is written together with a server's order, so a manager that replaces itself does so once.
+    renewal.orderedAt = this.#parts.jobs.clock.now();
+    if (!registry.node(name)) membership.replace(name);
+    else server.send(name, { kind: "processOrder", server: name, incarnation: "", action: "shutDown" });
+    if (isDrained) admission.endRelease([name]);
+    await job.save();
   }
 }

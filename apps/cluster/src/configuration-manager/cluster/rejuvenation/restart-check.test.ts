@@ -1,16 +1,14 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Component, SERVER_COMPONENTS } from "@redoubt/shared";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
 import { generateEvidenceKeyPair } from "../../../adapters/certificates/index.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "../../../applications/load-application.ts";
 import { restartProblem } from "../../../node-agent/requests/restart-problem.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
-import { processIncarnation } from "../../../runtime/incarnation.ts";
 import { signMembership, writeMembership } from "../../../runtime/membership-file.ts";
 import { writeCertificate } from "../../../traffic-regulator/http/certificate.test-support.ts";
-import { Rejuvenation, type RejuvenationParts } from "./rejuvenation.ts";
 
 /** A data folder with everything that is read at a start. */
 async function prepare() {
@@ -81,49 +79,4 @@ test("nor without its program, a deployed bundle, its address or its database", 
   const moved = { ...cluster, door: { ...cluster.door, address: "192.0.2.1" } };
   expect(await problemOf("traffic-regulator", { cluster: moved })).toContain("cannot listen on 192.0.2.1");
   expect(await problemOf("configuration-manager", { databaseProblem: "refused" })).toContain("database is unavailable");
-});
-
-test("scheduled rejuvenation leaves a blocked server running, goes on with the others, and resumes after a repair", async () => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
-  onTestFinished(() => void vi.useRealTimers());
-  const replaced: string[] = [];
-  let problem: string | undefined = "the key does not match";
-  const reportOf = (startedAt: number) => ({ state: "running", incarnation: processIncarnation("a", startedAt, 1) });
-  const servers = ["traffic-regulator", "state-replica"].map((component) => ({
-    server: `${component}-1`,
-    component,
-    node: "node-1",
-    state: "up",
-    report: reportOf(Date.now() - 7_200_000),
-  }));
-  const find = (name: string) => servers.find(({ server }) => server === name);
-  const rejuvenation = new Rejuvenation({
-    periodMs: () => 3_600_000,
-    restartProblem: async ({ name }: { name: string }) => (name === "traffic-regulator-1" ? problem : undefined),
-    registry: { servers, server: find },
-    membership: {
-      find,
-      replace: (name: string) => {
-        replaced.push(name);
-        Object.assign(find(name) ?? {}, { report: reportOf(Date.now()) });
-      },
-    },
-    degrees: {
-      statusOf: () => ({ faultsToleratedNow: 2, faultsToleratedByDesign: 2 }),
-      surge: { has: () => false },
-    },
-    admission: { waitsFor: async () => undefined },
-    agents: { names: [], due: [], step: () => false, isInProgress: () => false, isAsked: () => false },
-    memory: { value: {}, changed: () => undefined },
-    log: { info: () => undefined, warn: () => undefined },
-  } as unknown as RejuvenationParts);
-  onTestFinished(() => rejuvenation.close());
-  await vi.advanceTimersByTimeAsync(30_000);
-  expect(replaced).toEqual(["state-replica-1"]);
-  expect(rejuvenation.blocked).toEqual([{ name: "traffic-regulator-1", problem }]);
-  await expect(rejuvenation.ask(["traffic-regulator-1"], { name: "ann" } as never)).rejects.toThrow(problem);
-  problem = undefined;
-  await vi.advanceTimersByTimeAsync(15_000);
-  expect(replaced).toEqual(["state-replica-1", "traffic-regulator-1"]);
-  expect(rejuvenation.blocked).toEqual([]);
 });

@@ -10,25 +10,22 @@ import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 
 export type { RestartTarget };
+/** Why a new process might not start; undefined if no reason was found. */
+export type RestartCheck = (target: RestartTarget) => Promise<string | undefined>;
 
 const ANSWER_MS = 5_000;
 
-interface RestartCheckParts extends BaseParts<"server" | "cluster" | "registry"> {
+interface RestartCheckParts extends BaseParts<"server" | "cluster" | "registry" | "memory"> {
   readonly nodes: NodeRecords;
   readonly agents: Agents;
   readonly monitoring: { readonly health: { readonly databases: readonly { name: string; problem: string | null }[] } };
 }
 
-/**
- * Why a new process might not start; undefined if no reason was found.
- * @param applications the versions that servers must load besides the first
- */
 export async function restartProblemOf(
-  { server, cluster, nodes, registry, agents, monitoring }: RestartCheckParts,
+  { server, cluster, nodes, registry, agents, monitoring, memory }: RestartCheckParts,
   target: RestartTarget,
-  applications: readonly string[] = [],
 ): Promise<string | undefined> {
-  const versions = { application: cluster.application, applications: [...applications] };
+  const versions = { application: cluster.application, applications: memory.value.applications?.known ?? [] };
   if (nodes.isHere(target.node)) {
     const context = contextHere(server.environment, nodes.isLocal(target.node) ? cluster : undefined, versions);
     const databaseProblem = monitoring.health.databases.find(({ name }) => name === "manager")?.problem ?? undefined;

@@ -1,14 +1,17 @@
 /** Holds back the restart of processes whose successor might not start, and remembers why. */
-import type { RestartTarget } from "./restart-check.ts";
+import type { RestartCheck, RestartTarget } from "./restart-check.ts";
+import type { Clock } from "../jobs/clock.ts";
 
 /** A result is reused for this long, except right before a process is stopped. */
 const KNOWN_MS = 10_000;
 
 export class RestartGuard {
-  readonly #check: (target: RestartTarget) => Promise<string | undefined>;
+  readonly #check: RestartCheck;
+  readonly #clock: Clock;
   readonly #results = new Map<string, { readonly problem: string | undefined; readonly atMs: number }>();
 
-  constructor(check: (target: RestartTarget) => Promise<string | undefined>) {
+  constructor(check: RestartCheck, clock: Clock) {
+    this.#clock = clock;
     this.#check = check;
   }
 
@@ -23,15 +26,14 @@ export class RestartGuard {
   /** Checks the processes that are due for a restart, and forgets the others. */
   async review(due: readonly RestartTarget[]): Promise<void> {
     for (const name of this.#results.keys()) if (!due.some((each) => each.name === name)) this.#results.delete(name);
-    for (const target of due) {
-      const known = this.#results.get(target.name);
-      if (known === undefined || performance.now() - known.atMs >= KNOWN_MS) await this.checkNow(target);
-    }
+    for (const target of due) await this.check(target);
   }
 
-  async checkNow(target: RestartTarget): Promise<string | undefined> {
+  async check(target: RestartTarget, ageMsMax = KNOWN_MS): Promise<string | undefined> {
+    const known = this.#results.get(target.name);
+    if (known && this.#clock.monotonicMs() - known.atMs < ageMsMax) return known.problem;
     const problem = await this.#check(target);
-    this.#results.set(target.name, { problem, atMs: performance.now() });
+    this.#results.set(target.name, { problem, atMs: this.#clock.monotonicMs() });
     return problem;
   }
 }

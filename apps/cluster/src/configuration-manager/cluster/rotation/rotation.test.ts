@@ -19,6 +19,7 @@ import { NodeRecords } from "../nodes/node-records.ts";
 import { MemoryFile } from "../../storage/memory.ts";
 import { Rotation, type RotationParts } from "./rotation.ts";
 import { stageSecrets } from "./secret-versions.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const ADMIN = { name: "local", role: "admin", via: "local" } as const;
 const FILES = ["ca/key.pem", "ca/membership-key.pem", "secrets/user-key", "secrets/admin-token", "secrets/auth-secret"];
@@ -41,7 +42,9 @@ function startManager() {
     nextNodeKey: nodeKey?.isDue ? (await generateEvidenceKeyPair()).publicKeyPem : null,
   });
   const node = (name: string) => ({ state: world.down.includes(name) ? "down" : "up", since: 0 });
+  const jobs = new TestJobs(memory);
   const rotation = new Rotation({
+    jobs,
     cluster,
     memory,
     nodes,
@@ -49,20 +52,21 @@ function startManager() {
     registry: { node, servers: [] },
     server: { environment: { data: scratch.path }, layout: dataLayout(scratch.path) },
     lostWithout: () => world.lost,
-    lockOut: (name: string) => nodes.setLockedOut(name, true),
-    withdrawInvitations: () => undefined,
+    joining: { lockOut: (name: string) => nodes.setLockedOut(name, true), withdrawInvitations: () => undefined },
     restartProblem: async () => undefined,
-    restartManager: () => events.push("restart"),
-    clients: async () => [],
-    hasAlertWebhooks: async () => world.hasWebhooks,
+    membership: { replace: () => events.push("restart") },
+    clients: { list: async () => [] },
+    alerts: { list: async () => (world.hasWebhooks ? [{ channel: "webhook" }] : []) },
   } as unknown as RotationParts);
   const note = (event: string) => async () => void events.push(event);
   const audit = { append: async () => note("audit")().then(() => ({ finish: async () => undefined })) };
+  const tokens = { list: async () => [{ name: "ci", state: "active" }], revoke: note("tokens") };
+  rotation.open({ audit, people: { revokeLogins: note("logins") }, tokens });
   const step = async (): Promise<string | undefined> => {
-    await rotation.step({ audit, revokeLogins: note("logins"), revokeTokens: note("tokens") });
+    await jobs.step();
     return memory.value.rotation?.phase;
   };
-  return { rotation, nodes, step };
+  return { rotation, nodes, jobs, step };
 }
 
 async function rotateAll(): Promise<void> {
@@ -126,13 +130,13 @@ test("a cluster that is restored without the staged secrets starts the rotation 
 test("a host that is down is locked out only by a new authority, after a while, and if the quorums remain", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   Object.assign(world, { down: ["b"], lost: "too few would be left" });
-  const { rotation, step } = startManager();
+  const { rotation, step, jobs } = startManager();
   await expect(rotation.start("all", ADMIN)).rejects.toThrow("b must be up first: too few would be left");
   world.lost = null;
   await expect(rotation.start("user-key", ADMIN)).rejects.toThrow("only a rotation that includes the authority");
   await rotation.start("authority", ADMIN);
-  await expect(rotation.start("access", ADMIN)).rejects.toThrow("Wait for the rotation of authority");
-  expect([await step(), rotation.actions[0]?.wait.subject]).toEqual(["prepare", "b"]);
+  await expect(rotation.start("access", ADMIN)).rejects.toThrow("The rotation of secrets is already running");
+  expect([await step(), jobs.actions[0]?.wait.subject]).toEqual(["prepare", "b"]);
   vi.advanceTimersByTime(30_000);
   expect(await step()).toBe("restart");
   expect((await rotation.show()).lockedOut).toEqual([

@@ -3,13 +3,12 @@
  * manager's host, and each phase can be repeated, so the next manager continues where this one stopped.
  */
 import { randomUUID } from "node:crypto";
+import { z } from "zod";
 import { readStaged, stagedVersions } from "../../../adapters/certificates/staged-secrets.ts";
-import { messageOf } from "../../../archive/file-errors.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
 import { howToReturn } from "../../../runtime/joining/protocol.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
-import type { RunningAction } from "../long-actions/long-actions.ts";
 import { type Wait, working } from "../../membership/waits.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
 import {
@@ -22,6 +21,10 @@ import { EFFECTS, notReplaced } from "./leftovers.ts";
 import { includedNodes, type RolloutParts, rollOut, rolloutProblem } from "./rollout.ts";
 import { applyPhase, stageSecrets } from "./secret-versions.ts";
 import type { RotationStatus } from "./types.ts";
+import { done, type Job, LOST, type Status } from "../jobs/job.ts";
+import type { JobRunner, Jobs } from "../jobs/runner.ts";
+import type { Joining } from "../nodes/joining.ts";
+import type { RestartCheck } from "../rejuvenation/restart-check.ts";
 
 /** Time for which a host must be down before a rotation of the authority continues without it. @limit Hosts */
 const LOCK_OUT_AFTER_MS = 30_000;
@@ -31,19 +34,19 @@ export interface RotationParts extends RolloutParts {
   readonly memory: Pick<MemoryFile, "value" | "write" | "saved">;
   /** Why the cluster could not serve without these nodes. */
   readonly lostWithout: (nodes: readonly string[]) => string | null;
-  readonly lockOut: (node: string) => void;
-  readonly withdrawInvitations: () => void;
-  readonly restartProblem: () => Promise<string | undefined>;
-  readonly restartManager: () => void;
-  readonly clients: () => Promise<string[]>;
-  readonly hasAlertWebhooks: () => Promise<boolean>;
+  readonly jobs: JobRunner;
+  readonly joining: Pick<Joining, "lockOut" | "withdrawInvitations">;
+  readonly restartProblem: RestartCheck;
+  readonly membership: { replace(server: string): unknown };
+  readonly clients: { list(): Promise<{ client: string; revokedAt: unknown }[]> };
+  readonly alerts: { list(owner: null): Promise<{ channel: string }[]> };
 }
 
 /** What exists only once the administration API does. */
 export interface RotationServices {
   readonly audit: AuditTrail;
-  readonly revokeLogins: () => Promise<void>;
-  readonly revokeTokens: () => Promise<void>;
+  readonly people: { revokeLogins(): Promise<void> };
+  readonly tokens: { list(): Promise<{ name: string; state: string }[]>; revoke(name: string): Promise<unknown> };
 }
 
 export class Rotation {
@@ -51,13 +54,29 @@ export class Rotation {
   /** The rotation whose new secrets this process has read at its start. */
   #startedWith: string | undefined;
   #isRestarting = false;
-  #isStepping = false;
-  #wait: Wait = working("starting");
-  readonly #createdAt = Date.now();
+  readonly #createdAt: number;
+  readonly #jobs: Jobs<null>;
+  #services: RotationServices | undefined;
 
   constructor(parts: RotationParts) {
     this.#parts = parts;
     if (this.#job?.phase === "restart") this.#startedWith = this.#job.id;
+    this.#createdAt = this.#parts.jobs.clock.now();
+    this.#jobs = parts.jobs.define("rotation", {
+      schema: z.null(),
+      step: (job) => this.#step(job, this.#services as RotationServices),
+      cancel: "some hosts may already use the new secrets.",
+    });
+    if (this.#job) this.#begin(this.#job);
+  }
+
+  open(services: RotationServices): void {
+    this.#services = services;
+    this.#jobs.open();
+  }
+
+  #begin({ by, startedAt }: StoredRotation): void {
+    this.#jobs.start({ title: "The rotation of secrets", startedBy: by.name, startedAt, data: null });
   }
 
   /** The rotation in progress. */
@@ -66,8 +85,8 @@ export class Rotation {
     return rotation?.phase === "done" ? undefined : rotation;
   }
 
-  get actions(): RunningAction[] {
-    return this.#job ? [{ kind: "rotation", title: "The rotation of secrets", wait: this.#wait }] : [];
+  async #hasAlertWebhooks(): Promise<boolean> {
+    return (await this.#parts.alerts.list(null)).some(({ channel }) => channel === "webhook");
   }
 
   /** Until this manager has restarted, some hosts have the old administration token and others the new one. */
@@ -78,9 +97,10 @@ export class Rotation {
   }
 
   async show(): Promise<RotationStatus> {
-    const { server, cluster, memory, nodes, clients, hasAlertWebhooks } = this.#parts;
+    const { server, cluster, memory, nodes } = this.#parts;
     const last = memory.value.rotation;
-    const holdings = { clients: await clients(), hasAlertWebhooks: await hasAlertWebhooks() };
+    const clients = (await this.#parts.clients.list()).flatMap((each) => (each.revokedAt === null ? each.client : []));
+    const holdings = { clients, hasAlertWebhooks: await this.#hasAlertWebhooks() };
     return {
       rotation: last
         ? {
@@ -90,7 +110,7 @@ export class Rotation {
             startedBy: last.by.name,
             startedAt: new Date(last.startedAt).toISOString(),
             endedAt: last.endedAt === null ? null : new Date(last.endedAt).toISOString(),
-            detail: last.phase === "done" ? null : this.#wait.detail,
+            detail: this.#jobs.running[0]?.stored.detail ?? null,
             effects: last.groups.map((group) => EFFECTS[group]),
           }
         : null,
@@ -103,30 +123,29 @@ export class Rotation {
 
   /** Does nothing if the same secrets are being rotated already. */
   async start(secrets: SecretGroup | "all", { name, via }: Actor): Promise<void> {
-    const { memory, hasAlertWebhooks, withdrawInvitations } = this.#parts;
+    const { memory, joining } = this.#parts;
     // Receivers would drop the alerts that are signed with a key they do not have.
-    const spared = secrets === "all" && (await hasAlertWebhooks()) ? "alert-key" : undefined;
+    const spared = secrets === "all" && (await this.#hasAlertWebhooks()) ? "alert-key" : undefined;
     const groups = secrets === "all" ? SECRET_GROUPS.filter((group) => group !== spared) : [secrets];
     const problem = this.#job ? undefined : await this.#startProblem(groups);
     if (problem !== undefined) throw new AdministrationError("refused", `Nothing was rotated: ${problem}`);
     const running = this.#job;
     if (running && groups.every((group) => running.groups.includes(group))) return;
-    if (running)
-      throw new AdministrationError("conflict", `Wait for the rotation of ${running.groups.join(", ")}.`, "secrets");
-    if (groups.includes("authority") || groups.includes("access")) withdrawInvitations();
-    const begun = { phase: "prepare", startedAt: Date.now(), endedAt: null } as const;
+    this.#jobs.admit();
+    if (groups.includes("authority") || groups.includes("access")) joining.withdrawInvitations();
+    const begun = { phase: "prepare", startedAt: this.#parts.jobs.clock.now(), endedAt: null } as const;
     memory.value.rotation = { id: randomUUID(), groups, by: { name, via }, rekeyed: [], ...begun };
-    this.#wait = working("starting");
-    memory.write();
+    this.#begin(memory.value.rotation);
     await memory.saved();
   }
 
   async #startProblem(groups: readonly SecretGroup[]): Promise<string | undefined> {
-    const { nodes, restartProblem } = this.#parts;
+    const { nodes, restartProblem, server } = this.#parts;
     const down = this.#downNodes(0);
     const needed = down.length > 0 ? this.#whyNeeded(down, groups) : undefined;
     if (needed !== undefined) return `${down.join(", ")} must be up first: ${needed}`;
-    const problem = await restartProblem();
+    const { server: name, component, node } = server.environment;
+    const problem = await restartProblem({ name, component, node });
     if (problem !== undefined) return `the manager might not start again: ${problem}`;
     const others = includedNodes(nodes).filter((node) => !down.includes(node));
     return rolloutProblem(this.#parts, others);
@@ -136,7 +155,7 @@ export class Rotation {
     const { nodes, registry } = this.#parts;
     return includedNodes(nodes).filter((name) => {
       const node = registry.node(name);
-      return node?.state === "down" && Date.now() - node.since >= forMs;
+      return node?.state === "down" && this.#parts.jobs.clock.now() - node.since >= forMs;
     });
   }
 
@@ -149,28 +168,22 @@ export class Rotation {
     return lostWithout([...down, ...lockedOut]) ?? undefined;
   }
 
-  /** Call regularly. Never rejects. */
-  async step(services: RotationServices): Promise<void> {
-    if (this.#isStepping) return;
-    this.#isStepping = true;
-    try {
-      for (let job = this.#job; job; job = this.#job) {
-        await this.#parts.memory.saved();
-        const wait = await this.#work(job, services);
-        this.#wait = wait ?? working("starting the next phase");
-        if (wait) return;
-        this.#enter(job, ROTATION_PHASES[ROTATION_PHASES.indexOf(job.phase) + 1] ?? "done");
-      }
-    } catch (error) {
-      this.#wait = { state: "blocked", detail: messageOf(error) };
-    } finally {
-      this.#isStepping = false;
+  async #step(job: Job<null>, services: RotationServices): Promise<Status> {
+    const { rotation } = this.#parts.memory.value;
+    if (!rotation) return LOST;
+    while (rotation.phase !== "done") {
+      job.progress = { done: ROTATION_PHASES.indexOf(rotation.phase), total: ROTATION_PHASES.length - 1 };
+      await this.#parts.memory.saved();
+      const wait = await this.#work(rotation, services);
+      if (wait) return wait;
+      this.#enter(rotation, ROTATION_PHASES[ROTATION_PHASES.indexOf(rotation.phase) + 1] ?? "done");
     }
+    return done(`replaced ${rotation.groups.join(", ")}`);
   }
 
   #enter(job: StoredRotation, phase: StoredRotation["phase"]): void {
     const before = { ...job };
-    Object.assign(job, { phase, endedAt: phase === "done" ? Date.now() : null });
+    Object.assign(job, { phase, endedAt: phase === "done" ? this.#parts.jobs.clock.now() : null });
     if (this.#parts.memory.write()) return;
     Object.assign(job, before);
     throw new Error("the manager's disk is full");
@@ -195,23 +208,28 @@ export class Rotation {
     if (applyPhase(data, job.phase)) return working("distributing the secrets again");
     const hasAccess = job.groups.includes("access");
     // Logins end before the restart, which empties this manager's caches. Until then, they could create API tokens.
-    if (job.phase === "install" && hasAccess) await services.revokeLogins();
-    if (job.phase === "renew" && hasAccess) await services.revokeTokens();
+    if (job.phase === "install" && hasAccess) await services.people.revokeLogins();
+    if (job.phase === "renew" && hasAccess) {
+      this.#parts.joining.withdrawInvitations();
+      for (const { name, state } of await services.tokens.list())
+        if (state === "active") await services.tokens.revoke(name);
+    }
     if (job.phase === "retire") await this.#recordEnd(job, services.audit);
     return undefined;
   }
 
   /** A manager that has just taken over has not given the nodes time to report. */
   #lockOutAbsent({ groups }: StoredRotation): void {
-    const down = Date.now() - this.#createdAt < LOCK_OUT_AFTER_MS ? [] : this.#downNodes(LOCK_OUT_AFTER_MS);
-    if (this.#whyNeeded(down, groups) === undefined) for (const node of down) this.#parts.lockOut(node);
+    const down =
+      this.#parts.jobs.clock.now() - this.#createdAt < LOCK_OUT_AFTER_MS ? [] : this.#downNodes(LOCK_OUT_AFTER_MS);
+    if (this.#whyNeeded(down, groups) === undefined) for (const node of down) this.#parts.joining.lockOut(node);
   }
 
   /** A manager reads its keys when it takes over. Only the user key it reads at each use. */
   #restart({ id, groups }: StoredRotation, hasChanged: boolean): Wait | undefined {
     if (hasChanged) this.#startedWith = undefined;
     if (this.#startedWith === id || groups.every((group) => group === "user-key")) return undefined;
-    if (!this.#isRestarting) this.#parts.restartManager();
+    if (!this.#isRestarting) this.#parts.membership.replace(this.#parts.server.environment.server);
     this.#isRestarting = true;
     return working("restarting the configuration manager");
   }

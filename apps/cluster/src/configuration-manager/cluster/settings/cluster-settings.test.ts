@@ -9,6 +9,7 @@ import { Rollout, type RolloutParts } from "./rollout.ts";
 import { supersededFlags } from "./superseded.ts";
 import { currentValue, CLUSTER_SETTINGS } from "./table.ts";
 import { withValues } from "./values.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const scratch = useScratch();
 const first = (): ClusterFile => ({
@@ -145,6 +146,7 @@ test("servers restart one at a time, the primary last, and not after one that ca
   const up = (incarnation: string, role = "backup") => ({ state: "up", health: { incarnation, role } });
   const views = new Map<string, object>(names.map((name, index) => [name, up("1.a", index ? "backup" : "primary")]));
   const replaced: string[] = [];
+  const jobs = new TestJobs();
   const rollout = new Rollout({
     memory: { value: { settings: { awaited: names } }, changed: () => undefined },
     membership: {
@@ -153,15 +155,16 @@ test("servers restart one at a time, the primary last, and not after one that ca
     },
     registry: { server: (name: string) => views.get(name), node: () => ({ state: "up" }) },
     degrees: { statusOf: () => ({ faultsToleratedNow: 1 }) },
-    isBusy: () => false,
+    jobs,
     restartProblem: async () => undefined,
   } as unknown as RolloutParts);
+  rollout.jobs.open();
   const stepWith = async (server: string, view: object): Promise<string[]> => {
     views.set(server, view);
-    await rollout.step();
+    await jobs.step();
     return rollout.pending.map(({ state }) => state);
   };
-  await rollout.step();
+  await jobs.step();
   const crashed = { state: "down", report: { lastExit: { incarnation: "2.a", cause: "exit code 1" } } };
   expect(await stepWith("traffic-regulator-2", crashed)).toEqual(["waiting", "blocked"]);
   expect(await stepWith("traffic-regulator-1", { state: "down" })).toEqual(["waiting", "blocked"]);

@@ -3,31 +3,57 @@
  * is stopped, so a value with which a server cannot start costs only that one server.
  */
 import type { ServerName } from "@redoubt/shared";
+import { z } from "zod";
 import type { PendingServer } from "../../../runtime/configuration/setting-changes.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
 import type { Registry } from "../../membership/registry.ts";
-import type { RestartTarget } from "../rejuvenation/restart-check.ts";
+import type { RestartCheck } from "../rejuvenation/restart-check.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
+import { done, type Status } from "../jobs/job.ts";
+import type { JobRunner, Jobs } from "../jobs/runner.ts";
 
 export interface RolloutParts {
   readonly memory: Pick<MemoryFile, "value" | "changed">;
   readonly membership: Pick<Membership, "find" | "replace">;
   readonly registry: Pick<Registry, "server" | "node">;
   readonly degrees: Pick<Degrees, "statusOf">;
-  /** Other servers are being added, removed, moved or replaced. */
-  readonly isBusy: () => boolean;
-  readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
+  readonly jobs: JobRunner;
+  readonly restartProblem: RestartCheck;
 }
 
 export class Rollout {
   readonly #parts: RolloutParts;
+  readonly jobs: Jobs<null>;
   /** Why a server is not restarted, as the last step found. */
   #obstacles = new Map<ServerName, string>();
 
   constructor(parts: RolloutParts) {
     this.#parts = parts;
+    this.jobs = parts.jobs.define("settings", {
+      schema: z.null(),
+      step: () => this.#step().then(() => this.#status),
+      isActive: () => this.isRestarting,
+      cancel: "the values are stored. Change them back with redoubt config set.",
+    });
+    this.begin();
+  }
+
+  /** Starts a job if servers have outdated settings. A later change joins the one that runs. */
+  begin(): void {
+    const { awaited = [], changes = {} } = this.#parts.memory.value.settings ?? {};
+    const startedBy = Object.values(changes).sort((a, b) => b.at - a.at)[0]?.by ?? "manager";
+    if (awaited.length > 0) this.jobs.start({ title: "The rollout of settings", startedBy, data: null });
+  }
+
+  get #status(): Status {
+    const { pending } = this;
+    if (pending.length === 0) return done("every server uses the new values");
+    const blocked = pending.find(({ state }) => state === "blocked");
+    const state = blocked ? "blocked" : pending.some((each) => each.state === "waiting") ? "working" : "queued";
+    const detail = pending.map((each) => `${each.server}: ${each.detail}`).join(". ");
+    return (!this.isRestarting && this.jobs.obstacle()) || { state, detail, subject: blocked?.server };
   }
 
   get pending(): PendingServer[] {
@@ -47,9 +73,8 @@ export class Rollout {
     return this.#awaited.some((placed) => !placed.settings && this.#progressOf(placed).state === state);
   }
 
-  /** Call regularly, and never while the previous call runs. */
-  async step(): Promise<void> {
-    const { memory, membership, registry, isBusy } = this.#parts;
+  async #step(): Promise<void> {
+    const { memory, membership, registry } = this.#parts;
     const { settings } = memory.value;
     if (!settings || settings.awaited.length === 0) return;
     const awaited = this.#awaited;
@@ -61,7 +86,7 @@ export class Rollout {
     for (const placed of awaited)
       if (placed.settings && (this.#isAbsent(placed) || (isSafe && registry.server(placed.server)?.state === "down")))
         membership.replace(placed.server);
-    this.#obstacles = this.isRestarting || isBusy() ? new Map() : await this.#restartNext();
+    this.#obstacles = this.isRestarting || this.jobs.obstacle() ? new Map() : await this.#restartNext();
   }
 
   /** Resolves with the obstacles if no server can be restarted. */
@@ -73,7 +98,7 @@ export class Rollout {
     for (const placed of outdated) {
       const obstacle = await this.#obstacleTo(placed);
       if (obstacle === undefined) {
-        membership.replace(placed.server);
+        if (!this.jobs.obstacle()) membership.replace(placed.server);
         return new Map();
       }
       obstacles.set(placed.server, obstacle);

@@ -7,6 +7,7 @@ import type { PlacedServer } from "../../membership/orders.ts";
 import type { ServerView } from "../../membership/registry.ts";
 import { Convictions } from "./convictions.ts";
 import type { ConvictionParts } from "./parts.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const namesOf = (component: string): string[] => [1, 2, 3].map((number) => `${component}-${number}`);
@@ -27,6 +28,7 @@ let settings: Map<string, unknown>;
 let agentVersion: number;
 let now: number;
 let stored: string;
+let jobs: TestJobs;
 let convictions: Convictions;
 
 const view = (name: string): ServerView => views.find(({ server }) => server === name) as ServerView;
@@ -36,6 +38,7 @@ function startManager(): void {
   const value = JSON.parse(stored);
   const store = { settings: { set: async (key: string, to: unknown) => settings.set(key, to) } };
   const group = () => ({ epoch: 1, settledEpoch: 1, faultsTolerated: 1, members: Object.keys(journals), journals });
+  jobs = new TestJobs(undefined, { now: () => now });
   const parts: ConvictionParts = {
     memory: {
       value,
@@ -76,15 +79,14 @@ function startManager(): void {
       },
     },
     isolation: {
+      hasArchive: () => true,
       capture: (server) => {
         if (!captured.includes(server)) captured.push(server);
       },
     },
     state: { placement: async () => [group()] as unknown as PlacementAnswer },
-    acceptanceFaultsTolerated: 1,
-    now: () => now,
-    hasArchive: () => true,
-    otherWork: () => undefined,
+    cluster: { settings: { acceptanceFaultsTolerated: 1 } },
+    jobs,
     restartProblem: async () => undefined,
   };
   convictions = new Convictions(parts);
@@ -112,16 +114,16 @@ async function accuse(server: string, generation = 0, executionServer?: number):
   const accusation = { generation, ...(alternative && { alternative }) };
   const fact = { server, component: componentOf(server), act: "false-verdict", detail: "it lied", accusation };
   convictions.take(fact as unknown as Extract<RegulatorFact, { kind: "misbehaviour" }>);
-  await convictions.step();
+  await jobs.step();
 }
 
 /** The agent starts the next process, and the masters admit it. */
 async function comeBack(server: string): Promise<void> {
   const rebuild = rebuilds.get(server);
   setProcess(server, `after ${now++}`, rebuild);
-  await convictions.step();
+  await jobs.step();
   if (rebuild) journals[server] = rebuild;
-  await convictions.step();
+  await jobs.step();
   captured = [];
 }
 
@@ -133,13 +135,13 @@ describe("a replica that is proved to lie", () => {
     await accuse(LIAR);
     expect([rebuilds.get(LIAR), captured]).toEqual([latest()?.convictionId, []]);
     agentVersion = 1;
-    await convictions.step();
+    await jobs.step();
     expect(captured).toEqual([LIAR]);
     setProcess(LIAR, "second", rebuilds.get(LIAR));
-    for (let count = 0; count < 3; count++) await convictions.step();
+    for (let count = 0; count < 3; count++) await jobs.step();
     expect(latest()?.state).toBe("rejoining");
     journals[LIAR] = "new";
-    await convictions.step();
+    await jobs.step();
     expect([latest()?.state, rebuilds.get(LIAR), convictions.findings]).toEqual(["replaced", undefined, []]);
     await expect.poll(() => timeline.at(-1)).toMatch(/^closed: rebuilt .* in the archive state-replica-3-/);
     expect(events).toMatchObject([{ state: "isolating" }, { state: "rejoining" }, { state: "replaced" }]);
@@ -149,10 +151,10 @@ describe("a replica that is proved to lie", () => {
     await accuse(LIAR);
     startManager();
     setProcess(LIAR, "second", rebuilds.get(LIAR));
-    await convictions.step();
+    await jobs.step();
     startManager();
     journals[LIAR] = "new";
-    await convictions.step();
+    await jobs.step();
     startManager();
     await accuse(LIAR);
     expect(convictions.list().convictions).toMatchObject([{ state: "replaced" }]);
@@ -161,7 +163,7 @@ describe("a replica that is proved to lie", () => {
   it("is not reported as rebuilt if its journal was kept", async () => {
     await accuse(LIAR);
     setProcess(LIAR, "second");
-    for (let count = 0; count < 2; count++) await convictions.step();
+    for (let count = 0; count < 2; count++) await jobs.step();
     expect(latest()).toMatchObject({ state: "rejoining", detail: expect.stringContaining("could not be emptied") });
     await convictions.replace(LIAR, ada);
     await comeBack(LIAR);
@@ -179,7 +181,7 @@ describe("a replica that is proved to lie", () => {
         `replacement is waiting: only 1 other state-replica is ready, and the quorum is 2 (unavailable: ${FIRST})`,
       ]);
     view(FIRST).state = "up";
-    await convictions.step();
+    await jobs.step();
     expect(captured).toEqual([LIAR]);
   });
 
@@ -187,7 +189,7 @@ describe("a replica that is proved to lie", () => {
     agentVersion = 0;
     await accuse(LIAR);
     [agentVersion, view(FIRST).state] = [1, "down"];
-    await convictions.step();
+    await jobs.step();
     expect([latest()?.state, captured, rebuilds.get(LIAR)]).toEqual(["waiting", [], undefined]);
   });
 
@@ -196,7 +198,7 @@ describe("a replica that is proved to lie", () => {
     await accuse(LIAR);
     await accuse(SECOND);
     await convictions.setAutomatic(true, ada);
-    await convictions.step();
+    await jobs.step();
     expect([captured, latest()?.detail]).toEqual([
       [],
       expect.stringContaining("too few replicas that are not convicted"),
@@ -211,7 +213,7 @@ describe("a replica that is proved to lie", () => {
     await accuse(LIAR, 3);
     expect([captured, latest()?.detail]).toEqual([[], expect.stringContaining("3 times within 24 hours")]);
     now += 24 * 3_600_000;
-    await convictions.step();
+    await jobs.step();
     expect(captured).toEqual([LIAR]);
   });
 });
@@ -219,12 +221,15 @@ describe("a replica that is proved to lie", () => {
 it("replaces one server at a time, and an acceptance test server only while a+1 others are up", async () => {
   await accuse(LIAR);
   await accuse(TESTER);
-  expect([captured, latest()?.detail]).toEqual([[LIAR], `${LIAR} is being replaced first`]);
+  expect([captured, latest()?.detail]).toEqual([
+    [LIAR],
+    expect.stringContaining(`the replacement of ${LIAR} goes first`),
+  ]);
   view("acceptance-test-server-2").state = "down";
   await comeBack(LIAR);
   expect(latest()?.detail).toContain("the quorum is 2");
   view("acceptance-test-server-2").state = "up";
-  await convictions.step();
+  await jobs.step();
   expect([captured, rebuilds.get(TESTER)]).toEqual([[TESTER], undefined]);
   await comeBack(TESTER);
   expect(latest()?.state).toBe("replaced");
@@ -234,7 +239,7 @@ it("leaves the decision to an administrator while switched off, also under the n
   await convictions.setAutomatic(false, ada);
   await accuse(LIAR);
   startManager();
-  await convictions.step();
+  await jobs.step();
   expect(captured).toEqual([]);
   expect(convictions.findings).toMatchObject([{ level: "degraded", detail: expect.stringContaining("is off") }]);
   await convictions.dismiss(LIAR, ada);
@@ -249,7 +254,7 @@ describe("misbehaviour that an execution server may have caused", () => {
     for (const executionServer of [1, 1, 1, 2, 2]) await accuse(LIAR, 0, executionServer);
     expect([latest(), [...drained]]).toEqual([undefined, ["execution-server-1", "execution-server-2"]]);
     now += 10 * 60_000;
-    await convictions.step();
+    await jobs.step();
     expect([[...drained], replaced]).toEqual([[], ["execution-server-1", "execution-server-2"]]);
     await accuse(LIAR, 0, 3);
     expect(latest()).toBeUndefined();
@@ -260,7 +265,7 @@ describe("misbehaviour that an execution server may have caused", () => {
     expect([...drained]).toEqual(["execution-server-1", "execution-server-2"]);
     setProcess("execution-server-2", "second");
     now += 1_000;
-    await convictions.step();
+    await jobs.step();
     expect([[...drained], replaced]).toEqual([[], ["execution-server-1", "execution-server-3"]]);
   });
 

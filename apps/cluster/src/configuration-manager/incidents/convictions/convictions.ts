@@ -1,11 +1,15 @@
-/** Turns the regulator's accusations into convictions, and replaces the convicted servers one at a time. */
+/**
+ * Turns the regulator's accusations into convictions, and replaces the convicted servers (docs/security/isolation.md).
+ *
+ *   accusation ──▶ conviction ──▶ waiting ──▶ isolating ──▶ rejoining ──▶ replaced
+ */
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
 import type { RegulatorFact, ServerName } from "@redoubt/shared";
+import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { HealthFinding } from "../../overview/health/types.ts";
 import type { PlacementAnswer } from "../../links/state-link.ts";
-import type { RunningAction } from "../../cluster/long-actions/long-actions.ts";
 import { blockedBy, queued, type Wait, working } from "../../membership/waits.ts";
 import { type ConvictionBook, type ConvictionRecord, isOpen } from "../../storage/conviction-records.ts";
 import { Announcer, progressOf, titleOf } from "./announcer.ts";
@@ -14,6 +18,9 @@ import type { ConvictionParts } from "./parts.ts";
 import { isolate, ISOLATING, type Progress, rejoin } from "./replacement.ts";
 import { SuspectProcesses } from "./suspect-processes.ts";
 import type { Conviction, ConvictionList } from "./types.ts";
+import { cancelled, done, LOST, type Status } from "../../cluster/jobs/job.ts";
+import type { Jobs } from "../../cluster/jobs/runner.ts";
+import { RestartGuard } from "../../cluster/rejuvenation/restart-guard.ts";
 
 const SETTING = "convictions.automatic";
 /** Unproved misbehaviour must be seen with this many execution server processes, as for a malformed request. */
@@ -23,6 +30,7 @@ const STRIKE_MS = 10 * 60_000;
 /** Older closed convictions are forgotten, unless they count towards the daily limit. */
 const RECORDS_KEPT = 50;
 const EVIDENCE_MAX = 500;
+const STEP_MS = 500;
 const QUEUED = "it is about to start";
 
 type Misbehaviour = Extract<RegulatorFact, { kind: "misbehaviour" }>;
@@ -34,19 +42,31 @@ export class Convictions {
   readonly #parts: ConvictionParts;
   readonly #announcer: Announcer;
   readonly #suspects: SuspectProcesses;
-  /** Undefined until the setting is loaded. */
-  #isAutomatic: boolean | undefined;
-  #isStepping = false;
+  readonly #guard: RestartGuard;
+  /** A job has the ID of its conviction. */
+  readonly #jobs: Jobs<string>;
+  #isAutomatic = true;
 
   constructor(parts: ConvictionParts) {
     this.#parts = parts;
     this.#announcer = new Announcer(parts);
     this.#suspects = new SuspectProcesses(parts);
+    this.#guard = new RestartGuard(parts.restartProblem, parts.jobs.clock);
+    this.#jobs = parts.jobs.define("replacement", {
+      schema: z.string(),
+      stepMs: STEP_MS,
+      step: ({ data }) => this.#step(this.#records.find(({ id }) => id === data)),
+      isActive: ({ data }) => this.#records.some(({ id, state }) => id === data && state !== "waiting"),
+      poll: () => this.#suspects.step(),
+      cancel: "the server is convicted. To trust it again, run redoubt convictions dismiss.",
+    });
+    for (const record of this.#records.filter(isOpen)) this.#jobOf(record);
   }
 
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     this.#isAutomatic = settings.get(SETTING) !== false;
     for (const record of this.#records) if (record.detail !== QUEUED) this.#announcer.announce(record);
+    this.#jobs.open();
   }
 
   get #records(): readonly ConvictionRecord[] {
@@ -58,20 +78,13 @@ export class Convictions {
     return this.#parts.memory.value.convictions;
   }
 
-  get isIdle(): boolean {
-    return this.#suspects.isIdle && !this.#records.some(isOpen);
-  }
-
   list(): ConvictionList {
     const convictions = this.#records.map((record) => ({ ...shown(record), detail: this.#waitOf(record).detail }));
-    return { automatic: this.#isAutomatic ?? true, convictions: convictions.reverse() };
+    return { automatic: this.#isAutomatic, convictions: convictions.reverse() };
   }
 
-  get actions(): RunningAction[] {
-    return this.#records.filter(isOpen).map((record) => {
-      const { server } = record;
-      return { kind: "replacement", name: server, title: `The replacement of ${server}`, wait: this.#waitOf(record) };
-    });
+  #jobOf({ id, server, requestedBy: startedBy = "automatic replacement" }: ConvictionRecord) {
+    return this.#jobs.start({ subject: server, title: `The replacement of ${server}`, startedBy, data: id });
   }
 
   /** The conviction's own incident reports why a replacement has not started. */
@@ -90,7 +103,7 @@ export class Convictions {
 
   /** Stores an accusation before its event is acknowledged. Repeated and outdated ones have no effect. */
   take({ server, component, act, detail, accusation }: Misbehaviour): void {
-    const { membership, memory, regulator, now } = this.#parts;
+    const { membership, memory, regulator, jobs } = this.#parts;
     const placed = membership.find(server);
     if (!accusation || component === "execution-server" || placed?.component !== component) return;
     const { generation, alternative } = accusation;
@@ -110,7 +123,7 @@ export class Convictions {
       evidence: `${detail.slice(0, EVIDENCE_MAX)}${seenWith}`,
       isProved: !alternative,
       isDrill: placed.entry?.startsWith("drills/compromised") ?? false,
-      convictedAt: now(),
+      convictedAt: jobs.clock.now(),
     });
     memory.write();
     regulator.configure();
@@ -119,7 +132,7 @@ export class Convictions {
   /** True at the last strike. Each strike also costs the execution server its process, which may be the one that lies. */
   #strike(server: ServerName, { server: executionServer, incarnation }: Alternative): boolean {
     const book = this.#book;
-    const at = this.#parts.now();
+    const at = this.#parts.jobs.clock.now();
     book.strikes = book.strikes.filter((strike) => at - strike.at < STRIKE_MS);
     const earlier = book.strikes.filter((strike) => strike.server === server);
     if (earlier.some((each) => each.executionServer === executionServer && each.incarnation === incarnation))
@@ -131,11 +144,13 @@ export class Convictions {
 
   #add(fields: Omit<ConvictionRecord, "id" | "state" | "detail">): void {
     const book = this.#book;
-    const now = this.#parts.now();
+    const now = this.#parts.jobs.clock.now();
     const isNeeded = (record: ConvictionRecord): boolean =>
       isOpen(record) || (!record.isDrill && now - (record.startedAt ?? 0) < DAY_MS);
     book.records = book.records.filter((record, index, all) => index > all.length - RECORDS_KEPT || isNeeded(record));
-    book.records.push({ ...fields, id: randomUUID(), state: "waiting", detail: QUEUED });
+    const added: ConvictionRecord = { ...fields, id: randomUUID(), state: "waiting", detail: QUEUED };
+    book.records.push(added);
+    this.#jobOf(added);
   }
 
   async setAutomatic(automatic: boolean, { name }: Actor): Promise<void> {
@@ -153,7 +168,7 @@ export class Convictions {
       this.#add({ server, component, act, evidence, isProved, isDrill, convictedAt, requestedBy: name });
     }
     this.#parts.memory.write();
-    await this.step();
+    await this.#jobs.running.find(({ stored }) => stored.subject === server)?.step();
     return this.list();
   }
 
@@ -174,30 +189,19 @@ export class Convictions {
     return record;
   }
 
-  /** Advances every open conviction as far as it can go now. */
-  async step(): Promise<void> {
-    const { state } = this.#parts;
-    this.#suspects.step();
-    if (this.#isStepping || this.#isAutomatic === undefined) return;
-    this.#isStepping = true;
-    try {
-      for (const record of this.#records.filter(isOpen)) {
-        const problem = record.state === "waiting" ? await this.#restartProblem(record) : undefined;
-        const groups = record.component === "state-replica" ? await state.placement() : undefined;
-        if (!isOpen(record)) continue;
-        const isWaiting = record.state === "waiting";
-        this.#enter(record, this.#next(record, groups, problem));
-        if (isWaiting && record.state === "isolating") this.#enter(record, isolate(this.#parts, record));
-      }
-    } finally {
-      this.#isStepping = false;
-    }
+  async #step(record: ConvictionRecord | undefined): Promise<Status> {
+    if (!record) return LOST;
+    const isWaiting = record.state === "waiting";
+    const problem = isWaiting ? await this.#restartProblem(record) : undefined;
+    const groups = record.component === "state-replica" ? await this.#parts.state.placement() : undefined;
+    if (isOpen(record)) this.#enter(record, this.#next(record, groups, problem));
+    if (isWaiting && record.state === "isolating") this.#enter(record, isolate(this.#parts, record));
+    return isOpen(record) ? this.#waitOf(record) : endingOf(record);
   }
 
   async #restartProblem({ server, component }: ConvictionRecord): Promise<string | undefined> {
-    const { membership, restartProblem } = this.#parts;
-    const node = membership.find(server)?.node;
-    const problem = node === undefined ? undefined : await restartProblem({ name: server, component, node });
+    const node = this.#parts.membership.find(server)?.node;
+    const problem = node === undefined ? undefined : await this.#guard.check({ name: server, component, node });
     return problem && `a new process might not start: ${problem.slice(0, EVIDENCE_MAX)}`;
   }
 
@@ -207,21 +211,22 @@ export class Convictions {
     if (!parts.membership.find(server))
       return { state: "dismissed", detail: "the server was removed from the cluster" };
     if (record.state === "rejoining") return rejoin(parts, record, groups);
+    const unsafe = this.#jobs.obstacle(server)?.detail ?? safetyObstacle(parts, record, this.#records, groups);
     if (record.state === "isolating") {
       // Until the process is frozen, the replacement gives way if the cluster needs the server after all.
       const isUntouched = record.isolated === undefined && parts.registry.server(server)?.report?.rebuilt !== record.id;
-      const danger = isUntouched ? safetyObstacle(parts, record, this.#records, groups) : undefined;
+      const danger = isUntouched ? unsafe : undefined;
       if (danger === undefined) return isolate(parts, record);
       parts.membership.orderRebuild(server, undefined);
       delete record.startedAt;
       return { state: "waiting", detail: danger };
     }
     const obstacle =
-      policyObstacle(record, this.#records, { isAutomatic: this.#isAutomatic === true, now: parts.now() }) ??
-      safetyObstacle(parts, record, this.#records, groups) ??
+      policyObstacle(record, this.#records, { isAutomatic: this.#isAutomatic, now: parts.jobs.clock.now() }) ??
+      unsafe ??
       restartProblem;
     if (obstacle !== undefined) return { state: "waiting", detail: obstacle };
-    record.startedAt = parts.now();
+    record.startedAt = parts.jobs.clock.now();
     record.journal = groups?.map(({ journals }) => journals?.[server]).find((identity) => identity !== undefined);
     return ISOLATING;
   }
@@ -240,11 +245,14 @@ export class Convictions {
   }
 
   #close(record: ConvictionRecord, progress: Progress): void {
-    Object.assign(record, progress, { endedAt: this.#parts.now() });
+    Object.assign(record, progress, { endedAt: this.#parts.jobs.clock.now() });
     this.#parts.membership.orderRebuild(record.server, undefined);
     this.#announcer.announce(record);
+    this.#jobs.running.find(({ data }) => data === record.id)?.report(endingOf(record));
   }
 }
+
+const endingOf = ({ state, detail }: ConvictionRecord): Status => (state === "replaced" ? done : cancelled)(detail);
 
 const shown = (record: ConvictionRecord): Conviction => ({
   convictionId: record.id,

@@ -39,8 +39,6 @@ export function safetyObstacle(
 ): string | undefined {
   const { registry, membership } = parts;
   const { server, component } = record;
-  const active = records.find((other) => other !== record && isOpen(other) && other.state !== "waiting");
-  if (active) return `${active.server} is being replaced first`;
   if (membership.find(server)?.ended !== undefined) return "it is stopped; start it to have it replaced";
   const node = membership.nodeOf(server);
   if (registry.node(node)?.state !== "up") return `the agent of ${node} does not report`;
@@ -55,7 +53,7 @@ export function safetyObstacle(
     return `only ${left} other ${component}${left === 1 ? " is" : "s are"} ready, and the quorum is ${quorum}${cause}`;
   };
   if (component === "acceptance-test-server")
-    return quorumProblem(sound.length, parts.acceptanceFaultsTolerated + 1) ?? parts.otherWork();
+    return quorumProblem(sound.length, Number(parts.cluster.settings.acceptanceFaultsTolerated ?? 0) + 1);
   const opened = groups?.filter(({ epoch }) => epoch > 0) ?? [];
   if (opened.length === 0) return "the masters do not answer";
   const faulty = records.filter((other) => other.isProved && isOpen(other)).map((other) => other.server);
@@ -67,5 +65,5 @@ export function safetyObstacle(
     if (record.requestedBy === undefined && left.filter((name) => !faulty.includes(name)).length <= faultsTolerated)
       return `too few replicas that are not convicted would remain; review the evidence, then ${byHand(record)}`;
   }
-  return parts.otherWork();
+  return undefined;
 }

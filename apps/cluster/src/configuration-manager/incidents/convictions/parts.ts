@@ -1,6 +1,6 @@
 /** What the replacement of convicted servers needs from the rest of the manager. */
 import type { Incidents } from "../records/incidents.ts";
-import type { RestartTarget } from "../../cluster/rejuvenation/restart-check.ts";
+import type { RestartCheck } from "../../cluster/rejuvenation/restart-check.ts";
 import type { Registry } from "../../membership/registry.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { StateLink } from "../../links/state-link.ts";
@@ -9,6 +9,7 @@ import type { Isolation } from "../isolation/isolation.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { ManagerFeed } from "../../storage/feed.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
+import type { JobRunner } from "../../cluster/jobs/runner.ts";
 
 export interface ConvictionParts {
   readonly memory: { readonly value: Pick<MemoryFile["value"], "convictions">; write(): void };
@@ -18,14 +19,9 @@ export interface ConvictionParts {
   readonly registry: Pick<Registry, "server" | "of" | "node">;
   readonly membership: Pick<Membership, "find" | "nodeOf" | "orderRebuild" | "replace" | "version">;
   readonly regulator: Pick<RegulatorLink, "configure" | "drain" | "endDrain">;
-  readonly isolation: Pick<Isolation, "capture">;
+  readonly isolation: Pick<Isolation, "capture" | "hasArchive">;
   readonly state: Pick<StateLink, "placement">;
-  readonly acceptanceFaultsTolerated: number;
-  /** Epoch milliseconds. */
-  readonly now: () => number;
-  readonly hasArchive: (archiveId: string) => boolean;
-  /** Describes work that must not overlap with a replacement, if any is in progress. */
-  readonly otherWork: () => string | undefined;
-  /** Why a new process might not start. */
-  readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
+  readonly cluster: { readonly settings: Readonly<Record<string, unknown>> };
+  readonly jobs: JobRunner;
+  readonly restartProblem: RestartCheck;
 }

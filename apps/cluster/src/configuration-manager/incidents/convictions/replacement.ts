@@ -65,7 +65,7 @@ export function rejoin(
     (!isRebuild || (journals?.[server] !== undefined && journals[server] !== journal));
   if (component === "state-replica" && (opened.length === 0 || !opened.every(isMember))) return rejoining(record);
   const done = isRebuild ? "rebuilt from the other replicas and readmitted" : "replaced by a clean process";
-  const isArchived = isolated !== undefined && parts.hasArchive(isolated.archiveId);
+  const isArchived = isolated !== undefined && parts.isolation.hasArchive(isolated.archiveId);
   const evidence = isArchived ? `the evidence is in the archive ${isolated.archiveId}` : "no archive could be made";
   return { state: "replaced", detail: `${done}; ${evidence}` };
 }

@@ -15,22 +15,18 @@ export class SuspectProcesses {
     this.#parts = parts;
   }
 
-  get isIdle(): boolean {
-    return this.#due.size === 0;
-  }
-
   add(server: ServerName, incarnation: string): void {
-    const { registry, regulator, now } = this.#parts;
+    const { registry, regulator, jobs } = this.#parts;
     if (!this.#isRunning(server, incarnation) || this.#due.get(server)?.incarnation === incarnation) return;
-    this.#due.set(server, { incarnation, at: now() + DRAIN_MS });
+    this.#due.set(server, { incarnation, at: jobs.clock.now() + DRAIN_MS });
     const canHandOver = registry.of("execution-server").some((it) => it.state === "up" && !this.#due.has(it.server));
     if (canHandOver) regulator.drain([server]);
   }
 
   step(): void {
-    const { membership, regulator, now } = this.#parts;
+    const { membership, regulator, jobs } = this.#parts;
     for (const [server, { incarnation, at }] of this.#due) {
-      if (now() < at) continue;
+      if (jobs.clock.now() < at) continue;
       this.#due.delete(server);
       if (this.#isRunning(server, incarnation)) membership.replace(server);
       regulator.endDrain([server]);

@@ -10,7 +10,7 @@ import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
-import type { LongActions } from "../../cluster/long-actions/long-actions.ts";
+import type { LongActions } from "../../cluster/jobs/long-actions.ts";
 import { domainFindings, strandedFindings } from "../../replication/placement/layout.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
@@ -19,11 +19,13 @@ import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
 import type { ClusterHealth } from "./types.ts";
+import type { JobRunner } from "../../cluster/jobs/runner.ts";
 
 const SAMPLE_MS = 1_000;
 
 interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">, ResourceParts {
   readonly incidents: Incidents;
+  readonly jobs: JobRunner;
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
@@ -56,7 +58,9 @@ export class Monitoring {
       degrees,
       regulator,
       traffic,
-      isPlanned: () => degrees.isChanging || parts.rejuvenation.isReplacing || parts.configuration.rollout.isAdvancing,
+      isPlanned: () =>
+        parts.jobs.active("degree-change", "moves", "rejuvenation").length > 0 ||
+        parts.configuration.rollout.isAdvancing,
       isShuttingDown: () => existsSync(server.layout.ending),
     });
     this.#resources = new Resources(parts);

@@ -31,7 +31,7 @@ export interface ResourceParts extends BaseParts<"server" | "cluster" | "databas
   readonly nodes: NodeRecords;
   readonly degrees: Degrees;
   readonly consoleAddress: Pick<ConsoleAddress, "url">;
-  readonly rejuvenation: Pick<Rejuvenation, "blocked" | "isReplacing">;
+  readonly rejuvenation: Pick<Rejuvenation, "blocked">;
   readonly detectors: Pick<Detectors, "reported">;
   readonly storedData: { readonly retention: Pick<Retention, "findings"> };
 }

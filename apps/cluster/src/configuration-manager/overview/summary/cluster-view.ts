@@ -13,7 +13,7 @@ import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { LeaseHolders } from "../../links/lease-holders.ts";
-import type { LongActions } from "../../cluster/long-actions/long-actions.ts";
+import type { LongActions } from "../../cluster/jobs/long-actions.ts";
 import { type NodeView, type ServerView, writeFaultOf } from "../../membership/registry.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import type { NodeRecords } from "../../cluster/nodes/node-records.ts";

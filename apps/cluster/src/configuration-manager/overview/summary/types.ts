@@ -4,7 +4,7 @@ import type { Confinement, FeedComponent, NodeState, OperationFigures, Separatio
 import type { BackupSummary } from "../../cluster/backups/types.ts";
 import type { Conviction } from "../../incidents/convictions/types.ts";
 import type { DegreeStatus } from "../../replication/degrees/types.ts";
-import type { LongAction } from "../../cluster/long-actions/types.ts";
+import type { LongAction } from "../../cluster/jobs/types.ts";
 import type { ClusterHealth } from "../monitoring/types.ts";
 import type { Pause } from "../../quarantine/signatures/types.ts";
 

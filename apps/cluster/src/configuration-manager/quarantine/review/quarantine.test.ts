@@ -6,6 +6,8 @@ import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
 import { Quarantine } from "./quarantine.ts";
 import { describeEffects } from "./review-sentences.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
+import { systemClock } from "../../cluster/jobs/clock.ts";
 
 const contract = {
   operations: { pay: { title: "Pay {amount} with {card}" } },
@@ -15,7 +17,7 @@ const actor = (name: string, role: Actor["role"]) => ({ name, role }) as Actor;
 const idOf = (number: number) => number.toString(16).padStart(64, "0") as RequestId;
 
 let manager: TestDatabase;
-const opened: Quarantine[] = [];
+const opened: TestJobs[] = [];
 /** The regulator's log of each released request, with its reply's status. */
 const logs = new Map<string, { log: string; status?: number }>();
 let isRegulatorDown = false;
@@ -45,14 +47,16 @@ async function open(): Promise<Quarantine> {
       return { entries: logs.get(requestId)?.log === log ? [logs.get(requestId)] : [] };
     },
   };
+  const jobs = new TestJobs(undefined, systemClock);
   const quarantine = new Quarantine({
+    jobs,
     ...manager,
     contract,
     applications: { contracts: [contract] },
     regulator,
   } as never);
   quarantine.open(await manager.database.readOpening());
-  opened.push(quarantine);
+  opened.push(jobs);
   return quarantine;
 }
 
@@ -99,7 +103,7 @@ test("a release is a job whose results are followed, also by the next manager", 
   );
   logs.set(idOf(1), { log: "L2", status: 200 });
   await expect.poll(() => first.jobs.list(1), { timeout: 20_000 }).toMatchObject([{ jobId, total: 4, waiting: 3 }]);
-  first.close();
+  opened.at(-1)?.close();
   isRegulatorDown = true;
   const next = await open();
   logs.set(idOf(2), { log: "L2", status: 422 }).set(idOf(3), { log: "L1" }).delete(idOf(4));

@@ -28,7 +28,7 @@ import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts"
 import { confidentialNames, maskedInput, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
 import { decideRelease } from "./release-policy.ts";
-import { ReviewJobs } from "./review-jobs.ts";
+import { ReviewJobs, type ReviewJobsParts } from "./review-jobs.ts";
 import { describeEffects, type RequestDecision } from "./review-sentences.ts";
 import { TwoPersonRule } from "./two-person-rule.ts";
 import type {
@@ -59,7 +59,7 @@ interface Reasoned {
 
 type OfOne = Reasoned & { readonly requestId: RequestId };
 
-interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts {
+interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts, ReviewJobsParts {
   readonly applications: ApplicationVersions;
   readonly signatures: Signatures;
 }
@@ -79,12 +79,8 @@ export class Quarantine {
 
   open(opening: Pick<ManagerOpening, "settings">): void {
     this.twoPersonRule.open(opening);
-    this.jobs.open();
+    void this.jobs.open();
     void this.#parts.database.persistently(classifyOlderRows);
-  }
-
-  close(): void {
-    this.jobs.close();
   }
 
   /** With a payload, the title quotes its values that are not confidential. */

@@ -5,33 +5,36 @@
 import { randomUUID } from "node:crypto";
 import type { ReviewJobRow, ReviewResultRow } from "@redoubt/database";
 import type { RequestId, ReviewEffects } from "@redoubt/shared";
+import { z } from "zod";
 import { AdministrationError } from "../../api/actor.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { toSummary } from "./quarantine-item.ts";
 import type { ReviewJob, ReviewJobSummary, ReviewOutcome } from "./types.ts";
+import { done, failed, type Job, LOST, type Status } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
+import { working } from "../../membership/waits.ts";
 
 const FOLLOW_MS = 250;
-const RETRY_MS = 2_000;
-const FOLLOWED_AT_ONCE = 32;
 
-type ReviewJobsParts = BaseParts<"database" | "regulator">;
+export type ReviewJobsParts = BaseParts<"database" | "regulator"> & { readonly jobs: JobRunner };
 
 export class ReviewJobs {
   readonly #parts: ReviewJobsParts;
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
+  readonly #jobs: Jobs<string>;
 
   constructor(parts: ReviewJobsParts) {
     this.#parts = parts;
+    this.#jobs = parts.jobs.define("review", {
+      schema: z.string(),
+      step: (job) => this.#step(job),
+      cancel: "its requests are released. Cancel one that has not run yet with redoubt request cancel.",
+    });
   }
 
-  open(): void {
-    this.#followIn(0);
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
+  async open(): Promise<void> {
+    this.#jobs.open();
+    for (const row of await this.#parts.database.persistently((store) => store.reviewJobs.unfinished()))
+      this.#follow(row);
   }
 
   /** Records a decision that the regulator has applied. Returns the job's ID. */
@@ -51,7 +54,7 @@ export class ReviewJobs {
     ];
     const job = { id, decision, by, at: new Date() };
     await this.#parts.database.persistently((store) => store.reviewJobs.add(job, results));
-    if (runs.length > 0) this.#followIn(FOLLOW_MS);
+    if (runs.length > 0) this.#follow(job);
     return id;
   }
 
@@ -74,28 +77,27 @@ export class ReviewJobs {
     return { ...summaryOf(job), results };
   }
 
-  #followIn(delayMs: number): void {
-    if (this.#isClosed) return;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      this.#follow().then(
-        (hasMore) => hasMore && this.#followIn(FOLLOW_MS),
-        // The regulator or the database is down.
-        () => this.#followIn(RETRY_MS),
-      );
-    }, delayMs);
+  #follow({ id, by }: Pick<ReviewJobRow, "id" | "by">): void {
+    this.#jobs.start({ subject: id, title: `Release ${id.slice(0, 8)} from quarantine`, startedBy: by, data: id });
   }
 
-  /** Returns false once no run is left. */
-  async #follow(): Promise<boolean> {
+  async #step(job: Job<string>): Promise<Status> {
     const { database } = this.#parts;
-    const waiting = await database.answering((store) => store.reviewJobs.waiting(FOLLOWED_AT_ONCE));
-    for (const result of waiting) {
-      const ending = await this.#endingOf(result.runsAs as RequestId);
-      if (!ending) break;
-      await database.answering((store) => store.reviewJobs.finish(result, ending));
-    }
-    return waiting.length > 0;
+    const row = await database.answering((store) => store.reviewJobs.get(job.data));
+    if (!row) return LOST;
+    const total = row.results.length;
+    for (const [at, result] of row.results.entries())
+      while (result.outcome === "waiting") {
+        job.progress = { done: at, total };
+        const ending = await this.#endingOf(result.runsAs as RequestId);
+        if (ending) await database.answering((store) => store.reviewJobs.finish(result, ending));
+        else await job.sleep(FOLLOW_MS, working(`waiting for request ${at + 1} of ${total} to run`));
+        Object.assign(result, ending);
+      }
+    const { unsuccessful } = summaryOf(row);
+    return unsuccessful > 0
+      ? failed(`${unsuccessful} of ${total} requests did not succeed`)
+      : done("its requests have run");
   }
 
   /** L3 is read first: a request only ever moves from there to one of the other logs. */

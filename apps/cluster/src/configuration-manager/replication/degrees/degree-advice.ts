@@ -11,6 +11,7 @@ import {
   faultsToleratedBy,
   keepsState,
   type ServerComponent,
+  type DegreePlanning,
 } from "@redoubt/protocol";
 import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Logger } from "pino";
@@ -41,7 +42,8 @@ type Automatic = z.infer<typeof automaticSchema>;
 export interface DegreeAdviceParts {
   readonly cluster: Pick<ClusterFile, "profile">;
   readonly database: Pick<ManagerDatabase, "persistently" | "answering">;
-  readonly degrees: Pick<Degrees, "details" | "plan" | "apply" | "planningFor" | "isChanging"> & {
+  readonly degrees: Pick<Degrees, "details" | "plan" | "apply" | "isChanging"> & {
+    planningFor(...question: Parameters<Degrees["planningFor"]>): DegreePlanning;
     readonly surge: Pick<Degrees["surge"], "has">;
   };
   readonly incidents: Pick<Incidents, "report" | "close">;

@@ -24,16 +24,17 @@ import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { Pods } from "../../cluster/kubernetes/pods.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
-import type { RunningAction } from "../../cluster/long-actions/long-actions.ts";
 import type { ServerView } from "../../membership/registry.ts";
 import { type CopyEstimate, withCopyEstimate } from "./copy-estimate.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
-import { DegreeRun, sizeReached } from "./degree-run.ts";
+import { type Change, changeDegree, changeOf, changeSchema, jobOf, waitForSize } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
 import { Shortage } from "./shortage.ts";
 import { decisionOf } from "./policies.ts";
 import { SurgeServers } from "./surge-servers.ts";
 import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./types.ts";
+import { cancelled, failed, type Job } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
 
@@ -41,7 +42,7 @@ export interface DegreesParts extends BaseParts<"cluster" | "database" | "feed" 
   readonly pods?: Pick<Pods, "expect" | "plan"> | undefined;
   readonly admission: MemberAdmission;
   readonly incidents: Incidents;
-  readonly isMoving?: () => boolean;
+  readonly jobs: JobRunner;
 }
 
 const byNumber = <Server extends { readonly server: string }>(servers: readonly Server[]): Server[] =>
@@ -49,8 +50,9 @@ const byNumber = <Server extends { readonly server: string }>(servers: readonly 
 
 export class Degrees {
   readonly #parts: DegreesParts;
-  /** Changes being carried out, by component. */
-  readonly #running = new Map<FeedComponent, DegreeRun>();
+  readonly #jobs: Jobs<Change>;
+  /** The last change of each component under this manager. */
+  readonly #last = new Map<FeedComponent, Job<Change>>();
   /** The size that a group keeps for now: until the servers that leave are out, or until a stage of its growth is complete. */
   readonly #held = new Map<string, number>();
   readonly #shortage: Shortage;
@@ -59,6 +61,13 @@ export class Degrees {
   constructor(parts: DegreesParts) {
     this.#parts = parts;
     this.#shortage = new Shortage(parts);
+    this.#jobs = parts.jobs.define("degree-change", {
+      schema: changeSchema,
+      step: (job) => changeDegree(this.#partsFor(job.data), job),
+      onChange: (job) => this.#announce(job),
+      poll: () => this.#noteLateSuccesses(),
+      cancel: { needs: "degree.apply", run: ({ data }, actor) => this.stop(data.changeId, actor) },
+    });
   }
 
   /** Loads the desired degrees, seeding them from the cluster file at the first start, and resumes running changes. */
@@ -71,14 +80,15 @@ export class Degrees {
         store.degrees.ensure(component, { ...decision, wanted: cluster.degrees[component] }),
       );
     const running = plansRunning === 0 ? [] : await database.persistently((store) => store.degrees.runningPlans());
-    for (const plan of running) this.#hold(plan);
+    for (const plan of running.reverse()) this.#jobs.start(jobOf(plan));
+    for (const job of this.#jobs.running) {
+      const { wanted } = degrees.find(({ component }) => component === job.data.component) ?? {};
+      if (wanted === job.data.wanted) this.#track(job);
+      else job.report(failed("the database has another degree now, for example after a restore"));
+    }
     if (missing.length > 0) await this.place();
     else this.#wantRows(degrees);
-    for (const plan of running) this.#watch(plan);
-  }
-
-  close(): void {
-    for (const run of this.#running.values()) run.close();
+    this.#jobs.open();
   }
 
   /** Places servers according to the desired degrees in the database. */
@@ -92,8 +102,12 @@ export class Degrees {
     this.#want(Object.fromEntries(counts));
   }
 
-  #hold(plan: PlanRow): void {
-    if (keepsState(plan.component as ServerComponent)) this.#held.set(plan.component, sizeReached(plan));
+  #track(job: Job<Change>): DegreeChange {
+    const { component, size } = job.data;
+    if (keepsState(component)) this.#held.set(component, size);
+    this.#last.set(component, job);
+    job.data.live = this.liveOf(component);
+    return changeOf(job.stored);
   }
 
   /** A new cluster starts with the cluster file's degrees until the database is available. */
@@ -104,10 +118,6 @@ export class Degrees {
   /** To be called when a node is up again. */
   retryPlacement(): void {
     if (this.#shortage.counts) this.#want(this.#shortage.counts);
-  }
-
-  get actions(): RunningAction[] {
-    return [...this.#running.values()].flatMap(({ action }) => action ?? []);
   }
 
   #want(counts: Readonly<Record<string, number>>): void {
@@ -152,7 +162,7 @@ export class Degrees {
     const ofGroup = (size: number, members: readonly ServerView[]) =>
       degreeStatus(component, size, members.filter((view) => registry.isSound(view)).length, this.#isCollocated);
     const status = { ...ofGroup(this.wantedOf(component), servers), live: this.liveOf(component) };
-    const { isRunning = false, change } = this.#running.get(counted) ?? {};
+    const { isRunning = false, data: change } = this.#last.get(counted) ?? {};
     if (!isRunning || !change || !keepsState(counted)) return status;
     // Until the joining servers are in sync, and once the leaving ones are out, the group consists of the others.
     const core = servers.slice(0, Math.min(change.previous, change.wanted));
@@ -202,7 +212,7 @@ export class Degrees {
     const target =
       request.unit === "count" ? request.target : countForFaults(component, request.target, this.#isCollocated);
     checkTarget(component, target);
-    const planning = this.#estimated(component, target);
+    const planning = this.planningFor(component, target);
     const row = await this.#parts.database.answering(async (store) => {
       const degree = await store.degrees.get(component);
       return store.degrees.addPlan({
@@ -234,7 +244,7 @@ export class Degrees {
       throw new AdministrationError("conflict", "This plan has expired; plan again.");
     if (String(row.degreeVersion) !== request.version)
       throw new AdministrationError("conflict", "The degree has changed since this plan was made; plan again.");
-    this.#refuseBeside(component);
+    this.#jobs.admit(component);
     const { blockers } = this.planningFor(component, row.toCount);
     if (blockers[0]) throw new AdministrationError("refused", `${blockers[0].sentence} ${blockers[0].remedy}`);
     const started = await this.#start(row, actor);
@@ -247,7 +257,7 @@ export class Degrees {
       decidedBy: actor.name,
       version: String(row.degreeVersion + 1),
     });
-    return this.#watch(started).change;
+    return this.#track(this.#jobs.start(jobOf(started)));
   }
 
   async #start(row: PlanRow, actor: Actor): Promise<PlanRow> {
@@ -268,22 +278,9 @@ export class Degrees {
       : `Unknown degree plan ${planId}`;
   }
 
+  /** Servers are being added, removed or moved. */
   get isChanging(): boolean {
-    return this.#parts.isMoving?.() || [...this.#running.values()].some(({ isRunning }) => isRunning);
-  }
-
-  #refuseBeside(component: ServerComponent): void {
-    if (this.#parts.isMoving?.()) throw new AdministrationError("conflict", "Servers are being moved between nodes.");
-    for (const [other, { isRunning }] of this.#running) {
-      if (!isRunning) continue;
-      if (other === component)
-        throw new AdministrationError("conflict", "Another change of this component is in progress.");
-      if (keepsState(component) && keepsState(other as ServerComponent))
-        throw new AdministrationError(
-          "conflict",
-          `The ${other}s are being changed; replicas and masters cannot change at the same time.`,
-        );
-    }
+    return this.#parts.jobs.active("degree-change", "moves").length > 0;
   }
 
   /**
@@ -291,10 +288,14 @@ export class Degrees {
    * their previous size, because an intermediate size tolerates no more faults.
    */
   async stop(changeId: string, actor: Actor): Promise<DegreeChange> {
-    const run = [...this.#running.values()].find((candidate) => candidate.change.changeId === changeId);
-    if (!run?.isRunning) throw new AdministrationError("conflict", "This change is not in progress.", "changeId");
-    const component = run.change.component as ServerComponent;
-    if (keepsState(component)) return this.#goBack(run, actor);
+    const job = this.#jobs.running.find(({ data }) => data.changeId === changeId);
+    if (!job) throw new AdministrationError("conflict", "This change is not in progress.", "changeId");
+    const { component, previous } = job.data;
+    if (keepsState(component)) {
+      job.report(cancelled(`${actor.name} stopped it; returning to ${previous} servers`));
+      await this.apply(await this.plan({ component, unit: "count", target: previous }, actor), actor);
+      return changeOf(job.stored);
+    }
     const reached = Math.max(1, this.liveOf(component));
     await this.#parts.database.answering(async (store) => {
       const degree = await store.degrees.get(component);
@@ -302,16 +303,8 @@ export class Degrees {
       await store.degrees.change(component, degree.version, decisionOf(actor, reached, null, new Date()));
     });
     await this.place();
-    await run.end("stopped", `${actor.name} stopped it with ${reached} servers`);
-    return run.change;
-  }
-
-  async #goBack(run: DegreeRun, actor: Actor): Promise<DegreeChange> {
-    const { component, previous } = run.change;
-    await run.end("stopped", `${actor.name} stopped it; returning to ${previous} servers`);
-    const back = await this.plan({ component, unit: "count", target: previous }, actor);
-    await this.apply({ planId: back.planId, version: back.version }, actor);
-    return run.change;
+    job.report(cancelled(`${actor.name} stopped it with ${reached} servers`));
+    return changeOf(job.stored);
   }
 
   /** Plans the rollback. Applying it is a separate step. */
@@ -323,11 +316,7 @@ export class Degrees {
   }
 
   /** Plans a change without recording it. */
-  planningFor(component: ServerComponent, target: number): DegreePlanning {
-    return this.#estimated(component, target);
-  }
-
-  #estimated(component: ServerComponent, target: number): DegreePlanning & CopyEstimate {
+  planningFor(component: ServerComponent, target: number): DegreePlanning & CopyEstimate {
     const { membership, registry, pods } = this.#parts;
     const question = {
       component,
@@ -345,36 +334,48 @@ export class Degrees {
     return withCopyEstimate(this.#parts, component, pods?.plan(question) ?? planDegreeChange(question));
   }
 
-  #watch(row: PlanRow): DegreeRun {
-    const component = row.component as ServerComponent;
-    this.#running.get(component)?.close();
-    this.#hold(row);
-    const { membership } = this.#parts;
-    const run = new DegreeRun(row, {
+  #partsFor({ component, wanted }: Change) {
+    const servers = byNumber(this.#parts.membership.of(component)).map(({ server }) => server);
+    return {
       ...this.#parts,
       shortage: () => this.#shortage.sentence,
       live: () => this.liveOf(component),
-      leaving: () => {
-        const leaving = byNumber(membership.of(component)).slice(row.toCount);
-        return leaving.map(({ server }) => server);
-      },
-      place: (size) => {
-        if (size === row.toCount) this.#held.delete(component);
+      leaving: servers.slice(wanted),
+      place: (size: number) => {
+        if (size === wanted) this.#held.delete(component);
         else this.#held.set(component, size);
         return this.place();
       },
-    });
-    this.#running.set(component, run);
-    run.start();
-    return run;
+    };
+  }
+
+  #announce(job: Job<Change>): void {
+    const { feed, database } = this.#parts;
+    job.data.live = this.liveOf(job.data.component);
+    const { component, changeId, state, live, wanted, detail, stepsDone, stepsTotal } = changeOf(job.stored);
+    job.progress = { done: stepsDone, total: stepsTotal };
+    const severity = state === "failed" ? "warning" : "info";
+    void feed.record({ kind: "degree.progress", severity, component, changeId, state, live, wanted, detail });
+    if (job.isRunning) return;
+    // If the manager exits before this is recorded, the next one finds the plan running and adopts it.
+    const finished = { state, progress: { detail, live }, finishedAt: new Date() };
+    database.persistently(({ degrees }) => degrees.changePlan(changeId, ["running"], finished)).catch(() => undefined);
+  }
+
+  async #noteLateSuccesses(): Promise<void> {
+    for (const job of this.#jobs.all.filter(({ isRunning, wait }) => wait && !isRunning)) {
+      const { component, wanted } = job.data;
+      const isReplaced = this.#last.get(component) !== job;
+      if (isReplaced || !(await waitForSize(this.#partsFor(job.data), component, wanted))) job.wait = undefined;
+    }
   }
 
   async #lastChange(component: ServerComponent): Promise<DegreeChange | null> {
-    const running = this.#running.get(component);
-    if (running) return running.change;
+    const job = this.#last.get(component);
+    if (job) return changeOf(job.stored);
     const plans = await this.#parts.database.answering((store) => store.degrees.plansOf(component, 10));
     const last = plans.find(({ startedAt }) => startedAt !== null);
-    return last ? new DegreeRun(last, undefined).change : null;
+    return last ? changeOf(jobOf(last)) : null;
   }
 
   #fixedBecause(component: FeedComponent): string | null {

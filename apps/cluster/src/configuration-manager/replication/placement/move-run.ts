@@ -18,6 +18,8 @@ import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
 import type { StoredMove, StoredMoveJob } from "../../storage/stored-moves.ts";
 import { readyServers } from "./move-readiness.ts";
+import type { JobRunner } from "../../cluster/jobs/runner.ts";
+import type { Status } from "../../cluster/jobs/job.ts";
 
 /** How long a move may be held up before it is reported as failed. @limit Hosts */
 const MOVE_STALL_MS = 180_000;
@@ -34,40 +36,43 @@ export interface MoveRunParts {
   readonly nodes: Pick<NodeRecords, "get" | "update">;
   readonly joining: Pick<Joining, "revoke">;
   readonly regulator: Pick<RegulatorLink, "name" | "drain" | "endDrain">;
-  readonly rejuvenation: { readonly isReplacing: boolean };
+  readonly jobs: JobRunner;
+  readonly memory: Pick<MemoryFile, "value" | "write" | "saved">;
 }
 
 interface Observed {
   readonly groups: PlacementAnswer | undefined;
   readonly ready: readonly ServerName[];
   readonly nowMs: number;
+  readonly otherJob: Wait | undefined;
 }
 
 export class MoveRun {
   readonly job: StoredMoveJob;
   readonly #parts: MoveRunParts;
-  readonly #memory: Pick<MemoryFile, "value" | "write">;
   /** Set during each step by whatever holds the job up. */
   #holdUp: Pick<Wait, "state" | "subject"> | undefined;
   #progressAtMs: number | undefined;
   #activeAtMs = 0;
   #safeAtMs: number | undefined;
 
-  constructor(parts: MoveRunParts, memory: Pick<MemoryFile, "value" | "write">, job: StoredMoveJob) {
+  constructor(parts: MoveRunParts, job: StoredMoveJob) {
     this.#parts = parts;
-    this.#memory = memory;
     this.job = job;
   }
 
-  get wait(): Wait {
-    return { ...working(this.job.detail), ...this.#holdUp };
+  get status(): Status {
+    const { state, detail } = this.job;
+    if (state === "running") return { ...working(detail), ...this.#holdUp };
+    return { state: state === "stopped" ? "cancelled" : state, detail };
   }
 
-  async step(groups: PlacementAnswer | undefined, nowMs: number): Promise<void> {
+  async step(groups: PlacementAnswer | undefined, otherJob: Wait | undefined): Promise<void> {
     const { job } = this;
     if (job.state !== "running") return;
-    const { registry, membership } = this.#parts;
-    const seen = { groups, nowMs, ready: readyServers({ registry, memory: this.#memory }, groups) };
+    const { membership, jobs } = this.#parts;
+    const nowMs = jobs.clock.monotonicMs();
+    const seen = { groups, nowMs, otherJob, ready: readyServers(this.#parts, groups) };
     const stray = this.#open.find(
       ({ server, state, from, to }) => membership.find(server)?.node !== (state === "starting" ? to : from),
     );
@@ -91,8 +96,8 @@ export class MoveRun {
       else if (move.state === "starting") membership.orderRebuild(move.server, undefined);
     }
     if (this.#leaving !== undefined) nodes.update(this.#leaving, { state: "active" });
-    Object.assign(job, { state, detail, endedAt: Date.now() });
-    this.#memory.write();
+    Object.assign(job, { state, detail, endedAt: this.#parts.jobs.clock.now() });
+    this.#parts.memory.write();
   }
 
   get #open(): StoredMove[] {
@@ -152,8 +157,8 @@ export class MoveRun {
   }
 
   #begin(move: StoredMove, seen: Observed): string {
-    const { registry, membership, regulator, rejuvenation } = this.#parts;
-    if (rejuvenation.isReplacing) return "A server is being rejuvenated.";
+    const { registry, membership, regulator } = this.#parts;
+    if (seen.otherJob) return `The move waits: ${seen.otherJob.detail}.`;
     if (registry.node(move.from)?.state !== "up")
       return this.#block(move.from, `${move.from}, which runs ${move.server}, is not up.`);
     const obstacle = this.#obstacleTo(move, seen);
@@ -161,7 +166,7 @@ export class MoveRun {
     move.state = "stopping";
     move.wasStopped = membership.find(move.server)?.ended !== undefined;
     this.#safeAtMs = seen.nowMs;
-    this.#memory.write();
+    this.#parts.memory.write();
     // It finishes its requests until the next step stops it.
     if (move.component === "execution-server") regulator.drain([move.server]);
     return `${move.server} is stopping on ${move.from}.`;
@@ -188,7 +193,7 @@ export class MoveRun {
     move.state = "pending";
     if (!move.wasStopped) this.#parts.membership.end(move.server, undefined);
     this.#parts.regulator.endDrain([move.server]);
-    this.#memory.write();
+    this.#parts.memory.write();
   }
 
   /** Returns what it waits for, if it cannot place the server yet. */
@@ -215,7 +220,7 @@ export class MoveRun {
   #arrive(move: StoredMove, nowMs: number): void {
     move.state = "done";
     this.#parts.membership.orderRebuild(move.server, undefined);
-    this.#memory.write();
+    this.#parts.memory.write();
     this.#progressAtMs = nowMs;
   }
 

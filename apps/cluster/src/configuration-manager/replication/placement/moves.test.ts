@@ -1,58 +1,21 @@
-import { join } from "node:path";
-import { DEFAULT_NODE_ROLES, type NodeRecord } from "@redoubt/shared";
-import { pino } from "pino";
-import { beforeAll, describe, expect, it } from "vitest";
-import { generateEvidenceKeyPair } from "../../../adapters/certificates/index.ts";
+import { describe, expect, it } from "vitest";
 import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
-import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import type { Actor } from "../../api/actor.ts";
-import type { NodeView, ServerView } from "../../membership/registry.ts";
-import type { PlacementAnswer } from "../../links/state-link.ts";
-import { CertificateIssuer } from "../../membership/certificates.ts";
-import { Membership } from "../../membership/membership.ts";
-import { NodeRecords } from "../../cluster/nodes/node-records.ts";
 import { MemoryFile } from "../../storage/memory.ts";
 import { Moves } from "./moves.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
+import { InstantCluster, wanted } from "../../testing/instant-cluster.test-support.ts";
 
 const ada: Actor = { name: "ada", role: "admin", via: "console" };
-const wanted = {
-  "configuration-manager": 1,
-  "traffic-regulator": 2,
-  "state-master": 3,
-  "state-replica": 3,
-  "execution-server": 3,
-};
-const cluster = {
-  portBase: 20_000,
-  nodes: [{ name: "node-1", address: "10.0.0.1", port: 20_009 }],
-  host: { address: "10.0.0.1" },
-  slotsPerNode: 32,
-  degrees: wanted,
-  settings: {},
-} as unknown as ClusterFile;
-
 const scratch = useScratch();
-let signingKey: string;
-beforeAll(async () => {
-  signingKey = (await generateEvidenceKeyPair()).privateKeyPem;
-});
 
-/** The manager's real records and placement, with agents and masters that carry out commands immediately. */
-class World {
-  readonly down = new Set<string>();
-  /** Servers that are not ready, such as those that are copying their data. */
-  readonly unready = new Set<string>();
-  /** Replicas that the masters still list under this journal. */
-  readonly staleJournals = new Map<string, string>();
-  readonly incidents: string[] = [];
-  primary = "traffic-regulator-1";
+class World extends InstantCluster {
   nowMs = 0;
-  memory!: MemoryFile;
-  nodes!: NodeRecords;
-  membership!: Membership;
+  jobs!: TestJobs;
   moves!: Moves;
 
   constructor(...hosts: string[]) {
+    super();
     this.startManager();
     for (const name of hosts) this.join(name);
     this.membership.want(wanted);
@@ -61,64 +24,15 @@ class World {
   /** A new manager knows only what the previous one wrote. */
   startManager(): void {
     const memory = new MemoryFile(scratch.path);
-    const nodes = new NodeRecords(cluster, memory, "node-1");
-    const ignore = (): void => undefined;
-    const links = { environment: { server: "configuration-manager-1" }, send: ignore, takeDirectory: ignore };
-    const certificates = new CertificateIssuer(undefined as never, memory);
-    const membership = new Membership({ cluster, memory, certificates, signingKey, server: links, onPlaced: ignore });
-    const primary = (): string => this.primary;
-    const moves = new Moves(
-      {
-        server: {
-          log: pino({ enabled: false }),
-          layout: { ending: join(scratch.path, "ending") },
-          onStop: (stop) => void stop(),
-        },
-        cluster,
-        membership,
-        nodes,
-        registry: { node: (name) => this.#node(name), server: (name) => this.#server(name) },
-        joining: { revoke: async (name) => this.revoke(name) },
-        regulator: {
-          get name() {
-            return primary();
-          },
-          drain: ignore,
-          endDrain: ignore,
-        },
-        rejuvenation: { isReplacing: false },
-        state: { placement: async () => this.#groups },
-        degrees: { isChanging: false },
-        incidents: { report: async ({ title }) => void this.incidents.push(title), close: async () => undefined },
-      },
-      memory,
-    );
-    moves.open({ append: async () => ({ finish: async () => undefined }) });
-    Object.assign(this, { memory, nodes, membership, moves });
-  }
-
-  join(name: string, roles: NodeRecord["roles"] = DEFAULT_NODE_ROLES): void {
-    const record = { name, address: name, port: 1, roles, domain: name, slots: 32, joinedAt: 1, key: name };
-    this.nodes.put({ ...record, state: "active" });
-  }
-
-  revoke(name: string): "node" {
-    this.nodes.update(name, { state: "removed" });
-    return "node";
-  }
-
-  on(node: string): string[] {
-    return this.membership.placement.flatMap((placed) => (placed.node === node ? [placed.server] : []));
-  }
-
-  get stopped(): string[] {
-    return this.membership.placement.flatMap(({ server, ended }) => (ended ? [server] : []));
+    this.jobs = new TestJobs(memory, { monotonicMs: () => this.nowMs });
+    this.moves = new Moves({ ...this.partsOver(memory), jobs: this.jobs });
+    this.moves.open({ append: async () => ({ finish: async () => undefined }) });
   }
 
   async steps(count: number, stepMs = 500): Promise<void> {
     for (let step = 0; step < count; step++) {
       this.nowMs += stepMs;
-      await this.moves.step(this.nowMs);
+      await this.jobs.step();
     }
   }
 
@@ -126,32 +40,6 @@ class World {
     const isThere = () => this.moves.job?.moves.some((move) => move.server === server && move.state === state);
     for (let step = 0; step < 50 && !isThere(); step++) await this.steps(1);
     expect(isThere(), this.moves.job?.detail).toBe(true);
-  }
-
-  #node(name: string): NodeView | undefined {
-    const view = { state: this.down.has(name) ? "down" : "up", membershipVersion: this.membership.version };
-    return this.nodes.get(name) && (view as NodeView);
-  }
-
-  #server(server: string): ServerView | undefined {
-    const placed = this.membership.find(server);
-    if (!placed) return undefined;
-    const incarnation = `${placed.incarnation}.1`;
-    const isUp = !placed.ended && !this.down.has(placed.node) && !this.unready.has(server);
-    return {
-      ...placed,
-      state: isUp ? "up" : "down",
-      report: { incarnation, rebuilt: placed.rebuild, pid: placed.ended ? null : 1, state: "running" },
-      health: { incarnation, role: server === this.primary ? "primary" : "backup", counters: { votes: 1 } },
-    } as unknown as ServerView;
-  }
-
-  get #groups(): PlacementAnswer {
-    const replicas = this.membership.of("state-replica");
-    const journals = Object.fromEntries(
-      replicas.map(({ server, node }) => [server, this.staleJournals.get(server) ?? node]),
-    );
-    return [{ epoch: 1, settledEpoch: 1, members: Object.keys(journals), journals }] as PlacementAnswer;
   }
 }
 
@@ -195,9 +83,9 @@ describe("removing a running node", () => {
     await world.stepUntil(replica, "starting");
     world.unready.add(replica);
     await world.steps(2);
-    expect(world.moves.actions).toMatchObject([{ wait: { state: "working" } }]);
+    expect(world.jobs.actions).toMatchObject([{ wait: { state: "working" } }]);
     await world.steps(1, 15_000);
-    expect(world.moves.actions).toMatchObject([
+    expect(world.jobs.actions).toMatchObject([
       { wait: { state: "blocked", detail: `The move is waiting for ${replica}, which does not respond.` } },
     ]);
   });
@@ -247,7 +135,7 @@ describe("removing a running node", () => {
     world.join("d");
     await expect(world.moves.start({ name: "c", previewId }, ada)).rejects.toThrow("The plan has changed");
     await world.moves.start({ name: "c" }, ada);
-    await expect(world.moves.start({}, ada)).rejects.toThrow("already being moved");
+    await expect(world.moves.start({}, ada)).rejects.toThrow("The removal of c is already running");
   });
 });
 

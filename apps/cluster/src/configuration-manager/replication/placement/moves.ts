@@ -1,6 +1,5 @@
 /** Removing nodes and rebalancing: previews, the one job that may run, and the placement of revoked nodes' servers. */
 import { createHash, randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
 import {
   type Move,
   type MovePlanning,
@@ -9,35 +8,31 @@ import {
   planRecovery,
   planRemoval,
 } from "@redoubt/protocol";
+import { z } from "zod";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
-import { inStep } from "../../../runtime/in-step.ts";
-import type { ServerProcess } from "../../../runtime/server-process.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import { audited } from "../../access/audit/audit.ts";
 import { policies } from "../degrees/policies.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { PlacementAnswer, StateLink } from "../../links/state-link.ts";
-import type { RunningAction } from "../../cluster/long-actions/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import { refuseInKubernetes } from "../../cluster/nodes/kubernetes-refusal.ts";
 import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
-import type { MemoryFile } from "../../storage/memory.ts";
 import type { StoredMove, StoredMoveJob } from "../../storage/stored-moves.ts";
 import { strandedServers } from "./layout.ts";
 import { readyServers } from "./move-readiness.ts";
 import { MoveRun, type MoveRunParts } from "./move-run.ts";
+import { type Job, LOST, type Status } from "../../cluster/jobs/job.ts";
+import type { Jobs } from "../../cluster/jobs/runner.ts";
 
 const STEP_MS = 500;
-const IDLE_MS = 2_000;
 const INCIDENT = "move-failed";
 
 export interface MovesParts extends MoveRunParts {
-  readonly server: Pick<ServerProcess, "log" | "onStop"> & { readonly layout: { readonly ending: string } };
   readonly membership: MoveRunParts["membership"] & Pick<Membership, "nodes">;
   readonly cluster: Pick<ClusterFile, "kubernetes" | "host">;
   readonly nodes: Pick<NodeRecords, "get" | "update" | "removed">;
   readonly state: Pick<StateLink, "placement">;
-  readonly degrees: { readonly isChanging: boolean };
   readonly incidents: Pick<Incidents, "report" | "close">;
 }
 
@@ -74,30 +69,34 @@ const show = ({ force: _force, moves, startedAt, endedAt, ...job }: StoredMoveJo
 
 export class Moves {
   readonly #parts: MovesParts;
-  readonly #memory: Pick<MemoryFile, "value" | "write" | "saved">;
+  readonly #jobs: Jobs<null>;
   #run: MoveRun | undefined;
   #audit: AuditTrail | undefined;
-  #isStepping = false;
 
-  constructor(parts: MovesParts, memory: Pick<MemoryFile, "value" | "write" | "saved">) {
+  constructor(parts: MovesParts) {
     this.#parts = parts;
-    this.#memory = memory;
-    const job = memory.value.moveJob;
-    if (job) this.#run = new MoveRun(parts, memory, job);
+    this.#jobs = parts.jobs.define("moves", {
+      schema: z.null(),
+      stepMs: STEP_MS,
+      step: (job) => this.#step(job),
+      poll: () => this.#recover(),
+      cancel: { needs: "node.manage", run: (_job, actor) => this.stop(actor) },
+    });
+    if (parts.memory.value.moveJob) this.#take(parts.memory.value.moveJob);
   }
 
-  /** Continues the previous manager's job. To be called once the manager's records are open. */
+  /** To be called once the manager's records are open. */
   open(audit: AuditTrail): void {
-    const { server } = this.#parts;
     this.#audit = audit;
-    const step = (): void => {
-      if (existsSync(server.layout.ending)) return;
-      this.step(performance.now()).catch((error: unknown) => {
-        server.log.warn({ error: error instanceof Error ? error.message : error }, "a step of a move failed; retrying");
-      });
-    };
-    const stop = inStep(step, () => (this.isRunning ? STEP_MS : IDLE_MS));
-    server.onStop(async () => stop());
+    this.#jobs.open();
+  }
+
+  #take(stored: StoredMoveJob): MoveRun {
+    const { node, state, startedBy, startedAt } = stored;
+    const title = node === null ? "Moving servers" : `The removal of ${node}`;
+    if (state === "running") this.#jobs.start({ title, startedBy, startedAt, data: null });
+    this.#run = new MoveRun(this.#parts, stored);
+    return this.#run;
   }
 
   get isRunning(): boolean {
@@ -107,12 +106,6 @@ export class Moves {
   /** The running job, or else the last one. */
   get job(): MoveJob | null {
     return this.#run ? show(this.#run.job) : null;
-  }
-
-  get actions(): RunningAction[] {
-    if (!this.#run || !this.isRunning) return [];
-    const { job, wait } = this.#run;
-    return [{ kind: "moves", title: job.node === null ? "Moving servers" : `The removal of ${job.node}`, wait }];
   }
 
   /** The server is on its new node, but is not ready yet. */
@@ -129,7 +122,7 @@ export class Moves {
   /** Resolves once the job is stored. */
   async start(request: MoveRequest, actor: Actor): Promise<MoveJob> {
     const groups = await this.#parts.state.placement();
-    this.#refuseOtherWork();
+    this.#jobs.admit();
     const { name = null, force = false, previewId } = request;
     const preview = this.#preview(request, groups);
     const refusal = preview.blockers.map(({ sentence, remedy }) => `${sentence} ${remedy}`).join("\n");
@@ -141,7 +134,7 @@ export class Moves {
         "previewId",
       );
     const job = this.#store({ kind: name === null ? "rebalance" : "remove", node: name, force }, preview.moves, actor);
-    await this.#memory.saved();
+    await this.#parts.memory.saved();
     return job;
   }
 
@@ -150,26 +143,21 @@ export class Moves {
     const run = this.#run;
     if (!run || !this.isRunning) throw new AdministrationError("conflict", "No servers are being moved.");
     run.end("stopped", `${actor.name} stopped it.`);
+    this.#jobs.running[0]?.report(run.status);
     return show(run.job);
   }
 
-  async step(nowMs: number): Promise<void> {
-    if (this.#isStepping) return;
-    this.#isStepping = true;
-    try {
-      if (this.#run && this.isRunning) await this.#follow(this.#run, nowMs);
-      else await this.#recover();
-    } finally {
-      this.#isStepping = false;
-    }
+  async #step(job: Job<null>): Promise<Status> {
+    const run = this.#run;
+    if (!run) return LOST;
+    await run.step(await this.#parts.state.placement(), this.#jobs.obstacle());
+    job.progress = { done: run.job.moves.filter(({ state }) => state === "done").length, total: run.job.moves.length };
+    this.#reportEnd(run.job);
+    return run.status;
   }
 
-  async #follow(run: MoveRun, nowMs: number): Promise<void> {
-    const { state, server, incidents } = this.#parts;
-    const { job } = run;
-    const before = job.detail;
-    await run.step(await state.placement(), nowMs);
-    if (job.detail !== before) server.log.info({ job: job.id, state: job.state, detail: job.detail }, "moving servers");
+  #reportEnd(job: StoredMoveJob): void {
+    const { incidents } = this.#parts;
     if (job.state === "done") void incidents.close(INCIDENT, "a later move succeeded");
     if (job.state !== "failed") return;
     void incidents.report({
@@ -185,8 +173,8 @@ export class Moves {
   }
 
   async #recover(): Promise<void> {
-    const { membership, nodes, state, degrees } = this.#parts;
-    if (!this.#audit || strandedServers(membership).length === 0 || degrees.isChanging) return;
+    const { membership, nodes, state, jobs } = this.#parts;
+    if (!this.#audit || strandedServers(membership).length === 0 || jobs.active("degree-change", "moves")[0]) return;
     const groups = await state.placement();
     const plan = (): Move[] => planRecovery(this.#situation(groups, false), nodes.removed);
     const moves = plan();
@@ -196,18 +184,11 @@ export class Moves {
     const subject = [...new Set(moves.map(({ from }) => from))].join(", ");
     const record = { actor, action: "nodes.recover", subject, reason: null, detail: "{}", summary };
     await audited(this.#audit, record, async () => {
-      this.#refuseOtherWork();
+      this.#jobs.admit();
       if (JSON.stringify(plan()) !== JSON.stringify(moves))
         throw new AdministrationError("conflict", "The nodes have changed meanwhile.");
       this.#store({ kind: "recover", node: null, force: false }, moves, actor);
     });
-  }
-
-  #refuseOtherWork(): void {
-    if (this.isRunning)
-      throw new AdministrationError("conflict", "Servers are already being moved. See: redoubt node moves");
-    if (this.#parts.degrees.isChanging)
-      throw new AdministrationError("conflict", "A replication degree is being changed. Wait for it, or stop it.");
   }
 
   #store(request: Pick<StoredMoveJob, "kind" | "node" | "force">, moves: readonly Move[], actor: Actor): MoveJob {
@@ -219,15 +200,15 @@ export class Moves {
       state: "running",
       detail: "The moves are about to start.",
       startedBy: actor.name,
-      startedAt: Date.now(),
+      startedAt: this.#parts.jobs.clock.now(),
       endedAt: null,
     };
-    this.#memory.value.moveJob = job;
-    this.#run = new MoveRun(this.#parts, this.#memory, job);
+    this.#parts.memory.value.moveJob = job;
     if (job.node !== null && nodes.get(job.node)) nodes.update(job.node, { state: "leaving" });
-    if (this.#memory.write()) return show(job);
+    const run = this.#take(job);
+    if (this.#parts.memory.write()) return show(job);
     const problem = "The manager's disk is full, so it cannot record the moves.";
-    this.#run.end("failed", problem);
+    run.end("failed", problem);
     throw new AdministrationError("unavailable", problem);
   }
 
@@ -237,7 +218,7 @@ export class Moves {
     return {
       nodes: membership.nodes.map((node) => (isUnheard(node.name) ? { ...node, isClosed: true } : node)),
       placement: membership.placement,
-      ready: readyServers({ registry, memory: this.#memory }, groups),
+      ready: readyServers(this.#parts, groups),
       mayLoseLogs,
     };
   }

@@ -7,6 +7,7 @@ import { type PlanOptions, Repairs, type RepairsParts } from "../repairs.ts";
 import type { RepairDetails } from "../types.ts";
 import { contract } from "./market.test-support.ts";
 import { MemoryCluster, VERSION } from "./memory-cluster.test-support.ts";
+import { TestJobs } from "../../../testing/test-jobs.test-support.ts";
 
 export const ADMIN: Actor = { name: "ada", role: "admin", via: "console" };
 
@@ -18,7 +19,7 @@ export class TestRepairs {
   pausedFor: number | undefined;
   repairs: Repairs;
   store: RepairStore | undefined;
-  readonly #settings = new Map<string, string>();
+  readonly settings = new Map<string, string>();
   #selected: readonly HistoryChange[] = [];
 
   constructor(overrides: (own: RepairsParts) => Partial<RepairsParts> = () => ({})) {
@@ -30,13 +31,17 @@ export class TestRepairs {
     this.pausedFor = undefined;
     this.store = own.store;
     this.repairs = new Repairs({ ...own, ...overrides(own) });
-    this.repairs.open({ settings: new Map([["repairs", JSON.parse(this.#settings.get("repairs") ?? "[]")]]) });
+    this.repairs.open({ settings: new Map([["repairs", JSON.parse(this.settings.get("repairs") ?? "[]")]]) });
     return this.repairs;
+  }
+
+  async idle(): Promise<void> {
+    await this.repairs.jobs.running[0]?.step();
   }
 
   async outcomeOf(started: Promise<{ readonly id: number }>): Promise<RepairDetails> {
     const { id } = await started;
-    await this.repairs.idle();
+    await this.idle();
     return this.repairs.show(id, 10_000);
   }
 
@@ -58,18 +63,23 @@ export class TestRepairs {
     );
   }
 
-  #parts(): RepairsParts {
-    const { cluster } = this;
-    const stored = this.#settings;
+  get tables() {
+    const stored = this.settings;
     const settings = {
       set: async (key: string, value: unknown) => void stored.set(key, JSON.stringify(value)),
       setDocument: async (name: string, json: string) => void stored.set(name, json),
       document: async (name: string) => stored.get(name),
       removeDocument: async (name: string) => void stored.delete(name),
     };
-    const use = (work: (store: unknown) => unknown) => work({ settings });
+    return { settings };
+  }
+
+  #parts(): RepairsParts {
+    const { cluster } = this;
+    const use = (work: (store: unknown) => unknown) => work(this.tables);
     return {
       store: new RepairStore({ answering: use, persistently: use } as unknown as RepairDatabase),
+      jobs: new TestJobs(),
       history: cluster.history,
       ports: cluster.ports,
       regulator: {

@@ -1,17 +1,9 @@
 /** API types for actions that take a while. */
 import type { TaskProgress } from "@redoubt/shared";
+import type { JobKind } from "./overlaps.ts";
 
 export interface LongAction {
-  kind:
-    | "degree-change"
-    | "moves"
-    | "rejuvenation"
-    | "replacement"
-    | "deployment"
-    | "backup"
-    | "rotation"
-    | "recovery"
-    | "horizon";
+  kind: JobKind | "deployment" | "recovery" | "horizon";
   title: string;
   /** Its current step, or what it is waiting for. */
   detail: string;

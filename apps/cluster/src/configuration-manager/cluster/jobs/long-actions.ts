@@ -1,4 +1,4 @@
-/** Watches every action that takes a while, and reports one that stays blocked or makes no progress. */
+/** Watches every job, deployment and task of a server, and reports one that stays blocked or makes no progress. */
 import type { Finding } from "../../overview/health/finding.ts";
 import { isAnyAdvancing } from "../../membership/server-tasks.ts";
 import type { Wait } from "../../membership/waits.ts";
@@ -13,10 +13,10 @@ const UNBLOCKED_MS = 15_000;
 
 export interface RunningAction extends Pick<LongAction, "kind" | "title" | "progress"> {
   /** Distinguishes the actions of one kind. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   readonly wait: Wait;
   /** Replaces the time that it may make no progress. */
-  readonly idleMs?: number;
+  readonly idleMs?: number | undefined;
 }
 
 export interface LongActionParts {

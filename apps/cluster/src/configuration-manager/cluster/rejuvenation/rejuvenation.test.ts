@@ -1,0 +1,83 @@
+import { expect, test } from "vitest";
+import { processIncarnation } from "../../../runtime/incarnation.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
+import { Rejuvenation, type RejuvenationParts } from "./rejuvenation.ts";
+
+const HOUR_MS = 3_600_000;
+const ada = { name: "ada", role: "admin", via: "local" } as const;
+const [REGULATOR, REPLICA] = ["traffic-regulator-1", "state-replica-1"];
+
+/** Servers restart at once, and agents when the test says so. The named processes are due by age. */
+function clusterWith(...old: string[]) {
+  let now = 1e12;
+  const startOf = (name: string): number => now - (old.includes(name) ? 2 * HOUR_MS : 0);
+  const reportOf = (startedAt: number) => ({ state: "running", incarnation: processIncarnation("a", startedAt, 1) });
+  const nodes = ["node-1", "node-2", "node-3"].map((name) => ({ name, state: "up", pid: 1, startedAt: startOf(name) }));
+  const servers = [REGULATOR, REPLICA].map((server) => {
+    return { server, component: server.slice(0, -2), state: "up", report: reportOf(startOf(server)) };
+  });
+  const find = (name: string) => servers.find(({ server }) => server === name);
+  const node = (name: string) => nodes.find((each) => each.name === name);
+  const set = (name: string, fields: object) => Object.assign(find(name) ?? node(name) ?? {}, fields);
+  const [replaced, problems] = [[] as string[], new Map<string, string>()];
+  const jobs = new TestJobs(undefined, { now: () => now, monotonicMs: () => now });
+  const rejuvenation = new Rejuvenation({
+    jobs,
+    cluster: { settings: { rejuvenationMs: HOUR_MS } },
+    server: { environment: {}, log: { info: () => undefined }, send: (name: string) => replaced.push(name) },
+    restartProblem: async ({ name }: { name: string }) => problems.get(name),
+    registry: { servers, server: find, nodes, node, of: () => [] },
+    membership: { find, replace: (name: string) => replaced.push(name) && set(name, { report: reportOf(now) }) },
+    degrees: { statusOf: () => ({ faultsToleratedNow: 2, faultsToleratedByDesign: 2 }), surge: { has: () => false } },
+    admission: { waitsFor: async () => undefined },
+    memory: { value: {}, changed: () => undefined },
+  } as unknown as RejuvenationParts);
+  rejuvenation.jobs.open();
+  const after = async (seconds: number): Promise<string[]> => {
+    for (const end = now + 1_000 * seconds; now < end; now += 1_000) await jobs.step();
+    return replaced;
+  };
+  return { rejuvenation, jobs, problems, set, after, last: () => jobs.of().at(-1)?.stored };
+}
+
+test("scheduled rejuvenation leaves a blocked server running, goes on with the others, and resumes after a repair", async () => {
+  const { rejuvenation, problems, after } = clusterWith(REGULATOR, REPLICA);
+  const problem = "the key does not match";
+  problems.set(REGULATOR, problem);
+  expect(await after(30)).toEqual([REPLICA]);
+  expect(rejuvenation.blocked).toEqual([{ name: REGULATOR, problem }]);
+  await expect(rejuvenation.ask([REGULATOR], ada)).rejects.toThrow(problem);
+  problems.clear();
+  expect([await after(15), rejuvenation.blocked]).toEqual([[REPLICA, REGULATOR], []]);
+});
+
+test("agents are replaced one at a time, each after the previous one is back", async () => {
+  const { rejuvenation, set, after, last } = clusterWith();
+  await rejuvenation.ask(["node-3", "node-1"], ada);
+  expect([await after(5), rejuvenation.isRenewing("node-1")]).toEqual([["node-1"], true]);
+  set("node-1", { pid: 2 });
+  expect(await after(5)).toEqual(["node-1", "node-3"]);
+  // The same PID, as in a container.
+  set("node-3", { startedAt: 1e12 + 1 });
+  await after(1);
+  expect(last()).toMatchObject({ state: "done", detail: "2 processes were replaced" });
+});
+
+test("an old agent is not replaced while another is down, and fails the job if it does not come back", async () => {
+  const { set, after, jobs } = clusterWith("node-2");
+  set("node-3", { state: "down" });
+  expect([await after(5), jobs.actions[0]?.wait.subject]).toEqual([[], "node-3"]);
+  set("node-3", { state: "up" });
+  expect(await after(5)).toEqual(["node-2"]);
+  set("node-2", { state: "down" });
+  await after(60);
+  expect(jobs.of()[0]?.stored).toMatchObject({ state: "failed", detail: "no new agent has reported from node-2" });
+});
+
+test("a cancelled round finishes the process that it has begun, and leaves the others", async () => {
+  const { rejuvenation, jobs, after, last } = clusterWith();
+  await rejuvenation.ask([REGULATOR, REPLICA], ada);
+  await after(1);
+  await jobs.cancel(last()?.id ?? "", ada, "enough");
+  expect([await after(10), last()?.state]).toEqual([[REGULATOR], "cancelled"]);
+});
