@@ -40,13 +40,15 @@ function upwardProblem({ file, target }) {
  */
 function foldersOf(path) {
   const folders = posix.dirname(path).split("/");
-  if (!path.startsWith(manager) || managerRankOf(path) !== 1) return folders;
+  if (!path.startsWith(manager) || managerRankOf(path) === 2) return folders;
+  if (managerRankOf(path) === 0) return path.split("/");
   const at = manager.split("/").length - 1;
   return [...folders.slice(0, at), folders.slice(at, at + 2).join("/"), ...folders.slice(at + 2)];
 }
 
 /**
- * The two folders in which the paths part; undefined if either is a file at that point.
+ * The two folders in which the paths part; undefined if either is a file at that point. The files of the manager's
+ * root count as folders.
  * @param {Edge} edge
  * @returns {[string, string] | undefined}
  */

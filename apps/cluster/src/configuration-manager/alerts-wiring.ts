@@ -6,14 +6,14 @@ import { readDatabaseRecord } from "../runtime/identity/database-record.ts";
 import { AlertSenders } from "./alerts/delivery/alert-senders.ts";
 import { Alerts } from "./alerts/delivery/alerts.ts";
 import { DirectAlerts } from "./alerts/delivery/direct-alerts.ts";
-import { lostWithout } from "./replication/degrees/node-loss.ts";
 import type { Candidate } from "./replication/failover/term.ts";
 import type { BaseParts } from "./links/base-parts.ts";
-import type { Manager } from "./manager.ts";
 import { findingOf, refusalFinding } from "./overview/resources/databases.ts";
-import { consoleAddressOf } from "./alerts/senders/console-address.ts";
+import { type ConsoleAddress, consoleAddressOf } from "./alerts/senders/console-address.ts";
 import type { DatabaseGuard } from "./storage/database-guard.ts";
 import { secretOf } from "./storage/secret-settings.ts";
+import type { Incidents } from "./incidents/records/incidents.ts";
+import type { NodeRecords } from "./cluster/nodes/node-records.ts";
 
 const POLL_MS = 1_000;
 
@@ -21,7 +21,14 @@ const POLL_MS = 1_000;
 const recordedSubscriptions = (data: string) =>
   readDatabaseRecord(data, "manager")?.essentials?.AlertSubscription as readonly AlertSubscription[] | undefined;
 
-export function alertsOf(manager: Manager): Alerts {
+interface Parts extends BaseParts<"server" | "cluster" | "database" | "membership" | "registry" | "feed"> {
+  readonly incidents: Incidents;
+  readonly nodes: NodeRecords;
+  readonly consoleAddress: ConsoleAddress;
+  readonly lostWithout: (nodes: readonly string[]) => string | null;
+}
+
+export function alertsOf(manager: Parts): Alerts {
   const { cluster, database, membership, registry, feed, incidents } = manager;
   const { layout, log } = manager.server;
   const common = { cluster, database, membership, registry, feed, incidents, log };
@@ -35,7 +42,7 @@ export function alertsOf(manager: Manager): Alerts {
     get nodes() {
       return manager.nodes.all.map(({ name }) => name);
     },
-    lostWithout: (nodes) => lostWithout(manager, nodes),
+    lostWithout: manager.lostWithout,
   });
 }
 

@@ -4,20 +4,37 @@ import { isAlive as isProcessAlive, readProcessRecord } from "../adapters/superv
 import { drillAction } from "../node-agent/requests/drill-helper.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { recordProcess } from "../runtime/record-process.ts";
-import { ClusterView } from "./overview/summary/cluster-view.ts";
-import type { Manager } from "./manager.ts";
+import { ClusterView, type ClusterViewParts } from "./overview/summary/cluster-view.ts";
 import type { DrillLeft } from "./storage/drill-record.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 import { parseMessages, readMessages, messagesPath } from "./incidents/drill-control/drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./incidents/drill-control/drill-runs.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { Agents } from "./cluster/nodes/agents.ts";
+import type { ApplicationVersions } from "./application/versions/application-versions.ts";
+import type { Blocks } from "./quarantine/blocks/blocks.ts";
+import type { Clients } from "./access/clients/clients.ts";
+import type { Convictions } from "./incidents/convictions/convictions.ts";
+import type { Rejuvenation } from "./cluster/rejuvenation/rejuvenation.ts";
+import type { StoredData } from "./stored-data.ts";
 
 const PROCESS = "drill";
 /** Copying a database takes longest. */
 const ACTION_LIMIT_MS = 120_000;
 const MESSAGES_BYTES_MAX = 1024 * 1024;
 
+interface Parts extends BaseParts<"feed" | "state">, ClusterViewParts {
+  readonly agents: Agents;
+  readonly applications: ApplicationVersions;
+  readonly blocks: Blocks;
+  readonly clients: Clients;
+  readonly convictions: Convictions;
+  readonly rejuvenation: Rejuvenation;
+  readonly storedData: StoredData;
+}
+
 /** Call this after the rest of the manager is constructed. */
-export function drillRunsOf(manager: Manager, memory: MemoryFile): DrillRuns {
+export function drillRunsOf(manager: Parts, memory: MemoryFile): DrillRuns {
   const { cluster, server, feed } = manager;
   const { layout, environment, log } = server;
   const ports = portsOf(cluster.portBase);
@@ -40,11 +57,11 @@ export function drillRunsOf(manager: Manager, memory: MemoryFile): DrillRuns {
 }
 
 /** The nodes of the first host share its folder and ports, so one agent acts for all of them. */
-const actingAgent = ({ nodes }: Manager, node: string): string =>
+const actingAgent = ({ nodes }: Parts, node: string): string =>
   nodes.isLocal(node) ? (nodes.all.find(({ name }) => nodes.isLocal(name))?.name ?? node) : node;
 
 /** Liveness is read first, so that the last messages of a process that has exited are not missed. */
-async function follow(manager: Manager, { node, drillId }: DrillLeft): ReturnType<DrillRunsParts["follow"]> {
+async function follow(manager: Parts, { node, drillId }: DrillLeft): ReturnType<DrillRunsParts["follow"]> {
   const { nodes, agents, server } = manager;
   let isAlive = false;
   try {
@@ -67,7 +84,7 @@ async function follow(manager: Manager, { node, drillId }: DrillLeft): ReturnTyp
   }
 }
 
-function drillToolsOf(manager: Manager): DrillTools {
+function drillToolsOf(manager: Parts): DrillTools {
   const { membership, regulator, clients, blocks, rejuvenation, degrees, applications, state } = manager;
   const actor = { name: "drill", role: "admin", via: "local" } as const;
   return {

@@ -1,9 +1,22 @@
 /** Connects the intake of the regulator's events (facts) to the rest of the manager. */
-import type { Manager } from "./manager.ts";
 import { FactIntake } from "./quarantine/review/facts.ts";
 import { writersOf } from "./quarantine/review/writers.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { Incidents } from "./incidents/records/incidents.ts";
+import type { Quarantine } from "./quarantine/review/quarantine.ts";
+import type { Isolation } from "./incidents/isolation/isolation.ts";
+import type { Failures } from "./overview/health/failures.ts";
+import type { Convictions } from "./incidents/convictions/convictions.ts";
 
-export function factIntakeOf(manager: Manager): FactIntake {
+interface Parts extends BaseParts<"server" | "database" | "feed" | "regulator" | "membership" | "registry" | "state"> {
+  readonly incidents: Incidents;
+  readonly quarantine: Quarantine;
+  readonly isolation: Isolation;
+  readonly failures: Failures;
+  readonly convictions: Convictions;
+}
+
+export function factIntakeOf(manager: Parts): FactIntake {
   const { database, feed, incidents, regulator, membership, registry, quarantine, server } = manager;
   return new FactIntake({
     database,

@@ -5,17 +5,32 @@ import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
 import { AdministrationError } from "./api/actor.ts";
 import { currentValues } from "./application/data-export/current-values.ts";
-import type { Manager } from "./manager.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
 import { RepairStore } from "./application/repairs/repair-store.ts";
 import { Repairs } from "./application/repairs/repairs.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { JobRunner } from "./cluster/jobs/runner.ts";
+import type { ApplicationVersions } from "./application/versions/application-versions.ts";
+import type { Effects } from "./effects/effects.ts";
+import type { Incidents } from "./incidents/records/incidents.ts";
+import type { Quarantine } from "./quarantine/review/quarantine.ts";
+import type { StoredData as Subjects } from "./stored-data.ts";
 
 /** Execution servers are left out, because a compromised one could block every repair by what it reports. */
 const TRUSTED = ["traffic-regulator", "state-replica", "acceptance-test-server"] as const;
 
 const ERASE_MS = 10_000;
 
-export function repairsOf(manager: Manager): Repairs {
+interface Parts extends BaseParts<"server" | "database" | "regulator" | "registry"> {
+  readonly jobs: JobRunner;
+  readonly applications: ApplicationVersions;
+  readonly effects: Effects;
+  readonly incidents: Incidents;
+  readonly quarantine: Quarantine;
+  readonly storedData: Pick<Subjects, "history" | "retention" | "checks">;
+}
+
+export function repairsOf(manager: Parts): Repairs {
   const { applications, regulator, registry, effects, storedData } = manager;
   const { history } = storedData;
   const versions = new Map<string, Version>();

@@ -1,8 +1,29 @@
 /** Routes the protocol messages of servers to the manager's parts. */
 import type { AnyMessage, ServerName, ToConfigurationManager } from "@redoubt/shared";
-import type { Manager } from "./manager.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { ApplicationVersions } from "./application/versions/application-versions.ts";
+import type { FactIntake } from "./quarantine/review/facts.ts";
+import type { HealthHistory } from "./overview/health/health-history.ts";
+import type { LeaseHolders } from "./links/lease-holders.ts";
+import type { StorageMarks } from "./overview/health/storage-marks.ts";
+import type { Signatures } from "./quarantine/signatures/signatures.ts";
+import type { StorageEvents } from "./overview/health/storage-events.ts";
+import type { StoredData } from "./stored-data.ts";
+import type { TrafficView } from "./overview/health/traffic.ts";
 
-export function takeServerMessage(manager: Manager, from: { readonly server: ServerName }, message: AnyMessage): void {
+interface Parts extends BaseParts<"server" | "regulator" | "state"> {
+  readonly applications: ApplicationVersions;
+  readonly facts: FactIntake;
+  readonly history: HealthHistory;
+  readonly holders: LeaseHolders;
+  readonly marks: StorageMarks;
+  readonly signatures: Signatures;
+  readonly storage: StorageEvents;
+  readonly storedData: StoredData;
+  readonly traffic: TrafficView;
+}
+
+export function takeServerMessage(manager: Parts, from: { readonly server: ServerName }, message: AnyMessage): void {
   const received = message as ToConfigurationManager;
   switch (received.kind) {
     case "regulatorFacts":

@@ -1,13 +1,28 @@
 /** Connects the cluster settings to the parts of the manager that use them. */
 import { submitFlags } from "../runtime/calls/setting-operations.ts";
 import type { AuditTrail } from "./api/actor.ts";
-import type { Manager } from "./manager.ts";
 import { RemotePort } from "./cluster/remote/remote-port.ts";
 import { ClusterSettings } from "./cluster/settings/cluster-settings.ts";
 import { checkOnHosts } from "./cluster/settings/host-checks.ts";
 import { Rollout } from "./cluster/settings/rollout.ts";
 import { takeFlags } from "./cluster/settings/submitted-flags.ts";
 import type { MemoryFile } from "./storage/memory.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { JobRunner } from "./cluster/jobs/runner.ts";
+import type { Degrees } from "./replication/degrees/degrees.ts";
+import type { NodeRecords } from "./cluster/nodes/node-records.ts";
+import type { Agents } from "./cluster/nodes/agents.ts";
+import type { ConsoleAddress } from "./alerts/senders/console-address.ts";
+import type { RestartCheck } from "./cluster/rejuvenation/restart-check.ts";
+
+interface Parts extends BaseParts<"server" | "cluster" | "memory" | "membership" | "registry" | "regulator"> {
+  readonly jobs: JobRunner;
+  readonly degrees: Degrees;
+  readonly nodes: NodeRecords;
+  readonly agents: Agents;
+  readonly consoleAddress: ConsoleAddress;
+  readonly restartProblem: RestartCheck;
+}
 
 export interface Configuration {
   readonly settings: ClusterSettings;
@@ -17,7 +32,7 @@ export interface Configuration {
   start(audit: AuditTrail): void;
 }
 
-export function configurationOf(manager: Manager, memory: MemoryFile): Configuration {
+export function configurationOf(manager: Parts, memory: MemoryFile): Configuration {
   const { server, cluster, membership, nodes, agents } = manager;
   const remotePort = new RemotePort(server.environment.server, () => cluster.remote);
   const rollout = new Rollout(manager);

@@ -7,19 +7,45 @@ import { inStep } from "../runtime/in-step.ts";
 import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
 import { Timeline } from "./application/history/timeline.ts";
-import type { Manager } from "./manager.ts";
 import { Retention } from "./cluster/retention/retention.ts";
 import type { MemoryFile } from "./storage/memory.ts";
 import type { BackupRelay } from "./cluster/backups/backup-relay.ts";
 import { Backups } from "./cluster/backups/backups.ts";
 import { JournalReports } from "./cluster/backups/journal-reports.ts";
 import { SpareData, type StoringComponent } from "./cluster/backups/spare-data.ts";
+import type { BaseParts } from "./links/base-parts.ts";
+import type { JobRunner } from "./cluster/jobs/runner.ts";
+import type { MemberAdmission } from "./replication/degrees/member-admission.ts";
+import type { Agents } from "./cluster/nodes/agents.ts";
+import type { ApplicationVersions } from "./application/versions/application-versions.ts";
+import type { Degrees } from "./replication/degrees/degrees.ts";
+import type { Effects } from "./effects/effects.ts";
+import type { Incidents } from "./incidents/records/incidents.ts";
+import type { Monitoring } from "./overview/monitoring/monitoring.ts";
+import type { NodeRecords } from "./cluster/nodes/node-records.ts";
+import type { Repairs } from "./application/repairs/repairs.ts";
+import type { TrafficView } from "./overview/health/traffic.ts";
 
 const REFRESH_MS = 1_000;
 const SWEEP_MS = 5_000;
 const GROWTH_MS = 60_000;
 /** A cluster that does not serve after this long is backed up anyway. */
 const START_SECONDS = 120;
+
+interface Parts
+  extends BaseParts<"server" | "cluster" | "database" | "feed" | "membership" | "registry" | "regulator" | "state"> {
+  readonly jobs: JobRunner;
+  readonly admission: MemberAdmission;
+  readonly agents: Agents;
+  readonly applications: ApplicationVersions;
+  readonly degrees: Degrees;
+  readonly effects: Effects;
+  readonly incidents: Incidents;
+  readonly monitoring: Monitoring;
+  readonly nodes: NodeRecords;
+  readonly repairs: Repairs;
+  readonly traffic: TrafficView;
+}
 
 export class StoredData {
   readonly backups: Backups;
@@ -28,12 +54,12 @@ export class StoredData {
   readonly timeline: Timeline;
   readonly checks: HistoryChecks;
   readonly relay: BackupRelay;
-  readonly #manager: Manager;
+  readonly #manager: Parts;
   readonly #reports: JournalReports;
   readonly #spares: SpareData;
   readonly #stops: (() => void)[] = [];
 
-  constructor(manager: Manager, memory: MemoryFile) {
+  constructor(manager: Parts, memory: MemoryFile) {
     const { server, cluster, incidents, registry, state, degrees, regulator, membership, jobs } = manager;
     const { log, layout, environment } = server;
     const { data } = environment;

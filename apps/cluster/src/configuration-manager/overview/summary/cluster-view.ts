@@ -36,7 +36,7 @@ const eventFields = {
   client: ["client", "subject"],
 } as const;
 
-interface ClusterViewParts
+export interface ClusterViewParts
   extends BaseParts<"server" | "cluster" | "database" | "registry" | "membership" | "regulator"> {
   readonly contract: ContractJson;
   readonly nodes: NodeRecords;
