@@ -1,19 +1,14 @@
 /** `redoubt degree`: shows and changes replication degrees. Every change is planned before it is applied. */
-import { setTimeout as pause } from "node:timers/promises";
 import { formatBytes, formatDuration, type ServerComponent } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { applyPlan } from "../../apply-plan.ts";
 import { CommandFailure } from "../../failure.ts";
-import { watchProgress } from "../../long-actions.ts";
+import { follow, watchProgress } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { componentArgument } from "./component-argument.ts";
 import { registerFailures } from "./degree-failures.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
-
-/** How long to wait for an unresponsive manager. */
-const SILENCE_LIMIT_MS = 60_000;
-const POLL_MS = 300;
 
 interface TargetOptions extends CommonOptions {
   readonly faults?: number;
@@ -144,25 +139,14 @@ async function awaitChange(
   administration: Administration,
   { changeId, component, wanted }: { readonly changeId: string; readonly component: string; readonly wanted: number },
 ): Promise<{ component: string; wanted: number; live: number }> {
-  const progress = watchProgress(administration);
-  let printed = "";
-  let heardAt = Date.now();
-  for (;;) {
-    const degrees = await administration.degrees.list.query().catch((error: unknown) => {
-      if (Date.now() - heardAt > SILENCE_LIMIT_MS) throw error;
-    });
-    if (degrees) {
-      heardAt = Date.now();
-      const change = degrees.find((degree) => degree.component === component)?.change;
-      if (change?.changeId !== changeId)
-        throw new CommandFailure(`${component}: this change was superseded by another; see redoubt degree get`);
-      const { state, live, detail } = change;
-      if (state === "done") return { component, wanted, live };
-      if (state !== "running") throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);
-      if (detail !== printed) note(`${component}: ${detail}`);
-      printed = detail;
-      await progress.poll(performance.now());
-    }
-    await pause(POLL_MS);
-  }
+  const change = await follow(
+    async () => (await administration.degrees.list.query()).find((degree) => degree.component === component)?.change,
+    (now) => now?.changeId === changeId && now.state === "running" && `${component}: ${now.detail}`,
+    watchProgress(administration),
+  );
+  if (change?.changeId !== changeId)
+    throw new CommandFailure(`${component}: this change was superseded by another; see redoubt degree get`);
+  const { state, live, detail } = change;
+  if (state === "done") return { component, wanted, live };
+  throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);
 }

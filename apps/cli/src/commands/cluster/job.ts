@@ -1,16 +1,12 @@
 /** `redoubt job`: the manager's long jobs of every kind. */
-import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, printJson, printResult, printTable } from "../../output.ts";
+import { printJson, printResult, printTable } from "../../output.ts";
 import { type CommonOptions, duration, subcommand } from "../shared-options.ts";
+import { follow } from "../../long-actions.ts";
 
 type Job = Awaited<ReturnType<Administration["jobs"]["show"]["query"]>>;
-
-const POLL_MS = 500;
-/** A manager may restart during a job. */
-const SILENCE_MS = 120_000;
 
 const stateOf = ({ state, activity, progress }: Job): string =>
   `${activity ?? state}${progress?.total ? `, ${Math.floor((100 * progress.done) / progress.total)} %` : ""}`;
@@ -46,17 +42,9 @@ async function wait(id: string, options: CommonOptions & { readonly timeout?: nu
   // A rotation changes the administration token, so each poll connects anew.
   const ask = () => apiOf(options.data).jobs.show.query({ id });
   const endsAt = performance.now() + (options.timeout ?? Number.POSITIVE_INFINITY);
-  let job = await ask();
-  for (let shown = "", heardAt = performance.now(); job.state === "running" && performance.now() < endsAt; ) {
-    if (describe(job) !== shown) note(describe(job));
-    shown = describe(job);
-    await pause(POLL_MS);
-    try {
-      [job, heardAt] = [await ask(), performance.now()];
-    } catch (error) {
-      if (performance.now() - heardAt > SILENCE_MS) throw error;
-    }
-  }
+  // An unknown ID fails at once.
+  await ask();
+  const job = await follow(ask, (now) => now.state === "running" && performance.now() < endsAt && describe(now));
   if (job.state === "done") return show(job, options);
   if (options.json) printJson(job);
   throw new CommandFailure(`${job.state === "running" ? "timed out; the job continues. " : ""}${describe(job)}`);

@@ -1,15 +1,10 @@
 /** `redoubt node remove`, `rebalance` and `moves`: they show the plan, start it, and follow it to its end. */
-import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { watchProgress } from "../../long-actions.ts";
+import { follow, watchProgress } from "../../long-actions.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
-
-/** How long to wait for an unresponsive manager. */
-const SILENCE_LIMIT_MS = 60_000;
-const POLL_MS = 500;
 
 type Preview = Awaited<ReturnType<Administration["nodes"]["plan"]["query"]>>;
 type Job = Awaited<ReturnType<Administration["nodes"]["remove"]["mutate"]>>;
@@ -33,26 +28,13 @@ function printPreview({ moves, warnings }: Preview): void {
 
 /** Waits through a manager failover. */
 async function awaitJob(administration: Administration, { id }: Job): Promise<Job> {
-  const { nodes } = administration;
-  const progress = watchProgress(administration);
-  let shown = "";
-  for (let heardAtMs = performance.now(); ; await pause(POLL_MS)) {
-    const job = await nodes.moves.query().catch(() => undefined);
-    if (job === undefined) {
-      if (performance.now() - heardAtMs < SILENCE_LIMIT_MS) continue;
-      throw new CommandFailure(
-        "no manager answers here any more. The active manager continues the moves; on its host, run: redoubt node moves",
-      );
-    }
-    heardAtMs = performance.now();
-    if (job?.id !== id) throw new CommandFailure("other moves have started meanwhile; see: redoubt node moves");
-    if (job.state === "done") return job;
-    const done = `${job.moves.filter(({ state }) => state === "done").length} of ${job.moves.length} moved`;
-    if (job.state !== "running") throw new CommandFailure(`${job.state} with ${done}: ${job.detail}`);
-    if (job.detail !== shown) note(`${done}: ${job.detail}`);
-    shown = job.detail;
-    await progress.poll(heardAtMs);
-  }
+  const describe = ({ moves, detail }: Job): string =>
+    `${moves.filter(({ state }) => state === "done").length} of ${moves.length} moved: ${detail}`;
+  const progressOf = (now: Job | null) => now?.id === id && now.state === "running" && describe(now);
+  const job = await follow(() => administration.nodes.moves.query(), progressOf, watchProgress(administration));
+  if (job?.id !== id) throw new CommandFailure("other moves have started meanwhile; see: redoubt node moves");
+  if (job.state === "done") return job;
+  throw new CommandFailure(`${job.state} with ${describe(job)}`);
 }
 
 /** @param name the node to remove; undefined: rebalance */

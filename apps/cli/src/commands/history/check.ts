@@ -1,12 +1,12 @@
 /** `redoubt history check`: runs a version's acceptance tests on the stored changes. */
-import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printResult, printTable, shortened } from "../../output.ts";
+import { print, printJson, printResult, printTable, shortened } from "../../output.ts";
 import { packed } from "../application/app-bundle.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { objectsOf, readSince } from "./options.ts";
+import { follow } from "../../long-actions.ts";
 
 type Report = Awaited<ReturnType<Administration["history"]["checkStatus"]["query"]>>;
 
@@ -16,7 +16,6 @@ interface CheckOptions extends CommonOptions {
   readonly limit: number;
 }
 
-const POLL_MS = 200;
 const PROGRESS_MS = 5_000;
 
 export function registerCheck(history: Command): void {
@@ -46,13 +45,14 @@ async function check({ applications, history }: Administration, { app, since, li
   const upload = app === undefined ? undefined : await packed(app);
   if (upload) await applications.upload.mutate(upload);
   const { id } = await history.check.mutate({ hash: upload?.hash, since });
-  for (let shownMs = 0; ; await pause(POLL_MS)) {
-    const { state, durationMs, progress, counts } = await history.checkStatus.query({ id, limit: 0 });
-    if (state !== "running") return history.checkStatus.query({ id, limit });
-    if (durationMs < shownMs + PROGRESS_MS) continue;
-    shownMs = durationMs;
-    note(`check ${id}: ${Math.floor(100 * progress)} %, ${counts.checked} changes checked, ${counts.failed} fail`);
-  }
+  let [shownMs, text] = [0, ""];
+  const progressOf = ({ state, durationMs, progress, counts }: Report) => {
+    const now = `check ${id}: ${Math.floor(100 * progress)} %, ${counts.checked} changes checked, ${counts.failed} fail`;
+    if (durationMs >= shownMs + PROGRESS_MS) [shownMs, text] = [durationMs, now];
+    return state === "running" && text;
+  };
+  await follow(() => history.checkStatus.query({ id, limit: 0 }), progressOf);
+  return history.checkStatus.query({ id, limit });
 }
 
 function printChanges(title: string, changes: Report["failed"], total: number): void {

@@ -1,13 +1,13 @@
 /** `redoubt repair`: plan, review, apply and undo the removal of changes from history. */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { print, printJson, printTable } from "../../output.ts";
 import { type FilterOptions, filterOf, withFilterOptions } from "../history/options.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { type Repair, printRepair, printValues } from "./repair-output.ts";
+import { follow } from "../../long-actions.ts";
 
 interface ShowOptions extends CommonOptions {
   readonly limit: number;
@@ -23,7 +23,6 @@ interface DecisionOptions extends CommonOptions {
   readonly reason: string;
 }
 
-const POLL_MS = 250;
 const ROWS = 50;
 const BUSY: readonly Repair["state"][] = ["planning", "applying", "rolling-back"];
 const REASON = "reason to record in the audit log";
@@ -80,12 +79,9 @@ export function registerRepair(program: Command): void {
 
 /** The manager does the work, so interrupting the command does not stop it. */
 async function outcomeOf({ repairs }: Administration, id: number, limit: number): Promise<Repair> {
-  for (let shown: string | null = null; ; await sleep(POLL_MS)) {
-    const { state, notice } = (await repairs.list.query()).find((each) => each.id === id) ?? {};
-    if (!state || !BUSY.includes(state)) return repairs.show.query({ id, limit });
-    if (notice && notice !== shown) note(notice);
-    shown = notice ?? null;
-  }
+  const ask = async () => (await repairs.list.query()).find((each) => each.id === id);
+  await follow(ask, (now) => now !== undefined && BUSY.includes(now.state) && (now.notice ?? ""));
+  return repairs.show.query({ id, limit });
 }
 
 /** Exits with 1 unless the repair has reached one of these states. */
