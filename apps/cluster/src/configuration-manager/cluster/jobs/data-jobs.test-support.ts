@@ -6,6 +6,7 @@ import { type RunRecord, writeRunRecord } from "../../../archive/backup-records.
 import { HistoryChecks } from "../../application/history/checks.ts";
 import { StoredHistory } from "../../application/history/stored-history.test-support.ts";
 import { RepairStore } from "../../application/repairs/repair-store.ts";
+import { contract } from "../../application/repairs/testing/market.test-support.ts";
 import { TestRepairs } from "../../application/repairs/testing/test-repairs.test-support.ts";
 import { IndexBuilds } from "../../application/versions/index-builds.ts";
 import { ReviewJobs } from "../../quarantine/review/review-jobs.ts";
@@ -88,7 +89,7 @@ export function historyCheck(): Boot {
   const applications = {
     current: "a",
     deployed: ["a"],
-    bundle: () => ({ contract: { name: "bank", version: 1, operations: {} } }),
+    bundle: () => ({ contract }),
   };
   let checked: unknown;
   const set = (_key: string, hash: string): void => {
