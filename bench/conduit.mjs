@@ -1,7 +1,7 @@
 /** Conduit's typical requests on a cluster, on another version of Redoubt, and on Express with PostgreSQL. */
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { startExpress, startOtherVersion, startRedoubt, withKeptComponents } from "./systems.mjs";
+import { startExpress, startOtherVersion, startRedoubt } from "./systems.mjs";
 
 const USERS = 50;
 const ARTICLES = 500;
@@ -68,9 +68,8 @@ export async function measureConduit(
   const folder = fileURLToPath(new URL("../examples/conduit", import.meta.url));
   const flags = ["--production", "--profile", profile];
   /** @type {Record<string, import("./session.mjs").Start>} */
-  const starts = { redoubt: (application, place) => startRedoubt(application, place, flags).then(withKeptComponents) };
-  if (against !== undefined)
-    starts.other = (_, place) => startOtherVersion(against, "conduit", place, flags).then(withKeptComponents);
+  const starts = { redoubt: (application, place) => startRedoubt(application, place, flags) };
+  if (against !== undefined) starts.other = (_, place) => startOtherVersion(against, "conduit", place, flags);
   if (express) starts.express = startExpress(express);
   await session.start("conduit", { folder, computes: false }, starts);
   const sites = new Map();

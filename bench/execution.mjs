@@ -13,7 +13,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createClient, runLoad } from "@redoubt/client";
 import { readFlags } from "./flags.mjs";
-import { cpuMicroseconds, redoubtOn } from "./processes.mjs";
+import { localCluster } from "../tooling/setup/cluster.mjs";
+import { cpuMicroseconds } from "./processes.mjs";
 
 const USAGE = `npm run bench:execution -- [--work 1,10] [--seconds 5] [--callers 100] [--no-live] [--json]
 Measures how well CPU-bound handlers use all cores.
@@ -42,7 +43,7 @@ if (!/^\d+(\.\d+)?(,\d+(\.\d+)?)*$/.test(values.work)) refuse("--work: expected 
 const print = (/** @type {string} */ line) => process.stderr.write(`${line}\n`);
 const rounded = (/** @type {number} */ value, /** @type {number} */ digits) => Number(value.toFixed(digits));
 
-const redoubt = redoubtOn(data);
+const cluster = await localCluster({ data, portBase });
 const cpuMs = (/** @type {number} */ pid) => (cpuMicroseconds(pid) ?? 0) / 1_000;
 
 function measureWorkers() {
@@ -60,7 +61,7 @@ function measureWorkers() {
 /** @param {Record<string, number>} units of work by milliseconds */
 async function measureLive(units) {
   print("the whole path");
-  const started = await redoubt("up", "--detach", "--port-base", String(portBase), "--app", APPLICATION);
+  const { started } = await cluster.start(["--app", APPLICATION]);
   try {
     const client = createClient({ url: started.client.url, key: started.client.key });
     const points = [];
@@ -78,7 +79,7 @@ async function measureLive(units) {
           }),
         });
       await load(3);
-      const { processes } = await redoubt("status");
+      const { processes } = await cluster.status();
       const total = () =>
         processes.reduce((/** @type {number} */ sum, /** @type {{ pid: number }} */ { pid }) => sum + cpuMs(pid), 0);
       const before = total();
@@ -103,7 +104,7 @@ async function measureLive(units) {
     }
     return points;
   } finally {
-    await redoubt("down");
+    await cluster.redoubt("down");
   }
 }
 

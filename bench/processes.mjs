@@ -1,28 +1,9 @@
-/**
- * Helpers for measuring a running cluster: the `redoubt` command on its data folder, and the resource use of its
- * processes.
- */
-import { execFile } from "node:child_process";
+/** The resource use of the processes under test. */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 
-const PROGRAM = fileURLToPath(new URL("../apps/cli/bin/redoubt.mjs", import.meta.url));
 const TICKS_PER_SECOND = 100;
 const EXIT_WAIT_MS = 10_000;
-
-/**
- * @param {string} data folder of the cluster
- * @param {string} [program] the command of another checkout
- * @returns {(...args: string[]) => Promise<any>} runs the `redoubt` command and reads its one line of JSON
- */
-export const redoubtOn =
-  (data, program = PROGRAM) =>
-  async (...args) => {
-    const { stdout } = await promisify(execFile)(process.execPath, [program, ...args, "--data", data, "--json"]);
-    return JSON.parse(stdout);
-  };
 
 /** @param {number | string} pid @returns {{ parent: number, cpuMicroseconds: number } | undefined} undefined when it has ended */
 function statOf(pid) {

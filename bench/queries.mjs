@@ -8,7 +8,7 @@ import { CONDUIT_LOADS, EVERY_KIND, registerAuthor } from "./conduit.mjs";
 import { IMPORT_MAX, writeConduitWithImport } from "./conduit-with-import.mjs";
 import { readFlags } from "./flags.mjs";
 import { mediansOf, Session } from "./session.mjs";
-import { startRedoubt, withKeptComponents } from "./systems.mjs";
+import { startRedoubt } from "./systems.mjs";
 
 const USAGE = `npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
 Compares two clusters with few and many articles: the CPU time of pages and of Conduit's other requests, and the bytes that publishing appends.
@@ -57,9 +57,7 @@ async function start(name, ports) {
       [name]: (application, place) => {
         const folder = join(place.folder, name);
         mkdirSync(folder);
-        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]).then(
-          withKeptComponents,
-        );
+        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]);
       },
     },
   );

@@ -7,7 +7,7 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readFlags } from "./flags.mjs";
-import { memoryOf, redoubtOn } from "./processes.mjs";
+import { memoryOf } from "./processes.mjs";
 import { diskOf } from "./retention/disk.mjs";
 import { flipBits, wipeReplica } from "./retention/faults.mjs";
 import { Session } from "./session.mjs";
@@ -133,7 +133,7 @@ async function pointAt(data, from, to) {
   const timer = setInterval(sample, SAMPLE_MS);
   await transfers("limited", sampledFrom, to).finally(() => clearInterval(timer));
   sample();
-  const { horizon, hold } = await redoubtOn(data)("retention", "show");
+  const { horizon, hold } = await session.cluster("limited").redoubt("retention", "show");
   if (hold !== null) session.print(`limited: history is kept beyond its limit. ${hold.text}`);
   return { requests: to, horizonSlot: horizon?.slot ?? 0, disk: meanOf(samples.disk), memory: meanOf(samples.memory) };
 }
@@ -141,7 +141,7 @@ async function pointAt(data, from, to) {
 async function measureLevel() {
   // With the default window of a day nothing would be dropped, and with the default period nothing scrubbed.
   const data = await start("limited", ["idempotencyWindowMs=10000", `scrubPeriodMs=${scrubPeriodMs}`]);
-  await redoubtOn(data)("retention", "set", "--max-size", `${limitMib}MiB`);
+  await session.cluster("limited").redoubt("retention", "set", "--max-size", `${limitMib}MiB`);
   const money = (await load("limited", "money")).outcome;
   const early = await pointAt(data, 0, first);
   const late = await pointAt(data, first, requests);
@@ -149,7 +149,7 @@ async function measureLevel() {
   const ratio = (/** @type {"disk" | "memory"} */ of) => Number((sumOf(late[of]) / sumOf(early[of])).toFixed(3));
   const ratios = { disk: ratio("disk"), memory: ratio("memory") };
   const isMet = Object.values(ratios).every((each) => each <= 1 + GROWTH_MAX);
-  return { data, money, level: { limitMib, early, late, ratios, isMet } };
+  return { money, level: { limitMib, early, late, ratios, isMet } };
 }
 
 /** @param {string} line */
@@ -201,7 +201,7 @@ async function growthPart() {
 
 async function levelPart() {
   await session.stopSystems();
-  const { data, money, level } = await measureLevel();
+  const { money, level } = await measureLevel();
   const { early, late, ratios } = level;
   report.level = level;
   for (const of of /** @type {const} */ (["disk", "memory"]))
@@ -213,14 +213,14 @@ async function levelPart() {
   print(`Disk ×${ratios.disk}, memory ×${ratios.memory}.`);
   await judge(`at most ×${1 + GROWTH_MAX}`, level.isMet);
   await attempt("rebuild", async () => {
-    const rebuild = await wipeReplica(data, "state-replica-2", recoveryLimitMs);
+    const rebuild = await wipeReplica(session.cluster("limited"), "state-replica-2", recoveryLimitMs);
     report.rebuild = rebuild;
     print(
       `A wiped replica was a member again after ${rebuild.ms} ms, from the snapshot of slot ${rebuild.horizonSlot}.`,
     );
   });
   await attempt("repair", async () => {
-    const repairs = await flipBits(data, "state-replica-3", recoveryLimitMs);
+    const repairs = await flipBits(session.cluster("limited"), "state-replica-3", recoveryLimitMs);
     report.repairs = repairs;
     print(
       `Flipped bits were repaired after ${repairs.snapshotMs} ms (snapshot) and ${repairs.journalMs} ms (journal).`,

@@ -206,8 +206,8 @@ async function reportGrowth() {
 }
 
 async function reportEvaluation() {
-  const { data, out, json } = options;
-  const measured = await measureEvaluation(session, { data, seconds, rounds, warmUpSeconds, clusterWarmUpSeconds });
+  const { out, json } = options;
+  const measured = await measureEvaluation(session, { seconds, rounds, warmUpSeconds, clusterWarmUpSeconds });
   for (const { system, workMs, point } of measured.measured) if (system === "threads") assertEqualWork(workMs, point);
   const evaluation = { ...measured, commit: currentCommit(), machine, seconds, rounds };
   const files = { json: `${JSON.stringify(evaluation, null, 1)}\n`, csv: csvOf(evaluation), svg: pageOf(evaluation) };

@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { openJournal, recordCodec } from "@redoubt/cluster/bench";
 import { readFlags } from "./flags.mjs";
 import { LoadGenerator } from "./measure.mjs";
-import { cpuMicroseconds, redoubtOn } from "./processes.mjs";
+import { cpuMicroseconds } from "./processes.mjs";
 import { rulesOf, STOPPED, signatureRecords } from "./screening-set.mjs";
 import { Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";
@@ -69,19 +69,19 @@ async function start(name, ports) {
  * @param {string} name @param {number} ruleCount @param {number} signatureCount
  */
 async function addScreening(name, ruleCount, signatureCount) {
-  const data = join(folderOf(name), "cluster");
-  const redoubt = redoubtOn(data);
+  const cluster = session.cluster(name);
+  const { data } = cluster;
   const file = join(folderOf(name), "rules.json");
   writeFileSync(file, JSON.stringify({ format: "redoubt-rules/1", rules: rulesOf(ruleCount) }));
-  await redoubt("rule", "import", file, "--skip-backtest");
-  await redoubt("server", "stop", REGULATOR, "--force");
+  await cluster.redoubt("rule", "import", file, "--skip-backtest");
+  await cluster.redoubt("server", "stop", REGULATOR, "--force");
   const nodes = join(data, "nodes");
   const node = readdirSync(nodes).find((each) => readdirSync(join(nodes, each)).includes(REGULATOR)) ?? "";
   const journal = await openJournal({ directory: join(nodes, node, REGULATOR, "journal"), mayBeCut: true });
   const { application } = JSON.parse(readFileSync(join(data, "cluster.json"), "utf8"));
   for (const record of signatureRecords(signatureCount, application)) journal.append(recordCodec.encode(record));
   await journal.close();
-  await redoubt("server", "start", REGULATOR);
+  await cluster.redoubt("server", "start", REGULATOR);
   const deadline = performance.now() + READY_TIMEOUT_MS;
   while ((await statusOf(name, { from: 1, to: 2, amount: 1 }).catch(() => 0)) !== 200) {
     if (performance.now() > deadline) throw new Error("the regulator did not come back");
@@ -165,7 +165,7 @@ try {
   await addScreening("plain", 0, 0);
   await addScreening("screened", rules, signatures);
   // An exact signature rejects at once only a client without a verified request.
-  const newcomer = await redoubtOn(join(folderOf("screened"), "cluster"))("client", "add", "newcomer");
+  const newcomer = await session.cluster("screened").redoubt("client", "add", "newcomer");
   if (rules >= 2) await expectStopped("rule");
   if (signatures >= 1) await expectStopped("learned signature");
   const pids = await Promise.all(NAMES.map(regulatorPid));

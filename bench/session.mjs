@@ -39,6 +39,13 @@ export class Session {
     return system;
   }
 
+  /** @param {string} name */
+  cluster(name) {
+    const { cluster } = this.system(name);
+    if (!cluster) throw new Error(`${name} is not a Redoubt cluster`);
+    return cluster;
+  }
+
   get names() {
     return [...this.#running.keys()];
   }

@@ -6,17 +6,19 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { localCluster } from "../tooling/setup/cluster.mjs";
 import { freePortBlock } from "../tooling/setup/ports.mjs";
-import { componentsOf, cpuMicroseconds, redoubtOn } from "./processes.mjs";
+import { componentsOf } from "./processes.mjs";
 
 /**
  * @typedef {object} System
  * @property {string} url
  * @property {string} key
+ * @property {import("../tooling/setup/cluster.mjs").LocalCluster} [cluster] if it is Redoubt
  * @property {Record<string, string>} [paths] by operation, with the input's fields in braces; absent: as a cluster has them
  * @property {() => Promise<import("./processes.mjs").Components>} components as they are now
  * @property {() => Promise<void>} [settle] waits until what was answered is done as well
@@ -40,40 +42,17 @@ const PEERS = path("./dist/peers");
  * @param {Application} application
  * @param {Place} place
  * @param {string[]} flags of `redoubt up`
- * @param {string} [program] the command of another checkout
+ * @param {string} [checkout] of another version
  * @returns {Promise<System>}
  */
-export async function startRedoubt(application, place, flags, program) {
-  const data = join(place.folder, "cluster");
-  const redoubt = redoubtOn(data, program);
-  const stop = async () => {
-    await redoubt("down");
-  };
-  try {
-    const started = await redoubt(
-      ...["up", "--detach", "--port-base", String(place.portBase), "--app", application.folder],
-      ...flags,
-    );
-    const components = async () => componentsOf(await redoubt("status"));
-    return { url: started.client.url, key: started.client.key, components, stop };
-  } catch (error) {
-    await stop().catch(() => undefined);
+export async function startRedoubt(application, place, flags, checkout) {
+  const cluster = await localCluster({ data: join(place.folder, "cluster"), portBase: place.portBase, checkout });
+  await cluster.start(["--app", resolve(application.folder), ...flags]).catch(async (error) => {
+    await cluster.stop();
     throw error;
-  }
-}
-
-/**
- * Asks a cluster for its processes again only after one has exited, because asking takes as long as a short measurement.
- * @param {System} system @returns {System}
- */
-export function withKeptComponents(system) {
-  /** @type {import("./processes.mjs").Components | undefined} */
-  let kept;
-  const components = async () => {
-    if (!kept || [...kept.keys()].some((pid) => cpuMicroseconds(pid) === undefined)) kept = await system.components();
-    return kept;
-  };
-  return { ...system, components };
+  });
+  const components = async () => componentsOf(await cluster.status());
+  return { ...cluster.caller, cluster, components, stop: () => cluster.redoubt("down") };
 }
 
 /** @param {string} checkout */
@@ -90,12 +69,7 @@ export const programOf = (checkout) => join(checkout, "apps/cli/bin/redoubt.mjs"
 export async function startOtherVersion(checkout, example, place, flags) {
   const own = { ...place, folder: join(place.folder, "other"), portBase: await freePortBlock() };
   mkdirSync(own.folder);
-  return startRedoubt(
-    { folder: join(checkout, "examples", example), computes: false },
-    own,
-    flags,
-    programOf(checkout),
-  );
+  return startRedoubt({ folder: join(checkout, "examples", example), computes: false }, own, flags, checkout);
 }
 
 /** @param {string} folder @param {string} out @returns {string} folder of the bundle */

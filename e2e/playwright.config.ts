@@ -1,8 +1,14 @@
 /** Browser tests: one real cluster, one browser, one test after the other. */
 import { defineConfig } from "@playwright/test";
+import { NO_PATTERNS } from "./support/attack.ts";
 import { browserOptions } from "./support/browser.mjs";
 
 const minuteMs = 60_000;
+
+// The parts browser, browser-pages and browser-more.
+const tasks = { grep: /@quick/, metadata: { flags: [] } };
+const pages = { grepInvert: /@quick|@long/, metadata: { flags: NO_PATTERNS } };
+const long = { grep: /@long/, metadata: { flags: NO_PATTERNS } };
 
 export default defineConfig({
   testDir: "console",
@@ -12,8 +18,7 @@ export default defineConfig({
   workers: 1,
   fullyParallel: false,
   retries: 0,
-  // Those take minutes: `npm run test:full` has them.
-  ...(process.env.REDOUBT_LONG_TESTS === "yes" ? { grep: /@long/ } : { grepInvert: /@long/ }),
+  ...(process.env.REDOUBT_LONG_TESTS === "yes" ? long : process.env.E2E_PAGES ? pages : tasks),
   forbidOnly: true,
   timeout: 2 * minuteMs,
   expect: { timeout: minuteMs },

@@ -1,20 +1,27 @@
-import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
+import { projectRoot as root } from "../tooling/setup/workspaces.mjs";
+import { allParts } from "../tooling/test/parts.mjs";
 
-/** Tests that start real clusters. They run the built product, one file at a time. See cluster/harness.mjs. */
+/** Each part is a project. They run the built product, one file at a time. */
+const projects = allParts
+  .filter(({ e2e }) => e2e)
+  .map(({ name, e2e, env }) => ({
+    root,
+    resolve: { conditions: ["source"] },
+    ssr: { resolve: { conditions: ["source", "node", "default"] } },
+    test: {
+      name,
+      env,
+      include: [`e2e/${e2e}.e2e.ts`, `e2e/${e2e}/*.e2e.ts`],
+      fileParallelism: false,
+      // Every wait in these tests has its own timeout, and tooling/test/run.mjs limits each part.
+      testTimeout: 0,
+      hookTimeout: 0,
+      disableConsoleIntercept: true,
+    },
+  }));
+
 export default defineConfig({
-  root: fileURLToPath(new URL("..", import.meta.url)),
-  resolve: { conditions: ["source"] },
-  ssr: { resolve: { conditions: ["source", "node", "default"] } },
-  test: {
-    include: ["e2e/**/*.e2e.{ts,mjs}"],
-    pool: "forks",
-    fileParallelism: false,
-    // Every wait in these tests has its own timeout, and tooling/test/parts.mjs limits each file.
-    testTimeout: 0,
-    hookTimeout: 0,
-    disableConsoleIntercept: true,
-    reporters: ["verbose"],
-    hideSkippedTests: true,
-  },
+  root,
+  test: { projects, fileParallelism: false, reporters: ["verbose"], hideSkippedTests: true },
 });

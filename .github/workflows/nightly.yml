@@ -24,7 +24,7 @@ jobs:
       - name: List the parts that npm test leaves out
         id: list
         run: |
-          all=$(node tooling/test/run.mjs --full --list --json)
+          all=$(node tooling/test/run.mjs --release --list --json)
           usual=$(node tooling/test/run.mjs --list --json)
           parts=$(jq -cn --argjson all "$all" --argjson usual "$usual" '$all.parts - $usual.parts')
           echo "parts=$parts" >> "$GITHUB_OUTPUT"

@@ -2,9 +2,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
-import { administer } from "../administration.mjs";
+import { localCluster } from "../../tooling/setup/cluster.mjs";
 import { readFlags } from "../flags.mjs";
-import { redoubtOn } from "../processes.mjs";
 import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { figuresOf, linesOf, missedTargets } from "./report.mjs";
 import { atRate, DESCRIPTION, failingRequest, honestRequest, isSuccess } from "./traffic.mjs";
@@ -45,7 +44,7 @@ function whole(name, min, max) {
 const [seconds, rate] = [whole("seconds", 10, 1_200), whole("rate", 1, 50)];
 if (flags.data === "") refuse("--data: expected a folder");
 const place = { data: join(flags.data, "cluster"), portBase: Number(flags["port-base"]) || (await freePortBlock()) };
-const redoubt = redoubtOn(place.data);
+const cluster = await localCluster(place);
 
 /** @param {string} line */
 const log = (line) => process.stderr.write(`${line}\n`);
@@ -70,7 +69,7 @@ async function measureCapacity(users, slugs) {
 async function countSanctioned(users) {
   let count = 0;
   for (const user of users) {
-    const { items } = await administer(place, "query", "quarantine.list", { host: user.address, limit: 1 });
+    const { items } = await cluster.api.quarantine.list.query({ host: user.address, limit: 1 });
     const answer = await user.settle("PUT", "/api/user", { user: { bio: "Still here" } });
     if (items.length > 0 || !isSuccess(answer)) count++;
   }
@@ -103,27 +102,19 @@ async function measure(url) {
   const [attacked, failing] = await Promise.all([serve(seconds), attack]);
   const sanctioned = await countSanctioned(users);
   /** @type {{ title: string }[]} */
-  const incidents = await administer(place, "query", "incidents.list", { limit: LIST_MAX });
+  const incidents = await cluster.api.incidents.list.query({ limit: LIST_MAX });
   const discarded = incidents.filter(({ title }) => title.includes(" was discarded")).length;
   return figuresOf({ capacity, quiet, attacked, failing, sanctioned, discarded });
 }
 
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"]))
-  process.once(signal, () => void redoubt("down").finally(() => process.exit(1)));
+  process.once(signal, () => void cluster.stop().finally(() => process.exit(1)));
 
 try {
   const application = join(flags.data, "application");
   mkdirSync(place.data, { recursive: true, mode: 0o755 });
   writeConduitWith(application, ["template in a comment", "template in a bio", "template in a stored article"]);
-  const started = await redoubt(
-    "up",
-    "--detach",
-    "--production",
-    "--app",
-    application,
-    "--port-base",
-    String(place.portBase),
-  );
+  const { started } = await cluster.start(["--production", "--app", application]);
   const figures = await measure(started.client.url);
   const missed = missedTargets(figures);
   for (const line of linesOf(figures)) process.stdout.write(`${line}\n`);
@@ -136,5 +127,5 @@ try {
   if (flags.json) process.stdout.write(`${JSON.stringify({ error: message })}\n`);
   process.exitCode = 1;
 } finally {
-  await redoubt("down").catch(() => undefined);
+  await cluster.stop();
 }

@@ -1,6 +1,5 @@
 /** The latency breakdown of a single request, from the cluster's own trace (`redoubt request show`). */
 import { median } from "../measure.mjs";
-import { redoubtOn } from "../processes.mjs";
 
 /**
  * @typedef {object} Hops milliseconds since the request was let in, medians
@@ -31,20 +30,18 @@ function hopsOf(hops) {
 }
 
 /**
- * @param {import("../systems.mjs").System} system a cluster in the optimized profile
- * @param {string} data its folder
+ * @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster in the optimized profile
  * @param {import("../workloads.mjs").Workload} workload
  * @param {number} count of requests, one after the other
  * @returns {Promise<Hops>}
  */
-export async function measureHops(system, data, workload, count) {
-  const redoubt = redoubtOn(data);
+export async function measureHops({ caller, api }, workload, count) {
   const ids = [];
   for (let index = 0; index < count; index++) {
     const request = workload.next(0);
-    const answer = await fetch(`${system.url}/v1/operations/${request?.operation}`, {
+    const answer = await fetch(`${caller.url}/v1/operations/${request?.operation}`, {
       method: "POST",
-      headers: { authorization: `Bearer ${system.key}`, "content-type": "application/json" },
+      headers: { authorization: `Bearer ${caller.key}`, "content-type": "application/json" },
       body: JSON.stringify(request?.input),
     });
     await answer.text();
@@ -53,8 +50,8 @@ export async function measureHops(system, data, workload, count) {
   /** @type {Hops[]} */
   const stories = [];
   for (const id of ids) {
-    const { hops } = await redoubt("request", "show", id);
-    const found = hopsOf(hops);
+    const { hops } = await api.requests.show.query({ requestId: id });
+    const found = hopsOf(/** @type {Parameters<typeof hopsOf>[0]} */ (hops));
     if (found) stories.push(found);
   }
   if (stories.length === 0) throw new Error("no request had a complete trace");

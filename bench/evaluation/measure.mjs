@@ -54,10 +54,10 @@ const optionsOf = (/** @type {object} */ options) => ({
 
 /**
  * @param {import("../session.mjs").Session} session
- * @param {{ data: string, seconds: number, rounds: number, warmUpSeconds: number, clusterWarmUpSeconds: number }} options
+ * @param {{ seconds: number, rounds: number, warmUpSeconds: number, clusterWarmUpSeconds: number }} options
  * @returns {Promise<{ measured: Measured[], hops: MeasuredHops[] }>}
  */
-export async function measureEvaluation(session, { data, seconds, rounds, warmUpSeconds, clusterWarmUpSeconds }) {
+export async function measureEvaluation(session, { seconds, rounds, warmUpSeconds, clusterWarmUpSeconds }) {
   const cluster = (/** @type {string} */ profile) => (/** @type {any} */ given, /** @type {any} */ place) =>
     startRedoubt(given, place, ["--profile", profile]);
   await session.start("evaluation", application, {
@@ -102,11 +102,10 @@ export async function measureEvaluation(session, { data, seconds, rounds, warmUp
   for (const [requestLength, replyLength] of SIZES) {
     const workload = workloads.count?.(optionsOf({ requestLength, replyLength }));
     if (!workload) throw new Error("no workload");
-    const folder = join(data, "evaluation", "optimized", "cluster");
     hops.push({
       requestLength,
       replyLength,
-      hops: await measureHops(session.system("optimized"), folder, workload, HOPS_REQUESTS),
+      hops: await measureHops(session.cluster("optimized"), workload, HOPS_REQUESTS),
     });
   }
   const measured = points.map(({ setting, points: taken }) => {

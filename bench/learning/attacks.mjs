@@ -25,7 +25,7 @@ const CONCURRENT_VARIANTS = 64;
 export async function attackOnce(cluster, attacker, attack) {
   const { status, requestId } = await cluster.sendUntilAnswered(attacker, attack);
   if (status !== 403 || requestId === "") return { detected: false, learningMs: null, note: `answered with ${status}` };
-  const report = async () => (await cluster.administer("query", "signatures.learning", { requestId })) ?? undefined;
+  const report = async () => (await cluster.api.signatures.learning.query({ requestId })) ?? undefined;
   if (!(await poll(QUARANTINE_TIMEOUT_MS, report)))
     return { detected: true, learningMs: null, note: "learning did not start" };
   const ended = await poll(LEARNING_TIMEOUT_MS, async () => {
@@ -33,7 +33,11 @@ export async function attackOnce(cluster, attacker, attack) {
     return current?.state === "done" || current?.state === "skipped" ? current : undefined;
   });
   if (!ended) throw new Error(`learning from ${attack.operation} took more than ${LEARNING_TIMEOUT_MS / 1_000} s`);
-  return { detected: true, learningMs: ended.endedAt - ended.queuedAt, note: `${ended.runs} runs. ${ended.note}` };
+  return {
+    detected: true,
+    learningMs: Number(ended.endedAt) - ended.queuedAt,
+    note: `${ended.runs} runs. ${ended.note}`,
+  };
 }
 
 /**

@@ -3,8 +3,6 @@ import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { administer } from "../administration.mjs";
-import { redoubtOn } from "../processes.mjs";
 
 /** @typedef {import("../../examples/vulnerable-shop/traffic/variants.mjs").ShopRequest} ShopRequest */
 /** @typedef {{ name: string, key: string, address: string }} Client */
@@ -43,37 +41,24 @@ export async function poll(timeoutMs, probe) {
 }
 
 export class ShopCluster {
-  #data;
-  #portBase;
-  #url = "";
+  #cluster;
   #groups = 0;
   // Below the regulator's idle timeout, so that no request is sent on a connection that is being closed.
   #agent = new Agent({ keepAlive: true, timeout: 45_000 });
 
-  /** @param {string} data an empty folder @param {number} portBase of 100 free ports */
-  constructor(data, portBase) {
-    this.#data = data;
-    this.#portBase = portBase;
+  /** @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster */
+  constructor(cluster) {
+    this.#cluster = cluster;
+    this.api = cluster.api;
   }
 
-  async start() {
-    const flags = ["--port-base", String(this.#portBase), "--app", SHOP, "--production"];
-    this.#url = (await redoubtOn(this.#data)("up", "--detach", ...flags)).client.url;
+  start() {
+    return this.#cluster.start(["--app", SHOP, "--production"]);
   }
 
   async stop() {
     this.#agent.destroy();
-    await redoubtOn(this.#data)("down");
-  }
-
-  /**
-   * @param {"query" | "mutate"} kind
-   * @param {string} procedure
-   * @param {unknown} [input]
-   * @returns {Promise<any>}
-   */
-  administer(kind, procedure, input) {
-    return administer({ data: this.#data, portBase: this.#portBase }, kind, procedure, input);
+    await this.#cluster.redoubt("down");
   }
 
   /**
@@ -85,7 +70,7 @@ export class ShopCluster {
     const group = ++this.#groups;
     const clients = [];
     for (const name of names) {
-      const { key } = await this.administer("mutate", "clients.add", { client: name });
+      const { key } = await this.api.clients.add.mutate({ client: name });
       clients.push({ name, key, address: `127.20.${group}.${clients.length + 1}` });
     }
     return clients;
@@ -93,12 +78,12 @@ export class ShopCluster {
 
   /** @param {"learning" | "blocking"} what @param {boolean} paused */
   async setPaused(what, paused) {
-    await this.administer("mutate", "signatures.pause", { what, paused, reason: "npm run learning" });
+    await this.api.signatures.pause.mutate({ what, paused, reason: "npm run learning" });
   }
 
   /** @returns {Promise<number>} requests in L3, as the regulator last reported */
   async pendingRequests() {
-    return (await this.administer("query", "cluster.status")).logs.L3;
+    return (await this.api.cluster.status.query()).logs.L3;
   }
 
   /**
@@ -111,7 +96,7 @@ export class ShopCluster {
     const actions = new Map();
     for (let from = 0; from < ids.length; from += SCREENED_IDS_MAX) {
       const requestIds = ids.slice(from, from + SCREENED_IDS_MAX);
-      for (const { requestId, action } of await this.administer("query", "signatures.screened", { requestIds }))
+      for (const { requestId, action } of await this.api.signatures.screened.query({ requestIds }))
         actions.set(requestId, action);
     }
     return actions;
@@ -140,7 +125,7 @@ export class ShopCluster {
         timeout: ANSWER_TIMEOUT_MS,
         headers,
       };
-      const sent = request(`${this.#url}/v1/operations/${operation}`, options, (response) => {
+      const sent = request(`${this.#cluster.caller.url}/v1/operations/${operation}`, options, (response) => {
         let text = "";
         response.setEncoding("utf8").on("error", fail);
         response.on("data", (chunk) => {

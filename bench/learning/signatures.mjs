@@ -14,8 +14,8 @@ const ACTIONS = { enforce: "rejected", suspect: "suspect-lane" };
  */
 export async function copySignatures(cluster) {
   const index = new SignatureIndex();
-  for (const { kind, signatureId, mode, pattern } of await cluster.administer("query", "signatures.list"))
-    if (kind === "learned") index.add({ id: signatureId, mode, pattern });
+  for (const { kind, signatureId, mode, pattern } of await cluster.api.signatures.list.query())
+    if (kind === "learned" && pattern) index.add({ id: signatureId, mode, pattern });
   return (principal, { operation, input }) => {
     const [strongest] = index.match({ operation, principal, inputText: canonicalJson(input) });
     return strongest && ACTIONS[strongest.mode];

@@ -3,7 +3,8 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, wri
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { decodeSegmentHeader, locateRecord } from "@redoubt/cluster/bench";
-import { redoubtOn } from "../processes.mjs";
+
+/** @typedef {import("../../tooling/setup/cluster.mjs").LocalCluster} LocalCluster */
 
 const POLL_MS = 1_000;
 
@@ -28,19 +29,16 @@ function journalOf(data, server) {
 /** @param {string} journal @returns {{ identity: string, through: number, horizon: { slot: number } }} */
 const baseOf = (journal) => JSON.parse(readFileSync(join(journal, "horizon.json"), "utf8")).base;
 
-/** @param {string} data @param {string} server @param {number} limitMs */
-export async function wipeReplica(data, server, limitMs) {
-  const redoubt = redoubtOn(data);
-  const journal = journalOf(data, server);
+/** @param {LocalCluster} cluster @param {string} server @param {number} limitMs */
+export async function wipeReplica(cluster, server, limitMs) {
+  const journal = journalOf(cluster.data, server);
   const before = baseOf(journal).identity;
-  await redoubt("server", "stop", server, "--kill");
+  await cluster.redoubt("server", "stop", server, "--kill");
   rmSync(journal, { recursive: true });
-  await redoubt("server", "start", server);
+  await cluster.redoubt("server", "start", server);
   const ms = await until(`${server} was not a member again`, limitMs, async () => {
     if (!existsSync(join(journal, "horizon.json"))) return false;
-    /** @type {{ nodes: { servers: { name: string, state: string, role: string, transfer?: object }[] }[] }} */
-    const { nodes } = await redoubt("status");
-    const found = nodes.flatMap(({ servers }) => servers).find(({ name }) => name === server);
+    const found = (await cluster.servers()).find(({ name }) => name === server);
     return found?.state === "up" && found.role === "member" && found.transfer !== undefined;
   });
   const { identity, horizon } = baseOf(journal);
@@ -64,15 +62,14 @@ function flipAndAwaitRepair(path, position, limitMs) {
   );
 }
 
-/** @param {string} data @param {string} server @param {number} limitMs */
-export async function flipBits(data, server, limitMs) {
-  const redoubt = redoubtOn(data);
-  const journal = journalOf(data, server);
+/** @param {LocalCluster} cluster @param {string} server @param {number} limitMs */
+export async function flipBits(cluster, server, limitMs) {
+  const journal = journalOf(cluster.data, server);
   // A move of the horizon would remove the damage without a repair.
-  await redoubt("retention", "off");
+  await cluster.redoubt("retention", "off");
   await until("the horizon did not come to rest", limitMs, async () => {
-    const { horizon, movingTo } = await redoubt("retention", "show");
-    return movingTo === null && horizon.slot === baseOf(journal).horizon.slot;
+    const { horizon, movingTo } = await cluster.api.retention.show.query();
+    return movingTo === null && horizon?.slot === baseOf(journal).horizon.slot;
   });
   const { horizon, through } = baseOf(journal);
   const snapshot = join(journal, `${String(horizon.slot).padStart(16, "0")}.snapshot`);

@@ -1,7 +1,7 @@
 /** `npm run bench -- --rows N`: a table of each given size, in a cluster and on Express with PostgreSQL. */
 import { medianOf } from "../measure.mjs";
 import { short, table } from "../report.mjs";
-import { startExpress, startRedoubt, withKeptComponents } from "../systems.mjs";
+import { startExpress, startRedoubt } from "../systems.mjs";
 import { Table } from "./table.mjs";
 
 const KINDS = ["get", "list", "change"];
@@ -30,7 +30,7 @@ export async function* measureRows(session, options, express) {
   const tables = [
     ...(express ? [new Table(session, data, "express", startExpress(express, "express-rows"))] : []),
     new Table(session, data, "redoubt", (application, place) =>
-      startRedoubt(application, place, ["--profile", profile]).then(withKeptComponents),
+      startRedoubt(application, place, ["--profile", profile]),
     ),
   ];
   for (const each of tables) await each.start();

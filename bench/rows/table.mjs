@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { diskOf } from "../retention/disk.mjs";
-import { killAll, memoryOf, redoubtOn } from "../processes.mjs";
+import { killAll, memoryOf } from "../processes.mjs";
 
 const APPLICATION = { folder: fileURLToPath(new URL("application", import.meta.url)), computes: false };
 const PART = "rows";
@@ -65,14 +65,13 @@ export class Table {
   /** Each server and database under its own name. @returns {Promise<import("../processes.mjs").Components>} */
   async servers() {
     if (this.name === "express") return this.#session.system(this.name).components();
-    const { processes, nodes } = await redoubtOn(this.#folder)("status");
-    const all = [...processes, ...nodes.flatMap((/** @type {any} */ node) => node.servers)];
-    return new Map(all.filter(({ pid }) => pid).map(({ pid, name }) => [pid, name]));
+    const { processes, servers } = await this.#session.cluster(this.name).status();
+    return new Map([...processes, ...servers].flatMap(({ pid, name }) => (pid ? [[pid, name]] : [])));
   }
 
   /** A replica's journal: its size now, and its records at the last start. @param {string} replica */
   async journalOf(replica) {
-    const { replicas } = await redoubtOn(this.#folder)("retention");
+    const { replicas } = await this.#session.cluster(this.name).redoubt("retention");
     const files = readdirSync(join(this.#folder, "nodes"), { recursive: true, encoding: "utf8" });
     const log = readFileSync(join(this.#folder, "logs", `${replica}.log`), "utf8").split("\n");
     const { records, replayed } = JSON.parse(log.findLast((line) => line.includes('"journal replayed"')) ?? "{}");

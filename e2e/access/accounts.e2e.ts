@@ -2,15 +2,15 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
-import { chromium, type Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import { afterAll, expect } from "vitest";
-import { browserOptions } from "../support/browser.mjs";
-import { ask, order, soon } from "../torture/administration.mjs";
-import { killAndAwaitReplacement, stop } from "../cluster/cluster.mjs";
-import { EffectReceivers } from "../effects/effect-receivers.mjs";
-import { after, check, useCluster, usePlace } from "../cluster/harness.mjs";
-import { call as callOnce, callUntilAnswered } from "../cluster/http.mjs";
-import { projectRoot, redoubtJson } from "../cluster/place.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { EffectReceivers } from "../effects/effect-receivers.ts";
+import { call as callOnce, callUntilAnswered } from "../harness/http.ts";
+import { after, check, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { inBrowser } from "../support/log-in.ts";
+import { setMailServer } from "../support/mail-server.ts";
 
 const LIMIT_MS = 90_000;
 const EXAMPLE = join(projectRoot, "examples/accounts");
@@ -19,13 +19,14 @@ const BOB = { email: "bob.zq7@example.org", password: "correct horse" };
 const NEW = "battery staple";
 
 const flags = ["--app", EXAMPLE, "--production", "--nodes", "3", "--degree", "traffic-regulator=2"];
-const { place, caller } = useCluster([...flags, "--setting", "idempotencyWindowMs=10000"], "original");
-const restored = usePlace("restored");
+const cluster = useCluster([...flags, "--setting", "idempotencyWindowMs=10000"], "original");
+const { caller } = cluster;
+const restored = useStoppedCluster("restored");
 const receivers = new EffectReceivers();
 const { smtpPort } = await receivers.open();
 afterAll(() => receivers.close());
 
-const backupFile = (): string => join(place.data, "..", "accounts.backup");
+const backupFile = (): string => join(cluster.data, "..", "accounts.backup");
 const call = (operation: string, input: object, token = "") =>
   callUntilAnswered({ url: caller.url, key: token }, operation, input, { deadlineMs: LIMIT_MS });
 const tokenOf = async (operation: string, input: object): Promise<string> =>
@@ -35,7 +36,7 @@ const statusesOf = (...tokens: string[]) =>
 
 /** The link in the next mail. */
 async function nextLink(to: string): Promise<string> {
-  const mail = await soon("a mail", LIMIT_MS, async () => receivers.mails.shift());
+  const mail = await until("a mail", LIMIT_MS, () => receivers.mails.shift());
   expect(mail.to).toEqual([to]);
   return /http:\S+/.exec(mail.text.replaceAll("=\r\n", "").replaceAll("=3D", "="))?.[0] ?? "";
 }
@@ -70,9 +71,8 @@ async function press(page: Page, button: string, fields: Record<string, string>,
 }
 
 const mailIsSetUp = check("the operator sets up mail", async () => {
-  const server = { host: "127.0.0.1", port: smtpPort, security: "offered", user: null, authorityPem: null };
-  await order(place, "senders.setMail", { ...server, from: "site@example.org" });
-  await redoubtJson(place, ["effects", "mail", "codes", "--domains", "example.org"]);
+  await setMailServer(cluster, smtpPort, "site@example.org");
+  await cluster.redoubt("effects", "mail", "codes", "--domains", "example.org");
   await call("register", BOB);
 });
 
@@ -82,9 +82,7 @@ const isReset = check(
   async () => {
     const tokens = [await tokenOf("register", ADA), await tokenOf("login", ADA)];
     expect(await statusesOf(...tokens)).toEqual([200, 200]);
-    const browser = await chromium.launch(await browserOptions());
-    try {
-      const page = await browser.newPage();
+    await inBrowser(async (page) => {
       const body = readFileSync(join(EXAMPLE, "index.html"), "utf8").replace("http://127.0.0.1:7400", "/api");
       await page.route("http://localhost:8080/**", async (route) => {
         const [, path] = route.request().url().split("/api");
@@ -104,47 +102,36 @@ const isReset = check(
       await page.goto(await nextLink(ADA.email));
       await press(page, "Confirm address", {}, "(confirmed)");
       // Execution servers get nothing that the journals do not have.
-      expect(filesWith(place.data, link.slice(-32))).toEqual([]);
-    } finally {
-      await browser.close();
-    }
+      expect(filesWith(cluster.data, link.slice(-32))).toEqual([]);
+    });
   },
 );
 
 const erased = check("a deleted account's address is in no file after the stated bound", [isReset], async () => {
-  await redoubtJson(place, [
-    "rule",
-    "add",
-    "moves",
-    'operation == "change-email"',
-    "--action",
-    "hold",
-    "--mode",
-    "enforce",
-    "--skip-backtest",
-  ]);
+  const rule = ["moves", 'operation == "change-email"', "--action", "hold"];
+  await cluster.redoubt("rule", "add", ...rule, "--mode", "enforce", "--skip-backtest");
   const token = await tokenOf("login", { ...ADA, password: NEW });
-  await soon("the rule applies", LIMIT_MS, async () => {
+  await until("the rule applies", LIMIT_MS, async () => {
     const reply = await callOnce({ url: caller.url, key: token }, "change-email", { email: ADA.email });
     return reply.status === 202 ? reply : undefined;
   });
-  await soon(
+  await until(
     "the payload is in the manager's database",
     LIMIT_MS,
-    async () => filesWith(join(place.data, "postgres"), ADA.email)[0],
+    () => filesWith(join(cluster.data, "postgres"), ADA.email)[0],
   );
-  await redoubtJson(place, ["retention", "set", "--max-age", "20s"]);
-  await soon("no incident is open", LIMIT_MS, async () => {
-    const open = JSON.stringify(await ask(place, "incidents.groups", { limit: 9, state: "open" }));
+  await cluster.redoubt("retention", "set", "--max-age", "20s");
+  await until("no incident is open", LIMIT_MS, async () => {
+    const open = JSON.stringify(await cluster.api.incidents.groups.query({ limit: 9, state: "open" }));
     if (open.includes('"title"')) throw new Error(open);
     return true;
   });
   expect((await call("leave", {}, token)).status).toBe(200);
   const deletedAt = Date.now();
-  const { erasedWithinMs } = (await redoubtJson(place, ["retention"])).value;
-  await soon("the bound has passed", 2 * LIMIT_MS, async () => Date.now() > deletedAt + erasedWithinMs || undefined);
-  expect(filesWith(place.data, ADA.email)).toEqual([]);
-  await redoubtJson(place, ["backup", backupFile()]);
+  const { erasedWithinMs } = await cluster.redoubt("retention");
+  await until("the bound has passed", 2 * LIMIT_MS, () => Date.now() > deletedAt + erasedWithinMs);
+  expect(filesWith(cluster.data, ADA.email)).toEqual([]);
+  await cluster.redoubt("backup", backupFile());
   return `the bound is ${erasedWithinMs / 1_000} s`;
 });
 
@@ -157,11 +144,7 @@ const failedOver = check(
     const forgot = () => call("forgot-password", { email: BOB.email });
     await Promise.all([forgot(), forgot(), forgot()]);
     const [link] = [await nextLink(BOB.email), await nextLink(BOB.email), await nextLink(BOB.email)];
-    await killAndAwaitReplacement(
-      place,
-      ({ name, role }) => name.startsWith("traffic-regulator") && role === "primary",
-      LIMIT_MS,
-    );
+    await cluster.killServer(({ name, role }) => name.startsWith("traffic-regulator") && role === "primary", LIMIT_MS);
     expect(await statusesOf(first, second)).toEqual([401, 200]);
     await forgot();
     await call("send-verification", {}, second);
@@ -173,10 +156,8 @@ const failedOver = check(
 );
 
 check("the backup from after the bound does not have the deleted address", [erased, after([failedOver])], async () => {
-  await stop(place);
-  await redoubtJson(restored, ["restore", backupFile(), "--port-base", String(restored.portBase)], {
-    limitMs: 2 * LIMIT_MS,
-  });
+  await cluster.stop();
+  await restored.redoubt("restore", backupFile(), "--port-base", String(restored.portBase));
   expect(filesWith(restored.data, ADA.email)).toEqual([]);
   expect(filesWith(restored.data, BOB.email)).not.toEqual([]);
 });

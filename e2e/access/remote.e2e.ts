@@ -9,19 +9,17 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { rootCertificates } from "node:tls";
-import { chromium } from "@playwright/test";
 import { afterAll, expect } from "vitest";
-import { browserOptions } from "../support/browser.mjs";
+import { redoubtProgram } from "../../tooling/setup/scratch.mjs";
+import { ApplicationFolders } from "../applications/application-folders.ts";
 import { startCommand } from "../harness/command.ts";
-import { logIn } from "../support/log-in.mjs";
-import { ApplicationFolders } from "../applications/application-folders.mjs";
-import { check, step, useCluster } from "../cluster/harness.mjs";
-import { projectRoot, redoubtJson } from "../cluster/place.mjs";
+import { check, step, useCluster } from "../harness/suite.ts";
+import { inBrowser, logIn } from "../support/log-in.ts";
 
 /** The certificate names the first of these only. */
 const [ADDRESS, OTHER_NAME] = ["127.0.0.1", "127.0.0.2"];
 const cluster = useCluster(["--nodes", "3", "--admin-address", ADDRESS, "--admin-name", "localhost"]);
-const { place } = cluster;
+
 const laptop = mkdtempSync(join(tmpdir(), "redoubt-laptop-"));
 const folders = new ApplicationFolders();
 afterAll(() => {
@@ -29,8 +27,8 @@ afterAll(() => {
   folders.remove();
 });
 
-const urlAt = (host: string): string => `https://${host}:${place.portBase + 97}`;
-const caFile = (): string => join(place.data, "ca", "certificate.pem");
+const urlAt = (host: string): string => `https://${host}:${cluster.portBase + 97}`;
+const caFile = (): string => join(cluster.data, "ca", "certificate.pem");
 
 function saved(name: string, content: string): string {
   writeFileSync(join(laptop, name), content);
@@ -38,7 +36,7 @@ function saved(name: string, content: string): string {
 }
 
 const tokenFor = (role: string) =>
-  step(async () => saved(role, (await redoubtJson(place, ["token", "create", role, "--role", role])).value.token));
+  step(async () => saved(role, (await cluster.redoubt("token", "create", role, "--role", role)).token));
 const [admin, viewer] = [tokenFor("admin"), tokenFor("viewer")];
 
 /** Runs `redoubt` where there is no data folder. */
@@ -49,8 +47,8 @@ async function remotely(...words: string[]) {
     REDOUBT_API_TOKEN_FILE: await admin(),
     REDOUBT_CA_FILE: caFile(),
   };
-  const program = join(projectRoot, "apps", "cli", "bin", "redoubt.mjs");
-  return startCommand([process.execPath, program, ...words], { environment }).ended;
+
+  return startCommand([process.execPath, redoubtProgram, ...words], { environment }).ended;
 }
 
 const refusal = (cause: string) => ({ code: 1, stderr: expect.stringContaining(cause) });
@@ -60,7 +58,7 @@ check("a version is uploaded and deployed, and both are audited under the token'
   expect(deployed.code, deployed.stderr).toBe(0);
   const { hash, ...version } = JSON.parse(deployed.stdout);
   expect(version).toMatchObject({ version: 2, state: "current", deployedBy: "token:admin" });
-  const entries = (await redoubtJson(place, ["audit", "list", "--action", "applications.upload"])).value;
+  const entries = await cluster.redoubt("audit", "list", "--action", "applications.upload");
   expect(entries).toMatchObject([{ subject: hash, outcome: "succeeded" }]);
   expect(JSON.stringify(entries)).toContain("token:admin");
   expect(JSON.stringify(entries).length).toBeLessThan(2_000);
@@ -69,7 +67,7 @@ check("a version is uploaded and deployed, and both are audited under the token'
 check("errors name the wrong certificate, token or role", async () => {
   const stranger = saved("stranger.pem", rootCertificates[0] ?? "");
   expect(await remotely("status", "--ca-file", stranger)).toMatchObject(refusal("not from a trusted authority"));
-  const port = place.portBase + 97;
+  const port = cluster.portBase + 97;
   const balancer = createServer((socket) => pipeline(socket, connect(port, ADDRESS), socket, () => undefined));
   await once(balancer.listen(port, OTHER_NAME), "listening");
   const throughBalancer = await remotely("status", "--url", urlAt(OTHER_NAME)).finally(() => balancer.close());
@@ -91,21 +89,17 @@ async function scrape(token: string): Promise<{ status: number | undefined; body
 check("the metrics need a token, and a revoked token stops working", async () => {
   const token = readFileSync(await viewer(), "utf8");
   expect(await scrape(token)).toMatchObject({ status: 200, body: expect.stringContaining("redoubt_node_up") });
-  expect((await scrape(readFileSync(join(place.data, "secrets", "admin-token"), "utf8"))).status).toBe(401);
-  await redoubtJson(place, ["token", "revoke", "viewer"]);
+  expect((await scrape(cluster.secret("admin-token"))).status).toBe(401);
+  await cluster.redoubt("token", "revoke", "viewer");
   expect((await scrape(token)).status).toBe(401);
   expect(await remotely("status", "--token-file", await viewer())).toMatchObject(refusal("viewer was revoked"));
 });
 
 check("a user logs in to the console over HTTPS, under a name other than the first, and it is live", async () => {
-  expect((await cluster.firstStart()).started.remote).toEqual({ url: urlAt("localhost"), caFile: caFile() });
-  const browser = await chromium.launch(await browserOptions());
-  try {
-    // The checks above verify the certificate.
-    const context = await browser.newContext({ ignoreHTTPSErrors: true });
-    await logIn(await context.newPage(), { ...cluster.access, url: urlAt(ADDRESS) });
-    expect(await context.cookies()).toContainEqual(expect.objectContaining({ secure: true, httpOnly: true }));
-  } finally {
-    await browser.close();
-  }
+  expect((await cluster.firstStart()).remote).toEqual({ url: urlAt("localhost"), caFile: caFile() });
+  // The checks above verify the certificate.
+  await inBrowser(async (page) => {
+    await logIn(page, { ...cluster.access, url: urlAt(ADDRESS) });
+    expect(await page.context().cookies()).toContainEqual(expect.objectContaining({ secure: true, httpOnly: true }));
+  }, true);
 });

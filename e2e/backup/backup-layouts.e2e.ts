@@ -7,12 +7,12 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { closeScratch, openScratch } from "../../tooling/setup/scratch.mjs";
-import { balance } from "../load/bank.mjs";
-import { serversOf } from "../cluster/cluster.mjs";
-import { callUntilAnswered, closeConnections } from "../cluster/http.mjs";
+import { callUntilAnswered, closeConnections } from "../harness/http.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
 import { canMount, MountNamespace, NO_MOUNTS } from "../harness/mount-namespace.ts";
-import { until } from "../cluster/place.mjs";
+import { scratch } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { balance } from "../load/bank.ts";
 
 const LIMIT_MS = 120_000;
 const POLL_MS = 1_000;
@@ -67,41 +67,33 @@ const LAYOUTS: readonly Layout[] = [
   { name: "a new plain folder", script: ":" },
 ];
 
-// Vitest sets these, and the cluster must not inherit them.
-for (const name of ["NODE_ENV", "TEST"]) delete process.env[name];
-
-let root: { data: string; portBase: number };
 const writes: { key: string; operation: string; input: object; text: string }[] = [];
 const expected = new Map<number, { customer: number; checking: number; savings: number }>();
 const parents: string[] = [];
 let namespace: MountNamespace;
 let otherDisk: string;
 let keyFile: string;
-let data: string;
-let caller: { url: string; key: string };
+let cluster: LocalCluster;
 
 beforeAll(async () => {
-  root = await openScratch("backup");
   namespace = await MountNamespace.open();
+  cluster = namespace.cluster(scratch);
   otherDisk = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "redoubt-disk-"));
   chmodSync(otherDisk, 0o755);
-  keyFile = join(root.data, "backup.key");
+  keyFile = join(scratch.data, "backup.key");
   writeFileSync(keyFile, `${randomBytes(32).toString("base64")}\n`, { mode: 0o600 });
 });
 afterAll(async () => {
   await namespace.close();
   rmSync(otherDisk, { recursive: true, force: true });
   for (const parent of parents) chmodSync(parent, 0o755);
-  await closeScratch(root);
 });
 
-const attempt = (...args: string[]) => namespace.redoubt([...args, "--data", data, "--json"], PG_VARIABLES).ended;
+const attempt = (...args: string[]) => cluster.command([...args, "--json"], { environment: PG_VARIABLES });
 
 async function redoubt(...args: string[]) {
   const environment = ["backup", "restore"].includes(args[0] ?? "") ? PG_VARIABLES : {};
-  const { code, stdout, stderr } = await namespace.redoubt([...args, "--data", data, "--json"], environment).ended;
-  expect(code, `redoubt ${args.join(" ")}: ${stderr}`).toBe(0);
-  return JSON.parse(stdout);
+  return cluster.with({ environment }).redoubt(...args);
 }
 
 async function expectRefusal(args: string[], message: string): Promise<void> {
@@ -114,7 +106,7 @@ const soon = <Value>(what: string, probe: () => Promise<Value | undefined | fals
   until(what, LIMIT_MS, async () => (await probe()) || undefined, POLL_MS);
 
 async function prepare({ script }: Layout): Promise<string> {
-  const parent = join(root.data, `layout-${parents.length + 1}`);
+  const parent = join(scratch.data, `layout-${parents.length + 1}`);
   const variables = { PARENT: parent, DATA: join(parent, "data"), DISK: join(otherDisk, basename(parent)) };
   await namespace.shell(`mkdir $PARENT $DISK; ${script}`, variables);
   parents.push(parent);
@@ -122,11 +114,9 @@ async function prepare({ script }: Layout): Promise<string> {
 }
 
 async function up(...flags: string[]): Promise<void> {
-  namespace.stopAtEnd(data);
+  namespace.stopAtEnd(cluster.data);
   closeConnections();
-  const { client } = await redoubt("up", "--detach", "--port-base", String(root.portBase), ...flags);
-  caller ??= client;
-  expect(client).toEqual(caller);
+  expect((await cluster.start(flags)).started.client).toEqual(cluster.caller);
 }
 
 /** A deposit and a transfer for each customer; `expected` follows by arithmetic. */
@@ -139,7 +129,7 @@ async function write(): Promise<void> {
       ["transfer", { from: customer, to, amount }],
     ] as const) {
       const key = randomUUID();
-      const { status, text } = await callUntilAnswered(caller, operation, input, { idempotencyKey: key });
+      const { status, text } = await callUntilAnswered(cluster.caller, operation, input, { idempotencyKey: key });
       expect(status, text).toBe(200);
       writes.push({ key, operation, input, text });
     }
@@ -152,39 +142,41 @@ async function write(): Promise<void> {
 }
 
 async function expectExactState(): Promise<void> {
-  const balances = () => Promise.all(CUSTOMERS.map((customer) => balance(caller, customer)));
+  const balances = () => Promise.all(CUSTOMERS.map((customer) => balance(cluster.caller, customer)));
   expect(await balances()).toEqual([...expected.values()]);
   for (const { key, operation, input, text } of writes) {
-    const again = await callUntilAnswered(caller, operation, input, { idempotencyKey: key });
+    const again = await callUntilAnswered(cluster.caller, operation, input, { idempotencyKey: key });
     expect([again.text, again.headers["idempotent-replayed"]]).toEqual([text, "true"]);
   }
   expect(await balances()).toEqual([...expected.values()]);
 }
 
 beforeAll(async () => {
-  data = await prepare(FIRST);
+  cluster.data = await prepare(FIRST);
   await up(...SMALL);
-  for (const customer of CUSTOMERS) expected.set(customer, await balance(caller, customer));
+  for (const customer of CUSTOMERS) expected.set(customer, await balance(cluster.caller, customer));
   await write();
 });
 
 const audited = (action: string) => redoubt("audit", "list", "--action", action);
-const metrics = async () => (await fetch(`http://127.0.0.1:${root.portBase + 3}/metrics`)).text();
 const journalOf = (server: string) =>
-  namespace.shell("dirname $(ls $DATA/nodes/*/$SERVER/journal/0000000001.segment)", { DATA: data, SERVER: server });
+  namespace.shell("dirname $(ls $DATA/nodes/*/$SERVER/journal/0000000001.segment)", {
+    DATA: cluster.data,
+    SERVER: server,
+  });
 
 describe("layouts", () => {
   for (const [index, layout] of LAYOUTS.entries())
     test(`balances and repeated keys are exact after a restore into ${layout.name}`, async ({ skip }) => {
       skip(layout.needsMounts === true && !canMount, NO_MOUNTS);
-      const file = join(root.data, `${index}.backup`);
+      const file = join(scratch.data, `${index}.backup`);
       const key = index % 2 === 0 ? [] : ["--key-file", keyFile];
       const isStopped = index === 1;
       if (isStopped) await redoubt("down");
       const saved = await redoubt("backup", file, ...key);
       expect(saved).toMatchObject({ warnings: [], isEncrypted: key.length > 0 });
       if (!isStopped) await redoubt("down");
-      data = await prepare(layout);
+      cluster.data = await prepare(layout);
       expect(await redoubt("restore", file, ...key)).toMatchObject({ warnings: [], moment: saved.moment });
       await up();
       await expectExactState();
@@ -194,18 +186,20 @@ describe("layouts", () => {
 
 describe("operations", () => {
   test("a backup shows progress, passes verification, and appears in the audit log, status and metrics", async () => {
-    const file = join(root.data, "manual.backup");
+    const file = join(scratch.data, "manual.backup");
     const { stdout, stderr } = await attempt("backup", file);
     expect(stderr).toMatch(/saving the database manager\n[\s\S]*saving journals[\s\S]*verifying/);
     const { moment } = JSON.parse(stdout);
     expect((await redoubt("backup", "verify", file)).journals).toHaveLength(5);
     expect((await audited("backup.create"))[0]).toMatchObject({ subject: file, outcome: "succeeded" });
     expect((await redoubt("status")).backup).toMatchObject({ lastGoodAt: moment, nextAt: null, failure: null });
-    expect(await metrics()).toContain(`redoubt_backup_last_success_timestamp_seconds ${Date.parse(moment) / 1_000}\n`);
+    expect(await cluster.metrics()).toContain(
+      `redoubt_backup_last_success_timestamp_seconds ${Date.parse(moment) / 1_000}\n`,
+    );
   });
 
   test("a real backup fails verification and restore without a journal, a key, rows or a bundle file", async () => {
-    const variables = { FROM: join(root.data, "manual.backup"), TO: join(root.data, "removed.backup") };
+    const variables = { FROM: join(scratch.data, "manual.backup"), TO: join(scratch.data, "removed.backup") };
     const entries = (await namespace.shell("tar -tzf $FROM", variables)).split("\n");
     for (const part of ["/state-replica-2/", "secrets/user-key", "databases/manager/", "/execution.mjs"]) {
       const NAME = entries.find((name) => name.includes(part)) as string;
@@ -214,24 +208,24 @@ describe("operations", () => {
       await namespace.shell(remove, { ...variables, NAME });
       await expectRefusal(["backup", "verify", variables.TO], `${NAME} is missing`);
     }
-    const restore = await namespace.redoubt(["restore", variables.TO, "--data", join(root.data, "refused")]).ended;
-    expect([restore.code, existsSync(join(root.data, "refused"))]).toEqual([1, false]);
+    const restore = await cluster.with({ data: join(scratch.data, "refused") }).command(["restore", variables.TO]);
+    expect([restore.code, existsSync(join(scratch.data, "refused"))]).toEqual([1, false]);
   });
 
   test("a full disk is named, and leaves neither a backup nor a restored folder", async ({ skip }) => {
     skip(!canMount, NO_MOUNTS);
-    const DISK = join(root.data, "small");
+    const DISK = join(scratch.data, "small");
     await namespace.shell("mkdir $DISK; mount -t tmpfs -o size=64k,mode=755 small $DISK", { DISK });
     await expectRefusal(["backup", `${DISK}/b`], `cannot write ${DISK}/b: its disk is full`);
     expect((await audited("backup.create"))[0]).toMatchObject({ subject: `${DISK}/b`, outcome: "failed" });
-    const restore = await namespace.redoubt(["restore", join(root.data, "manual.backup"), "--data", DISK]).ended;
+    const restore = await cluster.with({ data: DISK }).command(["restore", join(scratch.data, "manual.backup")]);
     expect([restore.code, restore.stderr]).toEqual([1, expect.stringMatching(/small\/postgres.*No space left/s)]);
     expect(await namespace.shell("ls -A $DISK", { DISK })).toBe("");
   });
 
   test("a backup that is killed during the pause leaves no file, is audited, and the cluster goes on", async () => {
-    const file = join(root.data, "killed.backup");
-    const { child, ended } = namespace.redoubt(["backup", file, "--data", data]);
+    const file = join(scratch.data, "killed.backup");
+    const { child, ended } = cluster.spawn(["backup", file], { detached: true });
     child.stderr?.on("data", (text: string) => {
       if (text.includes("taking a snapshot")) process.kill(-(child.pid as number), "SIGKILL");
     });
@@ -246,8 +240,8 @@ describe("operations", () => {
 
 describe("schedules, spare servers and lost data", () => {
   test("a schedule prunes only its own backups, and a failure opens an incident", async () => {
-    const folder = join(root.data, "scheduled");
-    const key = join(root.data, "scheduled.key");
+    const folder = join(scratch.data, "scheduled");
+    const key = join(scratch.data, "scheduled.key");
     writeFileSync(key, randomBytes(32));
     const schedule = () =>
       redoubt("backup", "schedule", "--every", "1m", "--keep", "1", "--folder", folder, "--key-file", key);
@@ -267,10 +261,10 @@ describe("schedules, spare servers and lost data", () => {
     await redoubt("backup", "verify", second, "--key-file", key);
     rmSync(key);
     await soon("an incident", async () =>
-      JSON.stringify(await redoubt("incidents")).includes("scheduled backup failed"),
+      JSON.stringify(await cluster.incidents()).includes("scheduled backup failed"),
     );
     expect((await redoubt("status")).backup.failure).toBe(`cannot read ${key}: it does not exist`);
-    expect(await metrics()).toContain("redoubt_backup_failed 1\n");
+    expect(await cluster.metrics()).toContain("redoubt_backup_failed 1\n");
     expect(existsSync(second)).toBe(true);
     await redoubt("backup", "schedule", "--off");
   });
@@ -280,7 +274,7 @@ describe("schedules, spare servers and lost data", () => {
       namespace.shell(
         "ls -d $DATA/nodes/*/state-replica-[45] $DATA/nodes/*/state-master-[45] $DATA/postgres/master-[45] || :",
         {
-          DATA: data,
+          DATA: cluster.data,
         },
       );
     for (const round of [1, 2]) {
@@ -291,7 +285,7 @@ describe("schedules, spare servers and lost data", () => {
     }
     await redoubt("degree", "apply", "state-master", "--count", "5");
     await soon("the new masters' databases in a backup", async () => {
-      const { file } = await redoubt("backup", join(root.data, `${randomUUID()}.backup`));
+      const { file } = await redoubt("backup", join(scratch.data, `${randomUUID()}.backup`));
       return (await redoubt("backup", "verify", file)).databases.includes("master-5");
     });
     await redoubt("degree", "apply", "state-master", "--count", "3");
@@ -302,17 +296,17 @@ describe("schedules, spare servers and lost data", () => {
   test("lost journals are refused by backup, and their replicas do not count as up", async () => {
     const journals = await Promise.all([1, 2, 3].map((number) => journalOf(`state-replica-${number}`)));
     await redoubt("down");
-    const file = join(root.data, "degraded.backup");
+    const file = join(scratch.data, "degraded.backup");
     await namespace.shell("rm $JOURNAL/*", { JOURNAL: journals[0] as string });
     await expectRefusal(["backup", file], "state-replica-1: nodes/");
     expect((await redoubt("backup", file, "--allow-degraded")).warnings).toEqual([
       expect.stringContaining("state-replica-1"),
     ]);
     for (const JOURNAL of journals) await namespace.shell("rm -f $JOURNAL/*", { JOURNAL });
-    namespace.redoubt(["up", "--detach", "--data", data]);
+    cluster.spawn(["up", "--detach"]);
     const status = await soon("three replicas without data", async () => {
-      const seen = await redoubt("status");
-      const lost = serversOf(seen).filter(({ role, state }) => role === "lost its data" && state === "starting");
+      const seen = await cluster.status();
+      const lost = seen.servers.filter(({ role, state }) => role === "lost its data" && state === "starting");
       return lost.length === 3 && seen;
     });
     expect(status.degrees["state-replica"]).toMatchObject({ live: 0, faultsToleratedNow: 0 });
@@ -323,11 +317,11 @@ describe("schedules, spare servers and lost data", () => {
       expect.objectContaining({ subject: file, outcome: "succeeded" }),
     );
     await redoubt("down");
-    data = await prepare({ name: "plain", script: ":" });
+    cluster.data = await prepare({ name: "plain", script: ":" });
     await redoubt("restore", file);
     await up();
     await expectExactState();
-    await soon("three replicas up", async () => (await redoubt("status")).degrees["state-replica"].live === 3);
+    await soon("three replicas up", async () => (await cluster.status()).degrees["state-replica"].live === 3);
     expect(await audited("backup.restore")).toContainEqual(expect.objectContaining({ subject: file }));
   });
 });

@@ -3,27 +3,21 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { DEFECTS, writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { registerVisitors, Visitor } from "../../tooling/test/conduit/visitors.mjs";
-import { check, step, useCluster } from "../cluster/harness.mjs";
-import { redoubtJson, until } from "../cluster/place.mjs";
+import { check, step, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 
 const LIMIT_MS = 60_000;
 const ALL_DEFECTS = Object.keys(DEFECTS) as (keyof typeof DEFECTS)[];
 
-const folderOf = (version: number): string => join(place.data, `application-${version}`);
-const { place, caller } = useCluster(async () => {
+const folderOf = (version: number): string => join(cluster.data, `application-${version}`);
+const cluster = useCluster(async () => {
   writeConduitWith(folderOf(1), ALL_DEFECTS);
   return ["--app", folderOf(1), "--production"];
 });
+const { caller } = cluster;
 
-interface Incident {
-  title: string;
-  closedAt: string | null;
-  timeline: { text: string }[];
-}
-
-const json = async (...args: string[]) => (await redoubtJson(place, args)).value;
-const incidentsOf = async (title: RegExp): Promise<Incident[]> =>
-  (await json("incidents")).filter((incident: Incident) => title.test(incident.title));
+const incidentsOf = async (title: RegExp) =>
+  (await cluster.incidents()).filter((incident) => title.test(incident.title));
 const discards = async (): Promise<number> => (await incidentsOf(/ was discarded/)).length;
 const comment = (user: Visitor, slug: string, body: string) =>
   user.settle("POST", `/api/articles/${slug}/comments`, { comment: { body } });
@@ -73,7 +67,7 @@ const poisoned = check(
     const [, id] =
       /article\/(\w+) \(version 1, last written by user:(\w+) in request/.exec(incident?.timeline[0]?.text ?? "") ?? [];
     expect(slug, incident?.timeline[0]?.text).toContain(id?.slice(0, 12));
-    expect([others, await json("hosts"), await discards()]).toEqual([[], [], 1]);
+    expect([others, await cluster.redoubt("hosts"), await discards()]).toEqual([[], [], 1]);
     return incident?.timeline[0]?.text;
   },
 );
@@ -100,7 +94,7 @@ check("eight fresh accounts that fail at once cost at most one server, and a bys
   });
   while (!isOver) expect((await readers[1].send("GET", "/api/articles")).status).toBe(200);
   expect((await failing).filter(({ status }) => status < 400)).toEqual([]);
-  await until("an empty pending log", LIMIT_MS, async () => (await json("status")).logs.L3 === 0 || undefined);
+  await until("an empty pending log", LIMIT_MS, async () => (await cluster.status()).logs.L3 === 0);
   // None is lost if the failures above have made the regulator sample this operation.
   expect((await discards()) - before).toBeLessThanOrEqual(1);
 });
@@ -118,21 +112,22 @@ const paused = check("a user's own failing inputs slow and then pause that one o
     expect.stringMatching(/^This operation is paused for you until 20/),
   ]);
   const shown = await until("the reference", LIMIT_MS, () =>
-    json("quarantine", "show", String(headers["redoubt-reference"])),
+    cluster.redoubt("quarantine", "show", String(headers["redoubt-reference"])),
   );
   expect(shown).toMatchObject({
     operation: "add-comment",
     confidence: { sentence: expect.stringContaining("Its input is the cause") },
   });
   expect([(await user.logIn()).status, (await user.send("GET", "/api/articles")).status]).toEqual([200, 200]);
-  expect(await json("hosts")).toMatchObject([{ client: expect.stringMatching(/^user:\w+@add-comment$/) }]);
+  expect(await cluster.redoubt("hosts")).toMatchObject([{ client: expect.stringMatching(/^user:\w+@add-comment$/) }]);
 });
 
 check("a corrected version lifts the pause and closes the incidents", [paused], async () => {
   const { readers, slug } = await scene();
   writeConduitWith(folderOf(2), [], 2);
-  await json("app", "deploy", folderOf(2));
-  await until("the end of the pause", LIMIT_MS, async () => (await json("hosts")).length === 0 || undefined);
+  await cluster.redoubt("app", "deploy", folderOf(2));
+  await until("the end of the pause", LIMIT_MS, async () => (await cluster.api.hosts.list.query()).length === 0);
   expect((await comment(readers[0], slug, "Hello {{email}}")).json.comment.body).toBe("Hello {{email}}");
-  expect((await incidentsOf(/ fails on stored data/)).filter(({ closedAt }) => closedAt === null)).toEqual([]);
+  const open = async () => (await incidentsOf(/ fails on stored data/)).filter(({ closedAt }) => closedAt === null);
+  await expect.poll(open, { timeout: 5_000 }).toEqual([]);
 });

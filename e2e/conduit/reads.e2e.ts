@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { READ_DEFECTS, writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { registerVisitors, Visitor } from "../../tooling/test/conduit/visitors.mjs";
-import { targets } from "../service/fault-checks.mjs";
-import { killAndAwaitReplacement } from "../cluster/cluster.mjs";
-import { check, step, useCluster } from "../cluster/harness.mjs";
-import { pause, redoubtJson, until } from "../cluster/place.mjs";
+import type { Server } from "../harness/cluster.ts";
+import { check, step, useCluster } from "../harness/suite.ts";
+import { pause, until } from "../harness/wait.ts";
+import { targets } from "../service/fault-checks.ts";
 import { type CounterAccess, wrongReads } from "./stale-reads.ts";
 
 const LIMIT_MS = 90_000;
@@ -16,16 +16,18 @@ const READER_PAUSE_MS = 5;
 /** The last reads are looked up, to see where they ran. */
 const SAMPLES = 10;
 
-const { place, caller } = useCluster(async () => {
-  const folder = join(place.data, "application");
+const cluster = useCluster(async () => {
+  const folder = join(cluster.data, "application");
   writeConduitWith(folder, [], 1, READ_DEFECTS);
   return ["--app", folder, "--production"];
 });
+const { caller } = cluster;
 
-const json = async (...args: string[]) => (await redoubtJson(place, args)).value;
 const hopsOf = async (requestId: unknown): Promise<string[]> =>
-  (await json("request", "show", String(requestId))).hops.map(({ event }: { event: string }) => event);
-const titles = async (): Promise<string[]> => (await json("incidents")).map(({ title }: { title: string }) => title);
+  (await cluster.api.requests.show.query({ requestId: String(requestId) })).hops.map(
+    ({ event }: { event: string }) => event,
+  );
+const titles = async (): Promise<string[]> => (await cluster.incidents()).map(({ title }: { title: string }) => title);
 const setBio = (user: Visitor, bio: string) => user.expect(200, "PUT", "/api/user", { user: { bio } });
 
 const users = step(() => registerVisitors(caller.url, "writer", 4, 33));
@@ -56,7 +58,7 @@ const COUNTERS = {
   },
 };
 
-const KILLED: readonly ((server: Parameters<(typeof targets)[string]>[0]) => boolean)[] = [
+const KILLED: readonly ((server: Server) => boolean)[] = [
   ({ name }) => name === "state-replica-1",
   ({ component }) => component === "traffic-regulator",
   ...Object.entries(targets).flatMap(([name, isTarget]) => (/leases|Paxos/.test(name) ? [isTarget] : [])),
@@ -94,12 +96,12 @@ check("no read is stale while replicas, the regulator, the lease holder and the 
   });
   const progress = async (): Promise<void> => {
     const wanted = writes + WRITES_BETWEEN_KILLS;
-    await until("further writes", LIMIT_MS, async () => writes >= wanted || undefined);
+    await until("further writes", LIMIT_MS, () => writes >= wanted);
   };
   const killing = async (): Promise<void> => {
     for (const isTarget of KILLED) {
       await progress();
-      await killAndAwaitReplacement(place, isTarget, LIMIT_MS);
+      await cluster.killServer(isTarget, LIMIT_MS);
     }
     await progress();
   };
@@ -134,6 +136,6 @@ check(
       return all.some((title) => title.startsWith("profile fails")) ? all : undefined;
     });
     expect(found.filter((title) => /profile|discarded/.test(title))).toHaveLength(1);
-    expect([await json("hosts"), await json("signatures")]).toEqual([[], []]);
+    expect([await cluster.redoubt("hosts"), await cluster.redoubt("signatures")]).toEqual([[], []]);
   },
 );

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
-import { searchFolder } from "./search.mjs";
+import { searchFolder } from "./search.ts";
 
 const TEXT = "Zq0123456789abcdef01";
 const sentence = Buffer.from(`some words, ${TEXT} "and more". `.repeat(100));

@@ -1,11 +1,10 @@
-import { callUntilAnswered, send } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { callUntilAnswered, send } from "../harness/http.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@long a client is added, found with its requests, given a new key and revoked", async ({ page, run }) => {
+test("@long a client is added, found with its requests, given a new key and revoked", async ({ page, cluster }) => {
   const balance = async (key: string) =>
-    (await send({ url: run.client.url, key }, "/v1/operations/balance", { body: '{"customer":5}' })).status;
+    (await send({ url: cluster.caller.url, key }, "/v1/operations/balance", { body: '{"customer":5}' })).status;
   const dialog = page.getByRole("dialog");
   const takeKey = async () => {
     const key = (await dialog.getByLabel("New key").textContent()) ?? "";
@@ -22,7 +21,7 @@ test("@long a client is added, found with its requests, given a new key and revo
   await dialog.getByRole("button", { name: "Add client" }).click();
   const first = await takeKey();
   expect(await balance(first)).toBe(200);
-  await callUntilAnswered(run.client, "balance", { customer: 6 });
+  await callUntilAnswered(cluster.caller, "balance", { customer: 6 });
 
   await page.getByRole("searchbox", { name: "Search", exact: true }).fill("web-shop");
   await page.keyboard.press("Enter");
@@ -50,10 +49,11 @@ test("@long a client is added, found with its requests, given a new key and revo
 
 test("@long an API token works through the console's address with its own role until it is revoked", async ({
   page,
-  run,
+  cluster,
 }) => {
   const call = async (token: string, procedure: string) =>
-    (await fetch(`${run.console.url}/api/trpc/${procedure}`, { headers: { authorization: `Bearer ${token}` } })).status;
+    (await fetch(`${cluster.access.url}/api/trpc/${procedure}`, { headers: { authorization: `Bearer ${token}` } }))
+      .status;
   const dialog = page.getByRole("dialog");
   await openLive(page, "/tokens");
   await page.getByRole("button", { name: "Create token…" }).click();
@@ -72,24 +72,16 @@ test("@long an API token works through the console's address with its own role u
   await expect(row).toContainText("revoked");
   expect(await call(token, "cluster.status")).toBe(401);
 
-  const { value } = await redoubtJson(run, [
-    "token",
-    "create",
-    "audit-export",
-    "--role",
-    "auditor",
-    "--expires",
-    "never",
-  ]);
+  const value = await cluster.redoubt("token", "create", "audit-export", "--role", "auditor", "--expires", "never");
   expect(await call(value.token, "tokens.list")).toBe(200);
   await expect(page.getByRole("row", { name: /^audit-export/ })).toContainText("auditor");
 });
 
 test("@long an object's value needs the permission and a reason, and masks confidential fields until asked", async ({
   page,
-  run,
+  cluster,
 }) => {
-  const { json } = await callUntilAnswered(run.client, "balance", { customer: 950 });
+  const { json } = await callUntilAnswered(cluster.caller, "balance", { customer: 950 });
   const dialog = page.getByRole("dialog");
   await openLive(page, "/state/account%2F950");
   await page.getByRole("button", { name: "Show value" }).click();
@@ -103,11 +95,11 @@ test("@long an object's value needs the permission and a reason, and masks confi
   await expect(value).toContainText(/"holder": "\p{L}/u);
   await expectAccessible(page, "a value");
 
-  const { value: printed } = await redoubtJson(run, ["state", "value", "account/950", "--reason", "by command"]);
+  const printed = await cluster.redoubt("state", "value", "account/950", "--reason", "by command");
   expect(JSON.parse(printed.text)).toMatchObject({ checking: json.checking, holder: "••••••" });
 
-  const { value: viewer } = await redoubtJson(run, ["token", "create", "no-payloads"]);
-  const refused = await fetch(`${run.console.url}/api/trpc/state.value`, {
+  const viewer = await cluster.redoubt("token", "create", "no-payloads");
+  const refused = await fetch(`${cluster.access.url}/api/trpc/state.value`, {
     method: "POST",
     headers: { authorization: `Bearer ${viewer.token}`, "content-type": "application/json" },
     body: JSON.stringify({ json: { object: "account/950", number: 1, c1: "0".repeat(64), reason: "curious" } }),

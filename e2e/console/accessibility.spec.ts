@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import type { Page } from "@playwright/test";
-import { callUntilAnswered } from "../cluster/http.mjs";
-import { projectRoot, redoubtJson } from "../cluster/place.mjs";
-import { attack, reworded } from "../support/attack.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { callUntilAnswered } from "../harness/http.ts";
+import { attack, reworded } from "../support/attack.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 interface Route {
@@ -57,19 +57,19 @@ async function auditPage(page: Page, { path, needsLogIn }: Route, links: Set<str
   await expect.poll(width, `${path} does not scroll sideways`).toBe(telephone.width);
 }
 
-test("@long every page passes axe-core in light and dark mode, and fits a phone", async ({ page, run }) => {
+test("@long every page passes axe-core in light and dark mode, and fits a phone", async ({ page, cluster }) => {
   test.setTimeout(auditTimeoutMs);
   // So that there is something in quarantine, and an incident.
-  await attack(run, run.client.url, { client: "axel", address: "127.9.0.41", body: reworded("axel") });
-  const { text } = await attack(run, run.client.url, { client: "alex", address: "127.9.0.42", body: reworded("alex") });
+  await attack(cluster, { client: "axel", address: "127.9.0.41", body: reworded("axel") });
+  const { text } = await attack(cluster, { client: "alex", address: "127.9.0.42", body: reworded("alex") });
   // And a decision.
   const { requestId } = JSON.parse(text);
   const links = new Set(["/state/account%2F1"]);
   await expect(async () => {
-    const { value } = await redoubtJson(run, ["quarantine", "confirm", requestId]);
+    const value = await cluster.redoubt("quarantine", "confirm", requestId);
     links.add(`/quarantine/jobs/${value.jobId}`);
   }).toPass();
-  const deposit = await callUntilAnswered(run.client, "deposit", { customer: 2, account: "checking", amount: 100 });
+  const deposit = await callUntilAnswered(cluster.caller, "deposit", { customer: 2, account: "checking", amount: 100 });
   links.add(`/requests/${deposit.headers["redoubt-request-id"]}`);
   for (const route of allRoutes()) await test.step(route.path, () => auditPage(page, route, links));
 });

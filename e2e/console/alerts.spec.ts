@@ -1,10 +1,10 @@
 import type { Page } from "@playwright/test";
-import { attack, reworded } from "../support/attack.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { attack, reworded } from "../support/attack.ts";
+import { openLive } from "../support/log-in.ts";
 import { openMessenger } from "../support/messenger.ts";
 import { open } from "../support/navigation.ts";
 import { expect, test } from "../support/test.ts";
-import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
+import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.ts";
 
 /** An attack sends one alert within 5 s, with links to the request and the incident, and another when it is decided. */
 async function expectOneMessage(page: Page, { received }: WebhookReceiver): Promise<void> {
@@ -24,7 +24,10 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   await expect.poll(stages).toEqual(["opened", "over"]);
 }
 
-test("a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({ page, run }) => {
+test("@quick a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({
+  page,
+  cluster,
+}) => {
   const receiver = await openWebhookReceiver();
   try {
     await openLive(page, "/alerts");
@@ -50,7 +53,7 @@ test("a webhook gets only its code until it is verified, then tests and alerts, 
     await page.getByRole("button", { name: `Send a test to ${receiver.url}` }).click();
     await expect.poll(() => receiver.received.map((each) => each.purpose)).toContain("test");
 
-    const reply = await attack(run, run.client.url, {
+    const reply = await attack(cluster, {
       client: "wendy",
       address: "127.9.0.37",
       body: reworded("wendy"),

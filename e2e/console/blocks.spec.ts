@@ -1,19 +1,18 @@
-import { call } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { attack, reworded } from "../support/attack.mjs";
+import { call } from "../harness/http.ts";
+import { attack, reworded } from "../support/attack.ts";
 import { tabTo } from "../support/keyboard.ts";
-import { openLive, waitUntilLive } from "../support/log-in.mjs";
+import { openLive, waitUntilLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const hostile = `<img src=x onerror="document.title='owned'">\u202e`;
 
 test("an attacker's block appears live; manual blocks, the allow list and unblocking apply at once", async ({
   page,
-  run,
+  cluster,
 }) => {
   const address = "127.9.0.57";
   const statusFrom = async (localAddress: string) =>
-    (await call({ ...run.client, localAddress }, "balance", { customer: 7 })).status;
+    (await call({ ...cluster.caller, localAddress }, "balance", { customer: 7 })).status;
   const blocked = page.getByRole("table", { name: "Blocked" });
   const allowed = page.getByRole("table", { name: "Allow list" });
   const dialog = page.getByRole("dialog");
@@ -27,7 +26,7 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
   };
   await openLive(page, "/blocks");
 
-  await attack(run, run.client.url, { client: "walter", address: "127.9.0.58", body: reworded("walter") });
+  await attack(cluster, { client: "walter", address: "127.9.0.58", body: reworded("walter") });
   const walter = blocked.getByRole("row", { name: /^walter/ });
   await walter.getByRole("button", { name: "Unblock client walter" }).click();
   await expect(dialog).toContainText("Unblocks: client walter.Stays blocked for the same request: address 127.9.0.58.");
@@ -59,20 +58,20 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
   await expect(row).toHaveCount(0);
   expect(await statusFrom(address), "unblocked").toBe(200);
 
-  await redoubtJson(run, ["hosts", "block", address, "--for", "2s"]);
+  await cluster.redoubt("hosts", "block", address, "--for", "2s");
   await expect(row).toBeVisible();
   await expect(row, "its time is over").toHaveCount(0);
 });
 
 test("a network is blocked, found by the filters and unblocked; a refused block is audited as refused", async ({
   page,
-  run,
+  cluster,
 }) => {
   const statusFrom = async (localAddress: string) =>
-    (await call({ ...run.client, localAddress }, "balance", { customer: 7 })).status;
+    (await call({ ...cluster.caller, localAddress }, "balance", { customer: 7 })).status;
   const names = page.getByRole("table", { name: "Blocked" }).getByRole("rowheader");
   const dialog = page.getByRole("dialog");
-  await redoubtJson(run, ["hosts", "block", "user:7", "--for", "10m"]);
+  await cluster.redoubt("hosts", "block", "user:7", "--for", "10m");
   await openLive(page, "/blocks");
   await page.getByRole("button", { name: "Block…" }).click();
   await dialog.getByLabel("Reason").fill("a scanning network");

@@ -1,18 +1,18 @@
 import type { Page } from "@playwright/test";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { Load } from "../load/closed-loop.ts";
 import { tabTo } from "../support/keyboard.ts";
-import { openLive, waitUntilLive } from "../support/log-in.mjs";
-import type { BrowserRun } from "../support/run.ts";
+import { openLive, waitUntilLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
-import { order } from "../torture/administration.mjs";
-import { Load } from "../load/closed-loop.mjs";
 
 const changeLimitMs = 120_000;
 
-test("execution servers go from 3 to 5 and back, after a preview and only on Apply", async ({ page, run }) => {
+test("@quick execution servers go from 3 to 5 and back, after a preview and only on Apply", async ({
+  page,
+  cluster,
+}) => {
   test.setTimeout(3 * changeLimitMs);
-  const degree = async () => (await status(run)).degrees["execution-server"];
+  const degree = async () => (await cluster.status()).degrees["execution-server"];
   const row = page.getByRole("rowgroup", { name: "Execution servers" });
   const wanted = row.getByLabel("Execution servers: size");
   await openLive(page, "/replication");
@@ -56,7 +56,7 @@ test("execution servers go from 3 to 5 and back, after a preview and only on App
 });
 
 /** Runs the work under 50 requests per second. Every request must be answered, possibly after retries. */
-async function served({ client }: BrowserRun, work: () => Promise<void>): Promise<void> {
+async function served({ caller: client }: LocalCluster, work: () => Promise<void>): Promise<void> {
   const load = new Load(client, { first: 301, last: 340, callers: 8, ratePerSecond: 50, random: Math.random });
   load.start();
   try {
@@ -112,33 +112,33 @@ for (const [component, title] of [
 ] as const)
   test(`@long ${title} go from 3 to 5 and back under load, but cannot shrink while one is down`, async ({
     page,
-    run,
+    cluster,
   }) => {
     test.setTimeout(6 * changeLimitMs);
     const group = rowOf(page, title);
     const dead = `${component}-1`;
     await openLive(page, "/replication");
-    await served(run, async () => {
+    await served(cluster, async () => {
       await group.previewByKeyboard(5);
       await expect(group.plan.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
       await group.applyByKeyboard();
       await group.isChanged(5);
 
-      await redoubtJson(run, ["server", "stop", dead, "--kill"]);
+      await cluster.redoubt("server", "stop", dead, "--kill");
       await expect(group.row.getByRole("cell", { name: "4 of 5", exact: true })).toBeVisible();
       await group.previewByKeyboard(3);
       const risk = `${dead} is down: without ${component}-4, ${component}-5 the group would tolerate fewer faults`;
       await expect(group.plan).toContainText(risk);
       await expect(group.apply).toBeDisabled();
-      const { planId, version } = await order(run, "degrees.plan", { component, unit: "faults", target: 1 });
-      await expect(order(run, "degrees.applyPlan", { planId, version })).rejects.toThrow(risk);
-      await redoubtJson(run, ["server", "start", dead]);
+      const { planId, version } = await cluster.api.degrees.plan.mutate({ component, unit: "faults", target: 1 });
+      await expect(cluster.api.degrees.applyPlan.mutate({ planId, version })).rejects.toThrow(risk);
+      await cluster.redoubt("server", "start", dead);
       await group.isChanged(5);
 
       await group.changeByMouse(3);
       await group.isChanged(3);
     });
-    const degree = async () => (await status(run)).degrees[component];
+    const degree = async () => (await cluster.status()).degrees[component];
     await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: 3, live: 3, faultsToleratedNow: 1 });
   });
 
@@ -146,13 +146,16 @@ for (const [component, title] of [
   ["configuration-manager", "Configuration manager"],
   ["traffic-regulator", "Traffic regulator"],
 ] as const)
-  test(`@long ${title}: 1, 2, 3, 2, 1 under load, with a failover while the page is open`, async ({ page, run }) => {
+  test(`@long ${title}: 1, 2, 3, 2, 1 under load, with a failover while the page is open`, async ({
+    page,
+    cluster,
+  }) => {
     test.setTimeout(8 * changeLimitMs);
     const group = rowOf(page, title);
     const primary = async () =>
-      serversOf(await status(run)).find((server) => server.component === component && server.role === "primary");
+      (await cluster.servers()).find((server) => server.component === component && server.role === "primary");
     await openLive(page, "/replication");
-    await served(run, async () => {
+    await served(cluster, async () => {
       await group.changeByMouse(2);
       await group.isChanged(2);
       process.kill(Number((await primary())?.pid), "SIGKILL");
@@ -167,6 +170,6 @@ for (const [component, title] of [
         await group.isChanged(count);
       }
     });
-    const degree = async () => (await status(run)).degrees[component];
+    const degree = async () => (await cluster.status()).degrees[component];
     await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: 1, live: 1 });
   });

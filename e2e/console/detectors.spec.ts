@@ -2,13 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
+import type { LocalCluster } from "../harness/local-cluster.ts";
 import { AIDE_MISSING, watchFolder } from "../support/aide.ts";
-import { openLive } from "../support/log-in.mjs";
-import type { BrowserRun } from "../support/run.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
-import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
+import { openWebhookReceiver } from "../support/webhook-receiver.ts";
 
 async function follow(page: Page, node: string, file: string): Promise<void> {
   await page.getByRole("button", { name: "Follow a file…" }).click();
@@ -25,12 +23,12 @@ async function follow(page: Page, node: string, file: string): Promise<void> {
   await expect(dialog).toHaveCount(0);
 }
 
-const processesOf = async (run: BrowserRun): Promise<string[]> =>
-  serversOf(await status(run)).map(({ name, pid, state }) => `${name} ${state} ${pid}`);
+const processesOf = async (cluster: LocalCluster): Promise<string[]> =>
+  (await cluster.servers()).map(({ name, pid, state }) => `${name} ${state} ${pid}`);
 
 test("@long an AIDE finding raises an alert and puts its node under suspicion until it is cleared", async ({
   page,
-  run,
+  cluster,
 }) => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-aide-"));
   const file = join(folder, "aide.log");
@@ -39,15 +37,13 @@ test("@long an AIDE finding raises an alert and puts its node under suspicion un
   const receiver = await openWebhookReceiver();
   const stages = () => receiver.received.flatMap(({ incident }) => incident?.stage ?? []);
   try {
-    const { subscriptionId } = await addSubscription(run, receiver.url);
-    await expect.poll(() => receiver.received.length).toBe(1);
-    await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
+    const subscriptionId = await cluster.subscribe(receiver);
     await openLive(page, "/nodes");
     await follow(page, "node-2", file);
     const followed = page.getByRole("table", { name: "Followed files" }).getByRole("row").filter({ hasText: file });
     await expect(followed).toContainText("the file does not exist yet");
 
-    const before = await processesOf(run);
+    const before = await processesOf(cluster);
     changeAndCheck();
     const node = page.getByRole("table", { name: "Nodes" }).getByRole("row", { name: /^node-2\b/ });
     await expect(node).toContainText("under suspicion");
@@ -64,11 +60,11 @@ test("@long an AIDE finding raises an alert and puts its node under suspicion un
     await dialog.getByLabel("Reason").fill("an upgrade");
     await dialog.getByRole("button", { name: "Clear" }).click();
     await expect(node).not.toContainText("under suspicion");
-    expect(await processesOf(run), "nothing was ended for it").toEqual(before);
+    expect(await processesOf(cluster), "nothing was ended for it").toEqual(before);
     await expect.poll(stages).toEqual(["opened", "over"]);
     await page.getByRole("button", { name: `Stop following ${file} on node-2` }).click();
     await expect(followed).toHaveCount(0);
-    await removeSubscription(run, subscriptionId);
+    await cluster.api.subscriptions.remove.mutate({ subscriptionId });
   } finally {
     await receiver.close();
     rmSync(folder, { recursive: true });

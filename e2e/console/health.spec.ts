@@ -1,4 +1,4 @@
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 
 /** Covers the cluster's first full minute and the next one. */

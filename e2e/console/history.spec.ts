@@ -1,11 +1,9 @@
 import type { Page } from "@playwright/test";
-import { ApplicationFolders, EXPLOIT_AMOUNT, WEAK_BANK } from "../applications/application-folders.mjs";
-import { balance } from "../load/bank.mjs";
-import { type Caller, callUntilAnswered } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { ApplicationFolders, EXPLOIT_AMOUNT, WEAK_BANK } from "../applications/application-folders.ts";
+import { type Caller, callUntilAnswered } from "../harness/http.ts";
+import { balance } from "../load/bank.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
-import { ask, order } from "../torture/administration.mjs";
 
 const ACCOUNTS = Array.from({ length: 30 }, (_, index) => 901 + index);
 const HONEST_TRANSFERS = 120;
@@ -84,15 +82,15 @@ async function apply(page: Page, reason: string): Promise<void> {
   await expect(page.getByText("Applied", { exact: true })).toBeVisible();
 }
 
-test("@long money that a weak test let through is found, removed, and the repair undone", async ({ page, run }) => {
+test("@long money that a weak test let through is found, removed, and the repair undone", async ({ page, cluster }) => {
   test.setTimeout(8 * 60_000);
   const folders = new ApplicationFolders();
-  const { current } = await ask(run, "applications.status");
-  const deploy = (folder: string) => redoubtJson(run, ["app", "deploy", folder], { limitMs: 120_000 });
+  const { current } = await cluster.api.applications.status.query();
+  const deploy = (folder: string) => cluster.redoubt("app", "deploy", folder);
   try {
     await deploy(folders.make(71, WEAK_BANK));
-    const forger = { ...run.client, key: (await redoubtJson(run, ["client", "add", "forger"])).value.key };
-    const honest = new HonestBank(run.client, await balancesOf(run.client));
+    const forger = { ...cluster.caller, key: (await cluster.redoubt("client", "add", "forger")).key };
+    const honest = new HonestBank(cluster.caller, await balancesOf(cluster.caller));
     const created = await callUntilAnswered(forger, "transfer", { from: 901, to: 902, amount: EXPLOIT_AMOUNT });
     expect((await callUntilAnswered(forger, "transfer", { from: 902, to: 903, amount: 600_000 })).status).toBe(200);
     await honest.transfer({ from: 903, to: 904, amount: 300_000 });
@@ -117,16 +115,16 @@ test("@long money that a weak test let through is found, removed, and the repair
     await expectUsable(page, "plan");
 
     await honest.transfer({ from: 904, to: 930, amount: 7 });
-    const damaged = await balancesOf(run.client);
+    const damaged = await balancesOf(cluster.caller);
     expect(damaged).not.toEqual(honest.balances);
     await apply(page, "forged money");
-    expect(await balancesOf(run.client)).toEqual(honest.balances);
+    expect(await balancesOf(cluster.caller)).toEqual(honest.balances);
 
     await page.getByRole("button", { name: "Plan to undo it" }).click();
     await apply(page, "to see the earlier state again");
-    expect(await balancesOf(run.client)).toEqual(damaged);
+    expect(await balancesOf(cluster.caller)).toEqual(damaged);
   } finally {
     folders.remove();
-    await order(run, "applications.rollback", { to: current, reason: "the test is over" }).catch(() => undefined);
+    await cluster.api.applications.rollback.mutate({ to: current, reason: "the test is over" }).catch(() => undefined);
   }
 });

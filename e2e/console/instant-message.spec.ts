@@ -1,7 +1,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { startXmppServer } from "../../tooling/test/xmpp-server.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { attack, reworded } from "../support/attack.ts";
+import { openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
 import { openOtherAddress } from "../support/other-address.ts";
 import { expect, test } from "../support/test.ts";
@@ -46,11 +46,11 @@ async function subscribe(page: Page, heard: readonly string[]): Promise<void> {
 
 test("@long an XMPP alert links to the console's public address, and a reply acknowledges the incident", async ({
   page,
-  run,
+  cluster,
   browser,
 }) => {
   test.setTimeout(TEST_LIMIT_MS);
-  const other = await openOtherAddress(run.console.url);
+  const other = await openOtherAddress(cluster.access.url);
   const server = await startXmppServer({ "redoubt@localhost": PASSWORD, [ADA]: PASSWORD });
   const heard = server.kept(ADA);
   try {
@@ -63,7 +63,7 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
     await open(page, "Alerts");
     await subscribe(page, heard);
 
-    await attack(run, run.client.url, { client: "xaver", address: "127.9.0.43", body: reworded("xaver") });
+    await attack(cluster, { client: "xaver", address: "127.9.0.43", body: reworded("xaver") });
     await expect.poll(() => heard.find((text) => text.includes("xaver"))).toBeDefined();
     const alert = heard.find((text) => text.includes("xaver")) ?? "";
     const [, order = "", number = ""] = /(ack R-(\d+))/.exec(alert) ?? [];
@@ -75,19 +75,19 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
     expect(new URL(link).origin).toBe(other.url);
     const elsewhere = await browser.newPage({ storageState: { cookies: [], origins: [] } });
     await elsewhere.goto(link);
-    await elsewhere.getByLabel("E-mail").fill(run.console.email);
-    await elsewhere.getByLabel("Password").fill(run.console.password);
+    await elsewhere.getByLabel("E-mail").fill(cluster.access.email);
+    await elsewhere.getByLabel("Password").fill(cluster.access.password);
     await elsewhere.getByRole("button", { name: "Log in" }).click();
     await expect(elsewhere.getByRole("complementary", { name: "Decision" })).toBeVisible();
     await expect(elsewhere).toHaveURL(link);
     await elsewhere.goto(incident);
-    await expect(elsewhere.getByText(`Acknowledged by ${run.console.email}`)).toBeVisible();
+    await expect(elsewhere.getByText(`Acknowledged by ${cluster.access.email}`)).toBeVisible();
     await elsewhere.close();
 
     await page.getByRole("button", { name: `Remove ${ADA}` }).click();
     await open(page, "Alerts", "Channels");
     await nameConsole(page, "");
-    await expect(setUpRow(page, "Console address")).toContainText(run.console.url);
+    await expect(setUpRow(page, "Console address")).toContainText(cluster.access.url);
   } finally {
     await server.stop();
     other.close();

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 
 const SERVER = "execution-server-2";

@@ -2,11 +2,11 @@ import { expect, test } from "../support/test.ts";
 
 test.use({ storageState: { cookies: [], origins: [] } });
 
-test("every page requires a login; a wrong password is refused and the right one opens the overview", async ({
+test("@quick every page requires a login; a wrong password is refused and the right one opens the overview", async ({
   page,
-  run,
+  cluster,
 }) => {
-  const { email, password } = run.console;
+  const { email, password } = cluster.access;
   for (const path of ["/", "/nodes", "/degrees", "/quarantine", "/state/account%2F1", "/alerts", "/audit"]) {
     await page.goto(path);
     await expect(page, `${path} without log-in`).toHaveURL(/\/login(\?page=[^&]+)?$/);

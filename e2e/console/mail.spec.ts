@@ -1,4 +1,4 @@
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { openMailServer } from "../support/mail-server.ts";
 import { open } from "../support/navigation.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";

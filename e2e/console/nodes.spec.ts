@@ -1,17 +1,16 @@
 import type { Locator, Page } from "@playwright/test";
-import { recordedProcesses, serversOf, status } from "../cluster/cluster.mjs";
-import { openLive } from "../support/log-in.mjs";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
-import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
 
 const victim = "state-replica-3";
 const GONE_LIMIT_MS = 20_000;
 const masters = ["state-master-1", "state-master-2", "state-master-3"];
 
-test("a killed replica and master show as down and then as up, without a reload", async ({ page, run }) => {
-  const server = serversOf(await status(run)).find(({ name }) => name === victim);
-  const recorded = recordedProcesses(run).find(({ name }) => name === victim);
+test("a killed replica and master show as down and then as up, without a reload", async ({ page, cluster }) => {
+  const server = (await cluster.servers()).find(({ name }) => name === victim);
+  const recorded = cluster.recorded().find(({ name }) => name === victim);
   if (recorded === undefined || recorded.pid !== server?.pid)
     throw new Error(`${victim}: pid ${server?.pid} not recorded`);
   const { pid } = recorded;
@@ -23,7 +22,7 @@ test("a killed replica and master show as down and then as up, without a reload"
   await expect(row.getByRole("cell").last()).toHaveText(String(pid));
   await page.evaluate(() => Reflect.set(window, "loadedOnce", true));
 
-  await end(run, { name: victim, pid }, state);
+  await end(cluster, { name: victim, pid }, state);
   await expect(state).toHaveText("up");
   await expect(row.getByRole("cell").last()).not.toHaveText(String(pid));
   await expect(row.getByRole("cell").last()).toHaveText(/^\d+$/);
@@ -38,17 +37,21 @@ test("a killed replica and master show as down and then as up, without a reload"
     events.getByRole("link", { name: new RegExp(`^Incident closed after .+: ${victim} is down`) }),
   ).toHaveCount(1);
 
-  await expectMasters(page, run);
+  await expectMasters(page, cluster);
 });
 
 /** Resolves when the server is shown as down or has exited: it may restart before the page updates. */
-async function end(run: BrowserRun, { name, pid }: { name: string; pid: number }, shownIn: Locator): Promise<void> {
+async function end(
+  cluster: LocalCluster,
+  { name, pid }: { name: string; pid: number },
+  shownIn: Locator,
+): Promise<void> {
   const shown = shownIn
     .getByText(/^(suspect|down|starting|unknown)$/)
     .first()
     .waitFor();
   const other = async (): Promise<void> => {
-    const pidNow = () => recordedProcesses(run).find((each) => each.name === name)?.pid;
+    const pidNow = () => cluster.recorded().find((each) => each.name === name)?.pid;
     await expect.poll(pidNow, { timeout: GONE_LIMIT_MS }).not.toBe(pid);
   };
   process.kill(pid, "SIGKILL");
@@ -56,7 +59,7 @@ async function end(run: BrowserRun, { name, pid }: { name: string; pid: number }
 }
 
 /** The Masters page shows the leader, slots, databases and placement. A follower is killed and catches up again. */
-async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
+async function expectMasters(page: Page, cluster: LocalCluster): Promise<void> {
   await open(page, "Replication", "Masters");
   const headline = page.getByText(/^state-master-\d leads\. 3 masters of 3 are up, 2 must agree: 1 more may fail\.$/);
   await expect(headline).toBeVisible();
@@ -75,10 +78,10 @@ async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
 
   const led = await table.getByRole("row").filter({ hasText: "leader" }).getByRole("rowheader").textContent();
   const follower = masters.find((name) => name !== led);
-  const recorded = recordedProcesses(run).find(({ name }) => name === follower);
+  const recorded = cluster.recorded().find(({ name }) => name === follower);
   if (follower === undefined || recorded === undefined) throw new Error(`no process of ${follower} is recorded`);
   const row = table.getByRole("row", { name: new RegExp(`^${follower}\\b`) });
-  await end(run, recorded, row);
+  await end(cluster, recorded, row);
   await expect(row.getByRole("cell").first()).toHaveText("up");
   await expect(row.getByText("in sync", { exact: true })).toBeVisible();
   await expect(headline).toBeVisible();

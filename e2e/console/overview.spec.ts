@@ -1,8 +1,6 @@
-import { Load } from "../load/bank.mjs";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { openLive, waitUntilLive } from "../support/log-in.mjs";
+import { Load } from "../load/bank.ts";
+import { openLive, waitUntilLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
-import { ask } from "../torture/administration.mjs";
 
 const groups = {
   "traffic-regulator": "Traffic regulator",
@@ -18,12 +16,12 @@ const requestsPerSecond = 10;
 test("the overview matches `redoubt status`, updates live, and shows when it is stale", async ({
   page,
   context,
-  run,
+  cluster,
 }) => {
   await openLive(page, "/");
   const whole = page.getByText("Every group tolerates the faults it is designed for.");
   await expect(whole).toBeVisible();
-  const state = await status(run);
+  const state = await cluster.redoubt("status");
   const topology = page.getByRole("region", { name: "Topology" });
   for (const [component, title] of Object.entries(groups)) {
     const { live, wanted, faultsToleratedNow, faultsToleratedByDesign } = state.degrees[component];
@@ -32,13 +30,13 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
     await expect(row).toContainText(`${live}/${wanted}`);
     await expect(row).toContainText(`${faultsToleratedNow} / ${faultsToleratedByDesign}`);
   }
-  for (const { name, pid, hosts = [] } of serversOf(state)) {
+  for (const { name, pid, hosts = [] } of state.servers) {
     const shown = topology.getByRole("listitem", { name: new RegExp(`^${name} on node-\\d, up, .*process ${pid}$`) });
     await expect(shown, name).toHaveCount(1 + hosts.length);
   }
   await expect(page.getByRole("table", { name: "Nodes" }).getByRole("row")).toHaveCount(1 + state.nodes.length);
 
-  const load = new Load(run.client, { first: 100, last: 200, ratePerSecond: requestsPerSecond });
+  const load = new Load(cluster.caller, { first: 100, last: 200, ratePerSecond: requestsPerSecond });
   const figure = (title: string) => page.locator("dl > div").filter({ has: page.getByText(title, { exact: true }) });
   await expect(figure("Requests per second")).toContainText(/[1-9][\d,]* requests/);
   await expect(figure("Reply latency, p99")).toContainText(/p50 \d/);
@@ -55,7 +53,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   await expect(page.locator("[data-values]:visible")).toHaveCount(4);
   // Both receive the regulator's counters once a second, but not at the same moment.
   await expect(async () => {
-    const verified = (await ask(run, "cluster.status")).clientReplies.toLocaleString("en-GB");
+    const verified = Number((await cluster.status()).clientReplies).toLocaleString("en-GB");
     await expect(topology).toContainText(`L2 replies to clients${verified}`, { timeout: 2_000 });
   }).toPass({ timeout: 60_000 });
 

@@ -1,5 +1,5 @@
 import type { CDPSession, Page } from "@playwright/test";
-import { logIn, waitUntilLive } from "../support/log-in.mjs";
+import { logIn, waitUntilLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 test.use({ storageState: { cookies: [], origins: [] } });
@@ -28,11 +28,11 @@ async function logOut(page: Page): Promise<void> {
 
 test("a passkey logs in; the password alone, a cloned passkey and a removed one are refused @long", async ({
   page,
-  run,
+  cluster,
 }) => {
-  const { email, password } = run.console;
+  const { email, password } = cluster.access;
   // Browsers do not allow passkeys on an IP address.
-  const url = run.console.url.replace("127.0.0.1", "localhost");
+  const url = cluster.access.url.replace("127.0.0.1", "localhost");
   const { key, authenticatorId } = await plugIn(page);
   await logIn(page, { url, email, password });
   await page.goto(`${url}/account`);

@@ -1,6 +1,6 @@
 import type { Page } from "@playwright/test";
-import { waitUntilLive } from "../support/log-in.mjs";
-import { oneTimeCode } from "../support/one-time-code.mjs";
+import { waitUntilLive } from "../support/log-in.ts";
+import { oneTimeCode } from "../support/one-time-code.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const EMAIL = "ines@example.org";

@@ -1,5 +1,4 @@
-import { redoubtJson } from "../cluster/place.mjs";
-import { logIn } from "../support/log-in.mjs";
+import { logIn } from "../support/log-in.ts";
 import { openOtherAddress } from "../support/other-address.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
@@ -7,18 +6,18 @@ const CLIENT = "203.0.113.7";
 
 test("@long behind two proxies: a wrong address is explained, and the audit log has the client's own address", async ({
   browser,
-  run,
+  cluster,
 }) => {
-  const other = await openOtherAddress(run.console.url);
-  const configure = (...args: string[]) => redoubtJson(run, ["people", "console-address", ...args]);
+  const other = await openOtherAddress(cluster.access.url);
+  const configure = (...args: string[]) => cluster.timed("people", "console-address", ...args);
   const page = await browser.newPage({
     storageState: { cookies: [], origins: [] },
     extraHTTPHeaders: { "x-forwarded-for": `198.51.100.1, ${CLIENT}:4711, 10.0.0.5` },
   });
   try {
     await page.goto(`${other.url}/login`);
-    await page.getByLabel("E-mail").fill(run.console.email);
-    await page.getByLabel("Password").fill(run.console.password);
+    await page.getByLabel("E-mail").fill(cluster.access.email);
+    await page.getByLabel("Password").fill(cluster.access.password);
     await page.getByRole("button", { name: "Log in" }).click();
     const explanation = page.getByRole("alert").filter({ hasText: "not configured for this address" });
     await expect(explanation).toBeVisible();
@@ -26,10 +25,10 @@ test("@long behind two proxies: a wrong address is explained, and the audit log 
 
     const { value } = await configure(other.url, "--trust-proxy", "10.0.0.0/8");
     expect(value).toMatchObject({ url: other.url, trustedProxies: ["10.0.0.0/8"], problem: null });
-    await logIn(page, { ...run.console, url: other.url });
+    await logIn(page, { ...cluster.access, url: other.url });
     await page.goto(`${other.url}/account`);
     await expect(page.getByRole("row", { name: /\(current\)/ })).toContainText(CLIENT);
-    const audited = async () => JSON.stringify((await redoubtJson(run, ["audit", "list", "--action", "login"])).value);
+    const audited = async () => JSON.stringify(await cluster.redoubt("audit", "list", "--action", "login"));
     await expect.poll(audited).toContain(CLIENT);
 
     await page.goto(`${other.url}/alerts/channels`);

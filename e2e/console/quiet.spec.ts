@@ -1,9 +1,7 @@
 import type { Page } from "@playwright/test";
-import { killAndAwaitReplacement, status } from "../cluster/cluster.mjs";
-import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
-import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
+import { openWebhookReceiver } from "../support/webhook-receiver.ts";
 
 const REPLACED_LIMIT_MS = 30_000;
 /** Three servers are killed, one after the other. */
@@ -47,14 +45,12 @@ async function silence(page: Page, about: string): Promise<void> {
   await expect(dialog).toHaveCount(0);
 }
 
-test("@long no alert is sent for a node under maintenance or for a silenced server", async ({ page, run }) => {
+test("@long no alert is sent for a node under maintenance or for a silenced server", async ({ page, cluster }) => {
   test.setTimeout(TEST_LIMIT_MS);
   const receiver = await openWebhookReceiver();
   try {
-    const { subscriptionId } = await addSubscription(run, receiver.url);
-    await expect.poll(() => receiver.received.length).toBe(1);
-    await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
-    const [worked, silenced, other] = placed(await status(run), "execution-server");
+    const subscriptionId = await cluster.subscribe(receiver);
+    const [worked, silenced, other] = placed(await cluster.status(), "execution-server");
     if (!worked || !silenced || !other) throw new Error("three execution servers expected");
     expect([silenced.node, other.node]).not.toContain(worked.node);
 
@@ -69,7 +65,7 @@ test("@long no alert is sent for a node under maintenance or for a silenced serv
     await silence(page, silenced.name);
 
     for (const { name } of [worked, silenced, other])
-      await killAndAwaitReplacement(run, (each: { name: string }) => each.name === name, REPLACED_LIMIT_MS);
+      await cluster.killServer((each: { name: string }) => each.name === name, REPLACED_LIMIT_MS);
     const told = () => receiver.received.flatMap(({ incident, subject }) => (incident ? [subject] : []));
     await expect.poll(told).toEqual([expect.stringContaining(`${other.name} on ${other.node} is down`)]);
 
@@ -77,7 +73,7 @@ test("@long no alert is sent for a node under maintenance or for a silenced serv
     await expect(page.getByText("No maintenance scheduled")).toBeVisible();
     await page.getByRole("button", { name: `End the silence about ${silenced.name}` }).click();
     await expect(page.getByText("No active silences")).toBeVisible();
-    await removeSubscription(run, subscriptionId);
+    await cluster.api.subscriptions.remove.mutate({ subscriptionId });
   } finally {
     await receiver.close();
   }

@@ -1,16 +1,19 @@
 import { readFileSync } from "node:fs";
-import { call, callUntilAnswered } from "../cluster/http.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { call, callUntilAnswered } from "../harness/http.ts";
+import { attack, reworded } from "../support/attack.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@long a rule is written, backtested and enforced, then exported, removed and imported", async ({ page, run }) => {
+test("@long a rule is written, backtested and enforced, then exported, removed and imported", async ({
+  page,
+  cluster,
+}) => {
   test.setTimeout(240_000);
   const deposit = (amount: number) => ({ customer: 611, account: "checking", amount });
-  const statusOf = async (amount: number) => (await call(run.client, "deposit", deposit(amount))).status;
-  const large = await callUntilAnswered(run.client, "deposit", deposit(6_000));
-  await callUntilAnswered(run.client, "deposit", deposit(5));
-  await attack(run, run.client.url, { client: "rhea", address: "127.9.0.71", body: reworded("rhea") });
+  const statusOf = async (amount: number) => (await call(cluster.caller, "deposit", deposit(amount))).status;
+  const large = await callUntilAnswered(cluster.caller, "deposit", deposit(6_000));
+  await callUntilAnswered(cluster.caller, "deposit", deposit(5));
+  await attack(cluster, { client: "rhea", address: "127.9.0.71", body: reworded("rhea") });
   const dialog = page.getByRole("dialog");
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const confirm = async (action: string) => {

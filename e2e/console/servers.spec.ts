@@ -1,6 +1,5 @@
 import type { Page } from "@playwright/test";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 async function search(page: Page, text: string): Promise<void> {
@@ -52,11 +51,11 @@ test("@long a server is found by name, stopped and started, and a stop that woul
 
 test("@long a server is rejuvenated and isolated from its node's page, and both pages chart only their own subject", async ({
   page,
-  run,
+  cluster,
 }) => {
   test.setTimeout(240_000);
   const name = "execution-server-3";
-  const pidOf = async () => serversOf(await status(run)).find((each) => each.name === name && each.state === "up")?.pid;
+  const pidOf = async () => (await cluster.servers()).find((each) => each.name === name && each.state === "up")?.pid;
   await openLive(page, `/servers/${name}`);
   const node = (await fact(page, "Node").textContent()) ?? "";
   await fact(page, "Node").getByRole("link").click();

@@ -1,8 +1,7 @@
-import { redoubtJson } from "../cluster/place.mjs";
 import { open } from "../support/navigation.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
-test("@long a setting is refused with its cause, then changed and audited", async ({ page, run }, info) => {
+test("@long a setting is refused with its cause, then changed and audited", async ({ page, cluster }, info) => {
   await page.goto("/");
   await open(page, "Cluster", "Settings");
   const dialog = page.getByRole("dialog");
@@ -27,12 +26,12 @@ test("@long a setting is refused with its cause, then changed and audited", asyn
     await save.click();
     const row = page.getByRole("row", { name: /rejuvenationMs/ });
     await expect(row).toContainText("172800000");
-    await expect(row).toContainText(run.console.email);
+    await expect(row).toContainText(cluster.access.email);
     await expectAccessible(page, "the settings");
     await page.screenshot({ path: info.outputPath("changed.png"), fullPage: true });
-    const { value: entries } = await redoubtJson(run, ["audit", "list", "--action", "config.set"]);
+    const entries = await cluster.redoubt("audit", "list", "--action", "config.set");
     expect(entries).toContainEqual(expect.objectContaining({ subject: "rejuvenationMs", outcome: "succeeded" }));
   } finally {
-    await redoubtJson(run, ["config", "set", "rejuvenationMs=none"]);
+    await cluster.redoubt("config", "set", "rejuvenationMs=none");
   }
 });

@@ -1,7 +1,6 @@
 import type { Browser, Page } from "@playwright/test";
 import { startIdentityProvider } from "../../tooling/test/identity-provider.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { waitUntilLive } from "../support/log-in.mjs";
+import { waitUntilLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const LIMIT_MS = 240_000;
@@ -41,7 +40,7 @@ test("@long single sign-on grants the role from a claim until an administrator d
   page,
   browser,
   baseURL,
-  run,
+  cluster,
 }) => {
   test.setTimeout(LIMIT_MS);
   const provider = await startIdentityProvider(
@@ -51,7 +50,7 @@ test("@long single sign-on grants the role from a claim until an administrator d
   );
   await page.goto("/people");
   await setUp(page, provider);
-  const { value: shown } = await redoubtJson(run, ["people", "sign-on", "show"]);
+  const shown = await cluster.redoubt("people", "sign-on", "show");
   expect(shown.provider).toEqual({
     issuer: provider.issuer,
     clientId: provider.client.clientId,

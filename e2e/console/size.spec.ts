@@ -1,9 +1,11 @@
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 
 const BYTES_MAX = 250_000;
 
-test("the first page after the log-in takes at most 250 kB of JavaScript, compressed as sent", async ({ page }) => {
+test("@quick the first page after the log-in takes at most 250 kB of JavaScript, compressed as sent", async ({
+  page,
+}) => {
   await openLive(page, "/");
   await expect(page.locator("canvas"), "the charts have loaded their library").toHaveCount(4);
   const scripts = await page.evaluate(() =>

@@ -1,7 +1,6 @@
 import type { Page } from "@playwright/test";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { call, callUntilAnswered } from "../cluster/http.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { call, callUntilAnswered } from "../harness/http.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 
 const replicas = ["state-replica-1", "state-replica-2", "state-replica-3"];
@@ -43,11 +42,11 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
 
 test("@long a new version is found by object, request and server, with its trace and equal C1 on three replicas", async ({
   page,
-  run,
+  cluster,
 }) => {
   const deposit = async (): Promise<string> => {
     const input = { customer: 1, account: "checking", amount: 4200 };
-    const reply = await callUntilAnswered(run.client, "deposit", input);
+    const reply = await callUntilAnswered(cluster.caller, "deposit", input);
     expect(reply.status, reply.text).toBe(200);
     return String(reply.headers["redoubt-request-id"]);
   };
@@ -125,18 +124,16 @@ test("@long a new version is found by object, request and server, with its trace
 
 test("@long a pending request is cancelled from its page, and the result agrees with the client's response", async ({
   page,
-  run,
+  cluster,
 }) => {
   // No server has this account in its cache, so the attempt waits for the replicas.
   const input = { customer: 5613, account: "checking", amount: 1 };
   const idempotencyKey = "to-be-cancelled";
   const dialog = page.getByRole("dialog");
-  const pids = serversOf(await status(run))
-    .filter(({ component }) => component === "state-replica")
-    .map(({ pid }) => Number(pid));
+  const pids = (await cluster.servers("state-replica")).map(({ pid }) => Number(pid));
   for (const pid of pids) process.kill(pid, "SIGSTOP");
   try {
-    const waiting = await call(run.client, "deposit", input, idempotencyKey);
+    const waiting = await call(cluster.caller, "deposit", input, idempotencyKey);
     await openLive(page, `/requests/${waiting.headers["redoubt-request-id"]}`);
     await page.getByRole("button", { name: "Cancel request…" }).click();
     await dialog.getByLabel("Reason").fill("it is stuck");
@@ -147,7 +144,7 @@ test("@long a pending request is cancelled from its page, and the result agrees 
     for (const pid of pids) process.kill(pid, "SIGCONT");
   }
   // The command races with the replicas, so either outcome is right.
-  const reply = await callUntilAnswered(run.client, "deposit", input, { idempotencyKey });
+  const reply = await callUntilAnswered(cluster.caller, "deposit", input, { idempotencyKey });
   expect(reply.status).toBeLessThan(500);
   if (!reply.text.includes("/problems/cancelled")) await expect(dialog).toContainText("it had already taken effect");
   else await expect(page.getByText("An administrator cancelled the request.")).toBeVisible();

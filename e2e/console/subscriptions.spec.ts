@@ -1,14 +1,11 @@
-import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
-import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
+import { openWebhookReceiver } from "../support/webhook-receiver.ts";
 
-test("a subscription is edited in place, and a new address has to be verified", async ({ page, run }) => {
+test("a subscription is edited in place, and a new address has to be verified", async ({ page, cluster }) => {
   const receiver = await openWebhookReceiver();
   try {
-    const { subscriptionId } = await addSubscription(run, receiver.url);
-    await expect.poll(() => receiver.received.length).toBe(1);
-    await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
+    const subscriptionId = await cluster.subscribe(receiver);
     await openLive(page, "/alerts");
     const row = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: receiver.url });
     const dialog = page.getByRole("dialog", { name: "Edit subscription" });
@@ -19,7 +16,7 @@ test("a subscription is edited in place, and a new address has to be verified", 
     await expect(dialog.getByLabel("New address"), "another owner's address").toHaveCount(0);
     await dialog.getByRole("button", { name: "Save" }).click();
     await expect(row).toContainText(/Critical only.*15 min.*active/);
-    await removeSubscription(run, subscriptionId);
+    await cluster.api.subscriptions.remove.mutate({ subscriptionId });
 
     await page.getByLabel("Channel").selectOption("Webhook");
     await page.getByLabel("Webhook URL").fill(`${receiver.url}?old`);

@@ -1,11 +1,9 @@
 import type { Locator, Page } from "@playwright/test";
-import { redoubtJson } from "../cluster/place.mjs";
-import { setMailServer } from "../cluster/scenes.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { openLive } from "../support/log-in.mjs";
-import { openMailServer } from "../support/mail-server.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { attack, reworded } from "../support/attack.ts";
+import { openLive } from "../support/log-in.ts";
+import { openMailServer, setMailServer } from "../support/mail-server.ts";
 import { open } from "../support/navigation.ts";
-import type { BrowserRun } from "../support/run.ts";
 import { expect, test } from "../support/test.ts";
 
 const CLICKS_MAX = 7;
@@ -15,12 +13,12 @@ const CHANGE_LIMIT_MS = 120_000;
 /** A person with a mouse, who clicks a field before typing unless the cursor is in it. */
 class Operator {
   readonly page: Page;
-  readonly run: BrowserRun;
+  readonly cluster: LocalCluster;
   clicks = 0;
 
-  constructor(page: Page, run: BrowserRun) {
+  constructor(page: Page, cluster: LocalCluster) {
     this.page = page;
-    this.run = run;
+    this.cluster = cluster;
   }
 
   async click(target: Locator): Promise<void> {
@@ -77,10 +75,10 @@ type Task = (operator: Operator) => Promise<void>;
 const aboutTrouble: Readonly<Record<string, Task>> = {
   async "see why a node is unhealthy"(operator) {
     const server = "state-replica-3";
-    await redoubtJson(operator.run, ["server", "stop", server]);
+    await operator.cluster.redoubt("server", "stop", server);
     await operator.open("Cluster");
     await expect(operator.row("Nodes", "node-3")).toContainText(`${server} is down: stopped by `);
-    await redoubtJson(operator.run, ["server", "start", server]);
+    await operator.cluster.redoubt("server", "start", server);
   },
   async "acknowledge an incident"(operator) {
     await operator.open("Incidents");
@@ -130,7 +128,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
   async "get alerts by mail"(operator) {
     const address = "theo@example.org";
     const server = await openMailServer();
-    await setMailServer(operator.run, server.port);
+    await setMailServer(operator.cluster, server.port);
     await operator.open("Alerts");
     await operator.type("E-mail address", address);
     await operator.press("Subscribe");
@@ -174,25 +172,25 @@ const aboutOrder: Readonly<Record<string, Task>> = {
 
 test(`@long ten operator tasks take at most ${CLICKS_MAX} clicks each, starting from the overview`, async ({
   page,
-  run,
+  cluster,
 }) => {
   test.setTimeout(LIMIT_MS);
   for (const [client, address] of [
     ["tessa", "127.9.0.91"],
     ["tomas", "127.9.0.92"],
   ] as const)
-    await attack(run, run.client.url, { client, address, body: reworded(client) });
+    await attack(cluster, { client, address, body: reworded(client) });
   const clicks: Record<string, number> = {};
   for (const [name, work] of Object.entries({ ...aboutTrouble, ...aboutOrder })) {
     await test.step(name, async () => {
       await openLive(page, "/");
-      const operator = new Operator(page, run);
+      const operator = new Operator(page, cluster);
       await work(operator);
       clicks[name] = operator.clicks;
       process.stdout.write(`${operator.clicks} clicks to ${name}\n`);
     });
   }
-  await redoubtJson(run, ["degree", "apply", "execution-server", "--count", "3"], { limitMs: CHANGE_LIMIT_MS });
+  await cluster.redoubt("degree", "apply", "execution-server", "--count", "3");
   expect(Object.keys(clicks)).toHaveLength(10);
   expect(Object.entries(clicks).filter(([, taken]) => taken === 0 || taken > CLICKS_MAX)).toEqual([]);
 });

@@ -1,8 +1,7 @@
 import type { Page } from "@playwright/test";
-import { send } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
-import { attack, reworded } from "../support/attack.mjs";
-import { openLive } from "../support/log-in.mjs";
+import { send } from "../harness/http.ts";
+import { attack, reworded } from "../support/attack.ts";
+import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
 const figure = (page: Page, title: string) =>
@@ -20,7 +19,7 @@ async function countsOn(page: Page) {
 
 test("@long an attack raises the banner and is counted apart from 400s, in figures that survive a reload", async ({
   page,
-  run,
+  cluster,
 }) => {
   await openLive(page, "/");
   await page.getByRole("button", { name: "the last 24 hours" }).click();
@@ -32,8 +31,8 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   const before = await countsOn(page);
 
   for (let sent = 0; sent < 3; sent++)
-    expect((await send(run.client, "/v1/operations/deposit", { body: "{}" })).status).toBe(400);
-  await attack(run, run.client.url, { client: "trudy", address: "127.9.0.61", body: reworded("trudy") });
+    expect((await send(cluster.caller, "/v1/operations/deposit", { body: "{}" })).status).toBe(400);
+  await attack(cluster, { client: "trudy", address: "127.9.0.61", body: reworded("trudy") });
   const after = { ...before, clientErrors: before.clientErrors + 3, attacks: before.attacks + 1 };
   await expect.poll(() => countsOn(page)).toEqual(after);
   await page.reload();
@@ -60,26 +59,26 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   await expect(page.getByText("No matching incidents")).toBeVisible();
   await state.selectOption("Open, acknowledged");
   await page.reload();
-  await expect(page.getByText(`Acknowledged by ${run.console.email}`)).toBeVisible();
+  await expect(page.getByText(`Acknowledged by ${cluster.access.email}`)).toBeVisible();
   await page.getByLabel("Title contains").fill("no such title");
   await expect(page.getByText("No matching incidents")).toBeVisible();
   await page.getByRole("button", { name: "Clear filters" }).click();
   await expect(incidents.first()).toBeVisible();
 });
 
-test("@long 503s during a loss of quorum appear as server errors", async ({ page, run }) => {
+test("@long 503s during a loss of quorum appear as server errors", async ({ page, cluster }) => {
   const replicas = ["state-replica-2", "state-replica-3"];
   await page.goto("/");
   const before = await countsOn(page);
   try {
-    for (const replica of replicas) await redoubtJson(run, ["server", "stop", replica, "--force"]);
+    for (const replica of replicas) await cluster.redoubt("server", "stop", replica, "--force");
     const body = JSON.stringify({ customer: 3, account: "checking", amount: 1 });
-    const reply = await send(run.client, "/v1/operations/deposit", { body, limitMs: 60_000 });
+    const reply = await send(cluster.caller, "/v1/operations/deposit", { body, limitMs: 60_000 });
     expect(reply.status).toBeGreaterThanOrEqual(503);
     await expect.poll(async () => (await countsOn(page)).serverErrors).toBe(before.serverErrors + 1);
     await expect(figure(page, "Error rate").getByRole("definition").first()).not.toHaveText("0 %");
   } finally {
-    for (const replica of replicas) await redoubtJson(run, ["server", "start", replica]);
+    for (const replica of replicas) await cluster.redoubt("server", "start", replica);
   }
   await expect(page.getByText("Every group tolerates the faults it is designed for.")).toBeVisible();
 });

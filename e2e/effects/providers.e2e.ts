@@ -4,19 +4,20 @@ import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll } from "vitest";
+import { afterAll, expect } from "vitest";
 import { MockProvider, stripeSignature } from "../../examples/billing/provider/mock.mjs";
-import { check, step, useCluster } from "../cluster/harness.mjs";
-import { call, callUntilAnswered, send } from "../cluster/http.mjs";
-import { projectRoot, redoubt, redoubtJson } from "../cluster/place.mjs";
-import { ask, poll, soon } from "../torture/administration.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { call, callUntilAnswered, send } from "../harness/http.ts";
+import { check, step, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 
 const LIMIT_MS = 120_000;
 const AMOUNT = 500;
 const PAID = { status: "paid", charges: 1, received: AMOUNT };
 
 const app = join(projectRoot, "examples/billing");
-const { place, caller } = useCluster(["--app", app, "--production", "--degree", "configuration-manager=2"]);
+const cluster = useCluster(["--app", app, "--production", "--degree", "configuration-manager=2"]);
+const { caller } = cluster;
 const provider = new MockProvider({
   apiKey: `sk_${randomUUID()}`,
   signingSecret: `whsec_${randomUUID()}`,
@@ -27,22 +28,22 @@ afterAll(() => provider.close());
 
 /** Runs an `effects` command whose last flag names a file with this secret. */
 async function withSecret(secret: string, ...words: string[]) {
-  const file = join(place.data, "secrets", "given");
+  const file = join(cluster.data, "secrets", "given");
   writeFileSync(file, secret, { mode: 0o600 });
-  return (await redoubtJson(place, ["effects", ...words, file]).finally(() => rmSync(file))).value;
+  return cluster.redoubt("effects", ...words, file).finally(() => rmSync(file));
 }
 
 async function run(key: string | undefined, operation: string, input: object) {
   const reply = await callUntilAnswered({ url: caller.url, key: key as string }, operation, input, {
     deadlineMs: LIMIT_MS,
   });
-  assert.equal(reply.status, 200, reply.text);
+  expect(reply.status, reply.text).toBe(200);
   return reply.json;
 }
 
 const shop = step(async () => {
   provider.settings.webhookUrl = `${caller.url}/webhooks/payments`;
-  providerUrl = await provider.listen(place.portBase + 99);
+  providerUrl = await provider.listen(cluster.portBase + 99);
   await withSecret(`Bearer ${provider.settings.apiKey}`, "call", "charge", providerUrl, "--credential-file");
   await withSecret(provider.settings.signingSecret, "secret", "payments", "--secret-file");
   const register = (email: string) => run(undefined, "register", { email, password: randomUUID() });
@@ -61,11 +62,11 @@ async function issue() {
     pay: (card = "tok_visa") => run(customer.token, "pay", { tenant, id, card }),
     /** Compares once the outbox is empty, so that nothing can still run a second time. */
     async endsAs(expected: typeof PAID) {
-      await soon(`the invoice ${JSON.stringify(expected)}`, LIMIT_MS, async () => {
+      await until(`the invoice ${JSON.stringify(expected)}`, LIMIT_MS, async () => {
         for (const name of ["charge", "payments"])
-          assert.equal((await ask(place, "effects.deliveries", { name, state: "pending" })).total, 0);
+          expect((await cluster.api.effects.deliveries.query({ name, state: "pending" })).total).toBe(0);
         const { status, charges, received } = await run(staff.token, "show", { tenant, id });
-        assert.deepEqual({ status, charges, received }, expected);
+        expect({ status, charges, received }).toStrictEqual(expected);
         return true;
       });
     },
@@ -91,17 +92,17 @@ check("forged and stale webhooks get 401, and replayed and retried ones do not r
   const id = randomUUID();
   const body = eventFor(invoice.id, id);
   const signature = stripeSignature(signingSecret, body);
-  for (let count = 0; count < 50; count++) assert.equal(await post(body, stripeSignature(`guess ${count}`, body)), 401);
-  assert.equal(await post(body.replace("500", "900"), signature), 401);
-  assert.equal(await post(body, stripeSignature(signingSecret, body, Date.now() - 360_000)), 401);
+  for (let count = 0; count < 50; count++) expect(await post(body, stripeSignature(`guess ${count}`, body))).toBe(401);
+  expect(await post(body.replace("500", "900"), signature)).toBe(401);
+  expect(await post(body, stripeSignature(signingSecret, body, Date.now() - 360_000))).toBe(401);
   for (const key of [caller.key, (await shop()).staff.token])
     for (const operation of ["payment-event", "charged"])
-      assert.equal((await call({ url: caller.url, key }, operation, JSON.parse(body))).status, 403);
+      expect((await call({ url: caller.url, key }, operation, JSON.parse(body))).status).toBe(403);
   await invoice.endsAs({ status: "open", charges: 0, received: 0 });
-  assert.deepEqual(await Promise.all([1, 2, 3].map(() => post(body, signature))), [200, 200, 200]);
+  expect(await Promise.all([1, 2, 3].map(() => post(body, signature)))).toStrictEqual([200, 200, 200]);
   await invoice.endsAs({ ...PAID, charges: 0 });
   const changed = eventFor(invoice.id, id, { data: { invoice: invoice.id, amount: 1 } });
-  assert.deepEqual([await post(body, signature), await post(changed)], [200, 200]);
+  expect([await post(body, signature), await post(changed)]).toStrictEqual([200, 200]);
   await invoice.endsAs({ ...PAID, charges: 0 });
 });
 
@@ -114,29 +115,23 @@ check("a replaced secret is valid during the overlap only", [shop], async () => 
     ["none", 401],
   ] as const) {
     await withSecret(provider.settings.signingSecret, "secret", "payments", "--overlap", overlap, "--secret-file");
-    await soon(`status ${status}`, LIMIT_MS, async () => (await post(body, old)) === status || undefined);
-    assert.equal(await post(body), 200);
+    await until(`status ${status}`, LIMIT_MS, async () => (await post(body, old)) === status);
+    expect(await post(body)).toBe(200);
   }
 });
 
-async function killManager(): Promise<void> {
-  const primary = await soon("two managers", LIMIT_MS, async () => {
-    const managers = (await poll(place)).servers.filter(({ component }) => component === "configuration-manager");
-    return managers.every(({ state }) => state === "up") ? managers.find(({ role }) => role === "primary") : undefined;
-  });
-  process.kill(primary.pid as number, "SIGKILL");
-}
+const killManager = async () => process.kill((await cluster.primary("configuration-manager")).pid, "SIGKILL");
 
 check("the follow-up runs once when the manager is killed while the provider is slow", async () => {
   const invoice = await issue();
   let requests = 0;
   provider.beforeResponse = async () => (++requests === 1 ? new Promise(() => undefined) : undefined);
   await invoice.pay();
-  await soon("the request", LIMIT_MS, async () => requests > 0 || undefined);
+  await until("the request", LIMIT_MS, () => requests > 0);
   await killManager();
   await invoice.endsAs(PAID);
   assert.ok(requests > 1);
-  assert.equal([...provider.payments.values()].filter(({ charge }) => charge.invoice === invoice.id).length, 1);
+  expect([...provider.payments.values()].filter(({ charge }) => charge.invoice === invoice.id).length).toBe(1);
   return `${requests} requests, one charge`;
 });
 
@@ -144,9 +139,9 @@ check("the follow-up runs once when the manager is killed while the provider is 
   const invoice = await issue();
   await provider.close();
   await invoice.pay();
-  await soon("a failed attempt", LIMIT_MS, async () => {
-    const { deliveries } = await ask(place, "effects.deliveries", { name: "charge", state: "pending" });
-    return deliveries[0]?.attempts > 0 || undefined;
+  await until("a failed attempt", LIMIT_MS, async () => {
+    const { deliveries } = await cluster.api.effects.deliveries.query({ name: "charge", state: "pending" });
+    return Number(deliveries[0]?.attempts) > 0;
   });
   await killManager();
   await provider.listen(Number(new URL(providerUrl).port));
@@ -155,57 +150,59 @@ check("the follow-up runs once when the manager is killed while the provider is 
 
 check("a discarded call reports its failure to the follow-up", async () => {
   const invoice = await issue();
-  await redoubtJson(place, ["effects", "unset", "charge"]);
+  await cluster.redoubt("effects", "unset", "charge");
   await invoice.pay();
-  const failed = () => ask(place, "effects.deliveries", { name: "charge", state: "failed" });
-  await soon("the failure", LIMIT_MS, async () => (await failed()).total === 1 || undefined);
-  await redoubtJson(place, ["effects", "discard", "charge", "--reason", "test"]);
+  const failed = () => cluster.api.effects.deliveries.query({ name: "charge", state: "failed" });
+  await until("the failure", LIMIT_MS, async () => (await failed()).total === 1);
+  await cluster.redoubt("effects", "discard", "charge", "--reason", "test");
   await withSecret(`Bearer ${provider.settings.apiKey}`, "call", "charge", providerUrl, "--credential-file");
   await invoice.endsAs({ status: "unconfirmed", charges: 1, received: 0 });
 });
 
 check("no log, journal or answer contains a secret", [shop], async () => {
   const secrets = [provider.settings.apiKey, provider.settings.signingSecret];
-  const { stdout } = spawnSync("grep", ["-rlF", ...secrets.flatMap((each) => ["-e", each]), place.data]);
+  const { stdout } = spawnSync("grep", ["-rlF", ...secrets.flatMap((each) => ["-e", each]), cluster.data]);
   const files = stdout.toString().trim().split("\n");
-  assert.ok(files.includes(join(place.data, "secrets/effects.json")));
+  assert.ok(files.includes(join(cluster.data, "secrets/effects.json")));
   // The manager's database hands the file to its backup.
-  assert.deepEqual(
-    files.filter((file) => !/effects\.json$|manager/.test(file.slice(place.data.length)) || /\/logs\//.test(file)),
-    [],
-  );
-  const shown = JSON.stringify([await ask(place, "effects.show"), await ask(place, "audit.list", { limit: 100 })]);
+  expect(
+    files.filter((file) => !/effects\.json$|manager/.test(file.slice(cluster.data.length)) || /\/logs\//.test(file)),
+  ).toStrictEqual([]);
+  const shown = JSON.stringify([
+    await cluster.api.effects.show.query(),
+    await cluster.api.audit.list.query({ limit: 100 }),
+  ]);
   assert.ok(shown.includes("effects.setSecret") && !secrets.some((secret) => shown.includes(secret)));
 });
 
 check("version 2 totals the invoices of version 1, refuses their numbers, and takes payments", async () => {
   const { staff, customer, tenant } = await shop();
   const old = await issue();
-  const folder = join(place.data, "version-2");
+  const folder = join(cluster.data, "version-2");
   for (const file of ["contract.ts", "execution.ts", "acceptance.ts"]) cpSync(join(app, file), join(folder, file));
-  const env = { ...process.env, GIT_CEILING_DIRECTORIES: place.data };
-  assert.equal(spawnSync("git", ["apply", join(app, "version-2.patch")], { cwd: folder, env }).status, 0);
-  await redoubtJson(place, ["app", "deploy", folder], { limitMs: 2 * LIMIT_MS });
+  const env = { ...process.env, GIT_CEILING_DIRECTORIES: cluster.data };
+  expect(spawnSync("git", ["apply", join(app, "version-2.patch")], { cwd: folder, env }).status).toBe(0);
+  await cluster.redoubt("app", "deploy", folder);
   await old.pay();
   await old.endsAs(PAID);
   const { invoices }: { invoices: { status: string; number: string }[] } = await run(staff.token, "list", { tenant });
   const paid = invoices.filter(({ status }) => status === "paid").length;
-  assert.deepEqual(await run(staff.token, "total", { tenant, status: "paid" }), { amount: paid * AMOUNT });
+  expect(await run(staff.token, "total", { tenant, status: "paid" })).toStrictEqual({ amount: paid * AMOUNT });
   const asStaff = { url: caller.url, key: staff.token };
   const again = { tenant, customer: customer.id, number: invoices[0]?.number, amount: 1 };
-  assert.equal((await call(asStaff, "issue", again)).status, 409);
+  expect((await call(asStaff, "issue", again)).status).toBe(409);
   const { text } = await send(asStaff, `/tenants/${tenant}/invoices.csv`, { method: "GET" });
-  assert.equal(text.trim().split("\n").length, invoices.length + 1);
-  assert.deepEqual(await run(undefined, "forgot-password", { email: customer.email }), {});
+  expect(text.trim().split("\n").length).toBe(invoices.length + 1);
+  expect(await run(undefined, "forgot-password", { email: customer.email })).toStrictEqual({});
 });
 
 check("a compromised execution server can neither forge a response or webhook nor read a secret", [shop], async () => {
-  const { stdout } = await redoubt(["drill", "all", "--data", place.data, "--json"], 360_000);
+  const { stdout } = await cluster.command(["drill", "all", "--json"]);
   const value = JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
   const drills: { drill: string; verdict: string; detectedInMs: number; evidence?: { measured?: string } }[] =
     value.drills;
   const verdicts = drills?.map(({ drill, verdict }) => `${drill} ${verdict}`);
-  assert.deepEqual(verdicts, ["C11 detected", "C12 detected", "C13 detected"], JSON.stringify(value));
+  expect(verdicts, JSON.stringify(value)).toStrictEqual(["C11 detected", "C12 detected", "C13 detected"]);
   return drills
     .map(({ drill, detectedInMs, evidence }) => `${drill}: ${evidence?.measured ?? `${detectedInMs} ms`}`)
     .join("; ");

@@ -85,7 +85,7 @@ export abstract class Cluster extends CommandLine {
     const status = await this.api.cluster.status.query();
     const servers = status.nodes.flatMap((node) => node.servers.map((server) => ({ ...server, node: node.name })));
     const short = Object.entries(status.degrees).flatMap(([name, { live, wanted }]) => (live < wanted ? [name] : []));
-    return { ...status, servers, short };
+    return { ...status, degrees: status.degrees as Required<typeof status.degrees>, servers, short };
   }
 
   async servers(component?: string): Promise<Server[]> {
@@ -156,6 +156,11 @@ export abstract class Cluster extends CommandLine {
   /** The newest incidents, closed ones too. */
   incidents() {
     return this.api.incidents.list.query({ limit: 500 });
+  }
+
+  /** The newest events of the feed, oldest first. */
+  async events() {
+    return (await this.api.cluster.events.query({ limit: 200 })).events.toReversed();
   }
 
   async quarantine() {

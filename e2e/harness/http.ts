@@ -3,10 +3,9 @@
  * share its bugs.
  */
 import { randomUUID } from "node:crypto";
-import { Agent, request } from "node:http";
-import { request as requestSecurely, Agent as SecureAgent } from "node:https";
+import { Agent, type IncomingHttpHeaders, request } from "node:http";
+import { Agent as SecureAgent, request as requestSecurely } from "node:https";
 import { pause } from "./wait.ts";
-import type { IncomingHttpHeaders } from "node:http";
 
 /** Parsed output, whose shape the tests assert. */
 export type Json = ReturnType<typeof JSON.parse>;

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { Cluster, COMMAND_LIMIT_MS, type Server } from "./cluster.ts";
-import { type CommandOptions, type Ended, type Running, startCommand } from "./command.ts";
+import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "./command.ts";
 import type { Caller, Json } from "./http.ts";
 import { isAlive, processesUsing, signalAll, startTicksOf } from "./processes.ts";
 import { until } from "./wait.ts";
@@ -80,10 +80,18 @@ export class LocalCluster extends Cluster {
   /** Runs `redoubt up` with the shipped defaults, except for these flags. A restart must keep the client's key. */
   async start(flags: readonly string[] = []): Promise<{ started: Json; seconds: number }> {
     const { value, seconds } = await this.timed("up", "--detach", "--port-base", String(this.portBase), ...flags);
-    if (this.caller.key) assert.equal(value.client.key, this.caller.key, "the client's key has changed");
-    Object.assign(this.caller, value.client);
+    const key = value.client.key ?? this.caller.key;
+    assert.equal(key, this.caller.key || key, "the client's key has changed");
+    Object.assign(this.caller, value.client, { key });
     Object.assign(this.access, value.console, { password: value.console.password ?? this.access.password });
     return { started: value, seconds };
+  }
+
+  /** Replaces the certificates in a data folder by ones that end after this time. Returns their number. */
+  static expireCertificates(data: string, lifetimeMs: number, authority = join(data, "ca")): Promise<string> {
+    const program = ["--conditions=source", "--import", "tsx", "apps/cluster/src/adapters/testing/end-certificates.ts"];
+    const words = [process.execPath, ...program, data, String(lifetimeMs), authority];
+    return outputOf("expiring certificates", startCommand(words, { cwd: projectRoot }));
   }
 
   /** Invites a host, and returns the command with which it joins, without its `--address`. */

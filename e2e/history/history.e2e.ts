@@ -8,14 +8,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect } from "vitest";
-import { ask, order } from "../torture/administration.mjs";
-import { ApplicationFolders, EXPLOIT_AMOUNT, WEAK_BANK, WITH_UPGRADE } from "../applications/application-folders.mjs";
-import { balance } from "../load/bank.mjs";
-import { start } from "../cluster/cluster.mjs";
-import { check, countFrom, step, usePlace } from "../cluster/harness.mjs";
-import { type Caller, callUntilAnswered, closeConnections } from "../cluster/http.mjs";
-import { pause, projectRoot, redoubtJson, until } from "../cluster/place.mjs";
-import { builtRelease } from "../harness/release.mjs";
+import { redoubtProgram } from "../../tooling/setup/scratch.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { ApplicationFolders, EXPLOIT_AMOUNT, WEAK_BANK, WITH_UPGRADE } from "../applications/application-folders.ts";
+import { type Caller, callUntilAnswered, closeConnections } from "../harness/http.ts";
+import { builtRelease } from "../harness/release.ts";
+import { check, countFrom, step, useStoppedCluster } from "../harness/suite.ts";
+import { pause, until } from "../harness/wait.ts";
+import { balance } from "../load/bank.ts";
 
 const TRANSFERS = countFrom("E2E_TRANSFERS", 10_000);
 const CALLERS = 32;
@@ -24,11 +24,10 @@ const WARM_UP_TURNS = 3;
 const LIMIT_MS = 180_000;
 
 const run = promisify(execFile);
-const place = usePlace("cluster");
+const cluster = useStoppedCluster("cluster");
 const folders = new ApplicationFolders();
 afterAll(() => folders.remove());
-const command = async (...args: string[]) =>
-  (await redoubtJson(place, args, { mayFail: true, limitMs: LIMIT_MS })).value;
+const command = async (...args: string[]) => (await cluster.attempt(...args)).value;
 
 let sent = 0;
 /** Honest transfers from a closed loop of callers. Returns how many were answered per second. */
@@ -51,24 +50,21 @@ async function exploit(caller: Caller, to: number): Promise<string> {
 }
 
 const written = step(async () => {
-  const release = await builtRelease("ff5652bd", join(place.data, "..", "release"));
-  const old = async (...args: string[]) => {
-    const words = [join(release, "apps/cli/bin/redoubt.mjs"), ...args, "--data", place.data, "--json"];
-    return JSON.parse((await run(process.execPath, words, { cwd: release, timeout: LIMIT_MS })).stdout);
-  };
-  const app = folders.make(1, WEAK_BANK);
-  const caller: Caller = (await old("up", "--detach", "--port-base", String(place.portBase), "--app", app)).client;
+  const release = await builtRelease("ff5652bd", join(cluster.data, "..", "release"));
+  const old = cluster.with({ checkout: release });
+  await old.start(["--app", folders.make(1, WEAK_BANK)]);
+  const { caller } = old;
   const beforeAttack = new Date().toISOString();
   const attacks = [await exploit(caller, 2)];
   const oldRate = await transfers(caller, (count) => count < TRANSFERS);
-  await old("down");
+  await old.redoubt("down");
   closeConnections();
-  await start(place);
+  await cluster.start();
   const halfway = new Date().toISOString();
   const rate = 2 / (1 / oldRate + 1 / (await transfers(caller, (count) => count < TRANSFERS)));
   attacks.push(await exploit(caller, 3));
   await until("the last change is verified", LIMIT_MS, async () => {
-    const { changes } = await ask(place, "history.search", { filter: { requestId: attacks[1], since: halfway } });
+    const { changes } = await cluster.api.history.search.query({ filter: { requestId: attacks[1], since: halfway } });
     return changes[0];
   });
   return { caller, attacks, rate, beforeAttack, halfway };
@@ -123,9 +119,9 @@ check("checks beside live traffic", async () => {
   const before = await alone();
   let isChecking = true;
   const beside = transfers(caller, () => isChecking);
-  const { id } = await order(place, "history.check", { hash: version.hash });
-  let report = await ask(place, "history.checkStatus", { id });
-  for (; report.state === "running"; report = await ask(place, "history.checkStatus", { id })) await pause(250);
+  const { id } = await cluster.api.history.check.mutate({ hash: version.hash });
+  let report = await cluster.api.history.checkStatus.query({ id });
+  for (; report.state === "running"; report = await cluster.api.history.checkStatus.query({ id })) await pause(250);
   isChecking = false;
   const [during, after] = [await beside, await alone()];
   expect(report).toMatchObject({ state: "finished", counts: { failed: 2 } });
@@ -137,15 +133,12 @@ check("the manual's lines keep a SQL copy, also across a restart of theirs", asy
   const { caller } = await written();
   const manual = readFileSync(join(projectRoot, "docs/operate/history.md"), "utf8");
   const [, lines = ""] = /```sh\n(sqlite3 [^`]+)```/.exec(manual) ?? [];
-  const script = lines.replace(
-    "npx redoubt",
-    `"${process.execPath}" "${join(projectRoot, "apps/cli/bin/redoubt.mjs")}"`,
-  );
-  const cwd = join(place.data, "..");
+  const script = lines.replace("npx redoubt", `"${process.execPath}" "${redoubtProgram}"`);
+  const cwd = join(cluster.data, "..");
   const query = async (sql: string) =>
     (await run("sqlite3", ["-cmd", ".timeout 5000", "copy.db", sql], { cwd })).stdout.trim();
   for (const customer of [500, 501]) {
-    const env = { ...process.env, REDOUBT_DATA: place.data };
+    const env = { ...process.env, REDOUBT_DATA: cluster.data };
     const follower = spawn("bash", ["-c", script], {
       cwd,
       env,
@@ -155,12 +148,7 @@ check("the manual's lines keep a SQL copy, also across a restart of theirs", asy
     try {
       await callUntilAnswered(caller, "deposit", { customer, account: "savings", amount: 5 });
       const copied = `SELECT value ->> 'savings' FROM objects WHERE type = 'account' AND key = '${customer}'`;
-      await until(
-        "the deposit in the copy",
-        LIMIT_MS,
-        async () => (await query(copied)) === "100005" || undefined,
-        1_000,
-      );
+      await until("the deposit in the copy", LIMIT_MS, async () => (await query(copied)) === "100005", 1_000);
     } finally {
       process.kill(-(follower.pid as number), "SIGTERM");
       await once(follower, "exit");

@@ -6,15 +6,14 @@ import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.mjs";
-import { after, check, step } from "../cluster/harness.mjs";
-import type { Caller } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
-import { ask } from "../torture/administration.mjs";
+import type { Caller } from "../harness/http.ts";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { directCaller, expectEqualMasters, expectReplayed, refusal, repeatAll } from "../load/kept-requests.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { after, check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
+import { directCaller, expectEqualMasters, expectReplayed, repeatAll } from "../load/kept-requests.ts";
 
 const CUSTOMERS = { first: 501, last: 520 };
 const CALM_ANSWERS = 40;
@@ -41,7 +40,7 @@ const underLoad = step(async () => {
   try {
     await load.answers(CALM_ANSWERS);
     const startedAt = performance.now();
-    const saved = await standby.redoubtJson<Saved>(["backup", "create", join(standby.disk, "saved.backup")]);
+    const saved = await standby.redoubt<Saved>("backup", "create", join(standby.disk, "saved.backup"));
     const seconds = (performance.now() - startedAt) / 1_000;
     await load.answers(CALM_ANSWERS);
     const asked = await load.finish();
@@ -57,16 +56,16 @@ const backedUp = check("the backup manager's host backs up five hosts under load
   assertAnswered(asked);
   expect(saved.warnings).toEqual([]);
   expect(acknowledged.length).toBeGreaterThanOrEqual(CALM_ANSWERS);
-  const lastGood = async () => (await ask(cluster.place, "backups.show")).lastGood?.file;
+  const lastGood = async () => (await cluster.api.backups.show.query()).lastGood?.file;
   expect(await until("the active manager has the record", LIMIT_MS, lastGood)).toBe(saved.file);
   return `${(saved.bytes / 1e6).toFixed(1)} MB in ${seconds.toFixed(1)} s, paused for at most ${saved.stillMs} ms`;
 });
 
 const scheduled = check("a scheduled backup succeeds, and both managers have the schedule", async () => {
   const [first, second] = (await started()).hosts;
-  await first.redoubtJson(["backup", "schedule", "--every", "1d", "--folder", join(first.disk, "backups")]);
+  await first.redoubt("backup", "schedule", "--every", "1d", "--folder", join(first.disk, "backups"));
   const run = await until("a scheduled backup", LIMIT_MS, async () => {
-    const { history } = await ask(cluster.place, "backups.show");
+    const { history } = await cluster.api.backups.show.query();
     return history.find(({ isScheduled }: { isScheduled: boolean }) => isScheduled);
   });
   expect(run.error).toBeNull();
@@ -85,14 +84,14 @@ const restored = check(
     await first.boot();
     const file = join(first.disk, "saved.backup");
     copyFileSync((await underLoad()).saved.file, file);
-    expect(await refusal(first, ["restore", file])).toContain("the hosts of the original cluster have this URL");
+    expect(await first.refusal("restore", file)).toContain("the hosts of the original cluster have this URL");
     for (const name of ["MANAGER", "AUTH"]) delete first.environment[`REDOUBT_DATABASE_URL_${name}`];
     const startedAt = performance.now();
-    await first.redoubtJson(["restore", file]);
+    await first.redoubt("restore", file);
     const seconds = (performance.now() - startedAt) / 1_000;
-    const up = await first.redoubtJson<{ client: Caller; console: { password: string | null } }>(["up", "--detach"]);
+    const up = await first.redoubt<{ client: Caller; console: { password: string | null } }>("up", "--detach");
     expect([up.client.key, up.console.password]).toEqual([cluster.caller.key, null]);
-    const { servers } = await cluster.healthy();
+    const { servers } = await cluster.ready();
     expect(servers).toHaveLength(13);
     return `${seconds.toFixed(1)} s`;
   },
@@ -117,17 +116,17 @@ const kept = check(
 check("the restored cluster grows again at the old address, and refuses the old hosts", [kept], async () => {
   const { hosts, before } = await started();
   const [first, second, third] = hosts;
-  await first.redoubtJson(["down"]);
+  await first.redoubt("down");
   await cluster.up(first);
   const invitation = await cluster.invite("host-6");
   await cluster.join(await cluster.network.host(6), invitation);
   await third.boot();
-  expect(await refusal(third, ["join", invitation.joinAddress, "--detach"])).toContain("another certificate authority");
+  expect(await third.refusal("join", invitation.joinAddress, "--detach")).toContain("another certificate authority");
   const certificate = (...path: string[]) => new X509Certificate(readFileSync(join(...path, "certificate.pem")));
   const ofOldAgent = certificate(second.data, "nodes", second.name, second.name, "tls");
   const isSignedBy = ({ data }: Host): boolean => ofOldAgent.verify(certificate(data, "ca").publicKey);
   expect([isSignedBy(second), isSignedBy(first)]).toEqual([true, false]);
-  const { nodes } = await cluster.healthy();
+  const { nodes } = await cluster.ready();
   expect(nodes.map(({ name }) => name).filter((name) => name.startsWith("host-"))).toEqual(["host-6"]);
   expect(await sum(await directCaller(cluster, first))).toBe(before + deposited((await underLoad()).asked));
 });

@@ -1,13 +1,13 @@
 /** Five hosts under load. Each in turn loses power, and then each is partitioned. `-t` selects single cases. */
 import { expect } from "vitest";
-import { after, check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../load/recorded-load.mjs";
-import { callUntilAnswered } from "../cluster/http.mjs";
-import { soon } from "../torture/administration.mjs";
+import { callUntilAnswered } from "../harness/http.ts";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { alertsOf, checkManagerTerms, describeLoss, type Loss, loseHost, seconds } from "./host-faults.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { after, check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { recordedLoad } from "../load/recorded-load.ts";
+import { alertsOf, checkManagerTerms, describeLoss, loseHost, type Loss, seconds } from "./host-faults.ts";
 
 const NUMBERS = [1, 2, 3, 4, 5];
 const PAUSE_MAX_MS = 10_000;
@@ -51,7 +51,7 @@ check(`a write is verified with ${DELAY_MS} ms between the hosts`, [hosts], asyn
 /** A host that fails again before then continues its incident, without a new alert. */
 async function awaitResolved(node = ""): Promise<void> {
   const receiver = await alerts();
-  await soon(`the incidents of ${node || "all nodes"} are resolved`, RESOLVED_LIMIT_MS, async () => {
+  await until(`the incidents of ${node || "all nodes"} are resolved`, RESOLVED_LIMIT_MS, () => {
     const over = alertsOf(receiver, "over").map(({ incident }) => incident?.id);
     const open = alertsOf(receiver, "opened").filter(({ incident }) => !over.includes(incident?.id));
     const subjects = open.map(({ subject }) => subject).filter((subject) => subject.includes(node));
@@ -88,7 +88,7 @@ function checkFault(who: string, choose: () => Promise<Host>, fault: Fault) {
       return fault.end(host);
     });
     losses.push({ ...loss, fault: fault.name });
-    await cluster.healthy();
+    await cluster.ready();
     const figures = `${describeLoss(loss)}; longest pause at its return ${seconds(load.longestGapMs)}`;
     expect(Math.max(loss.pauseMs, load.longestGapMs), figures).toBeLessThan(PAUSE_MAX_MS);
     return figures;
@@ -96,7 +96,7 @@ function checkFault(who: string, choose: () => Promise<Host>, fault: Fault) {
 }
 
 const hostOfPrimary = (wanted: string) => async () => {
-  const { servers } = await cluster.healthy();
+  const { servers } = await cluster.ready();
   return cluster.hostOf(servers.find(({ component, role }) => component === wanted && role === "primary")?.node ?? "");
 };
 

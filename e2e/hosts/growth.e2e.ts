@@ -5,28 +5,27 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.mjs";
-import { check, step, usePlace } from "../cluster/harness.mjs";
-import type { Caller } from "../cluster/http.mjs";
-import { builtRelease } from "../harness/release.mjs";
-import { poll } from "../torture/administration.mjs";
+import type { Caller } from "../harness/http.ts";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { expectEqualMasters, expectReplayed, refusal } from "../load/kept-requests.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { builtRelease } from "../harness/release.ts";
+import { check, scratch, step } from "../harness/suite.ts";
+import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
+import { expectEqualMasters, expectReplayed } from "../load/kept-requests.ts";
 
 const RELEASE = "742ba4d";
 const CUSTOMERS = { first: 601, last: 620 };
 const OLD_ANSWERS = 100;
 
 const readOnly: string[] = [];
-const releasePlace = usePlace("release");
+
 const network = useNetwork({ readOnly });
 const cluster = useHostCluster(network);
 const sum = (caller: Caller): Promise<number> => sumOfBalances(caller, CUSTOMERS.first, CUSTOMERS.last);
 
 const oldFolder = step(async () => {
-  const release = await builtRelease(RELEASE, join(releasePlace.data, RELEASE));
+  const release = await builtRelease(RELEASE, join(scratch.data, RELEASE));
   readOnly.push(release);
   const { portBase } = await network();
   const first = await (await network()).host(1);
@@ -56,7 +55,7 @@ const joined = check(`a folder of ${RELEASE} starts with an address, and four ho
   const [, ...others] = await cluster.network.hosts(5);
   const add = async (host: Host) => cluster.join(host, await cluster.invite(host.name));
   await Promise.all(others.map(add));
-  await cluster.healthy();
+  await cluster.ready();
 });
 
 let duringMoves: Asked[] = [];
@@ -65,10 +64,10 @@ const spread = check("its replicas and masters are spread over the hosts under l
   const load = new Load(cluster.caller, { ...CUSTOMERS, ratePerSecond: 4 });
   duringMoves = load.asked;
   const startedAt = performance.now();
-  const { moves } = await first.redoubtJson<{ moves: unknown[] }>(["node", "rebalance"]).finally(() => load.finish());
+  const { moves } = await first.redoubt<{ moves: unknown[] }>("node", "rebalance").finally(() => load.finish());
   const seconds = (performance.now() - startedAt) / 1_000;
   assertAnswered(duringMoves);
-  const { servers } = await cluster.healthy();
+  const { servers } = await cluster.ready();
   const hostsOf = (pattern: RegExp): Set<string> =>
     new Set(servers.filter(({ name }) => pattern.test(name)).map(({ node }) => node.replace(/^node-\d$/, "host-1")));
   expect([/replica/, /master/, /./].map((pattern) => hostsOf(pattern).size)).toEqual([3, 3, 5]);
@@ -77,23 +76,23 @@ const spread = check("its replicas and masters are spread over the hosts under l
 
 check("the moved servers have all of its data", [spread], async () => {
   const { first, before, asked } = await oldFolder();
-  const { servers } = await cluster.healthy();
+  const { servers } = await cluster.ready();
   // Every reply now needs both of the replicas that have copied their data.
   const stayed = servers.filter(({ name, node }) => /replica/.test(name) && node.startsWith("node-"));
-  for (const { name } of stayed) await first.redoubtJson(["server", "stop", name]);
+  for (const { name } of stayed) await first.redoubt("server", "stop", name);
   const all = [...asked, ...duringMoves];
   await expectReplayed(cluster.caller, all);
   expect(await sum(cluster.caller)).toBe(before + deposited(all));
   await expectEqualMasters(first);
-  expect(JSON.stringify(await first.redoubtJson(["client", "list"]))).toContain("early-client");
+  expect(JSON.stringify(await first.redoubt("client", "list"))).toContain("early-client");
   return `${asked.length} requests of ${RELEASE}`;
 });
 
 check("the grown cluster, whose manager has a bundled database, is backed up", [spread], async () => {
   const { first } = await oldFolder();
   const file = join(first.disk, "grown.backup");
-  expect(await first.redoubtJson(["backup", file])).toMatchObject({ warnings: [] });
-  const verified = await first.redoubtJson<{ journals: string[]; databases: string[] }>(["backup", "verify", file]);
+  expect(await first.redoubt("backup", file)).toMatchObject({ warnings: [] });
+  const verified = await first.redoubt<{ journals: string[]; databases: string[] }>("backup", "verify", file);
   expect([verified.journals.length, verified.databases.length]).toEqual([7, 5]);
 });
 
@@ -101,19 +100,19 @@ check("a backup onto a full disk, or on a host without a manager, is refused", [
   const [first, second] = (await cluster.network.hosts(2)) as [Host, Host];
   const small = join(first.disk, "small");
   await first.shell(`mkdir ${small}; mount -t tmpfs -o size=16k small ${small}`);
-  expect(await refusal(first, ["backup", join(small, "full.backup")])).toContain("its disk is full");
+  expect(await first.refusal("backup", join(small, "full.backup"))).toContain("its disk is full");
   expect(await first.shell(`ls ${small}`)).toBe("");
-  expect(await refusal(second, ["backup", join(second.disk, "x.backup")])).toContain("on a manager's host");
+  expect(await second.refusal("backup", join(second.disk, "x.backup"))).toContain("on a manager's host");
 });
 
 check("a backup names a dead host, and leaves it out only on request", [spread], async () => {
   const { first } = await oldFolder();
-  const { servers } = await poll(cluster.place);
+  const { servers } = await cluster.status();
   const { name = "", node = "" } = servers.find((each) => /master/.test(each.name) && /host/.test(each.node)) ?? {};
   await (await cluster.hostOf(node)).kill();
   const file = join(first.disk, "degraded.backup");
-  expect(await refusal(first, ["backup", file])).toContain(`${name}: ${node} did not answer`);
+  expect(await first.refusal("backup", file)).toContain(`${name}: ${node} did not answer`);
   expect(readdirSync(first.disk).filter((entry) => entry.startsWith("degraded"))).toEqual([]);
-  const { warnings } = await first.redoubtJson<{ warnings: string[] }>(["backup", file, "--allow-degraded"]);
+  const { warnings } = await first.redoubt<{ warnings: string[] }>("backup", file, "--allow-degraded");
   expect(warnings.join()).toContain(`the journal of ${name} is not in the backup`);
 });

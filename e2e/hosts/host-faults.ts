@@ -1,11 +1,10 @@
 /** The loss of one host under load, and what clients, administrators and the manager's database see of it. */
 import { expect } from "vitest";
-import { until } from "../cluster/place.mjs";
-import type { Received, WebhookReceiver } from "../support/webhook-receiver.mjs";
-import { poll, soon } from "../torture/administration.mjs";
-import type { Load } from "../load/closed-loop.mjs";
-import type { Host } from "../harness/namespaces/host.ts";
 import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { until } from "../harness/wait.ts";
+import type { Load } from "../load/closed-loop.ts";
+import type { Received, WebhookReceiver } from "../support/webhook-receiver.ts";
 
 const LIMIT_MS = 60_000;
 const ANSWERS = 20;
@@ -43,7 +42,7 @@ export async function loseHost(
   host: Host,
   fault: () => Promise<void>,
 ): Promise<Loss> {
-  const { servers } = await cluster.healthy();
+  const { servers } = await cluster.ready();
   const node = await cluster.nodeOf(host);
   const roles = servers
     .filter((server) => server.node === node && ["primary", "lease holder"].includes(server.role))
@@ -54,13 +53,12 @@ export async function loseHost(
   const startedAtMs = performance.now();
   const timed = (event: Promise<unknown>): Promise<number> => event.then(() => performance.now() - startedAtMs);
   await fault();
-  const isDown = async () =>
-    (await poll(cluster.place)).nodes.find((each) => each.name === node && each.state === "down");
+  const isDown = async () => (await cluster.status()).nodes.find((each) => each.name === node && each.state === "down");
   const alert = async () =>
     alertsOf(receiver, "opened").find(({ subject }, at) => at >= earlier && subject.includes(node));
   const [managerMs, alertMs] = await Promise.all([
     timed(until(`a manager reports that ${node} is down`, LIMIT_MS, isDown, POLL_MS)),
-    timed(soon(`an alert about ${node}`, LIMIT_MS, alert)),
+    timed(until(`an alert about ${node}`, LIMIT_MS, alert)),
   ]);
   await load.answers(ANSWERS, LIMIT_MS);
   return { node, roles, pauseMs: load.longestGapMs, managerMs, alertMs };

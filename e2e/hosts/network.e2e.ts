@@ -2,12 +2,13 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { check, step } from "../cluster/harness.mjs";
-import { send } from "../cluster/http.mjs";
-import { projectRoot, until } from "../cluster/place.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { send } from "../harness/http.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
 import { roundTripMs } from "../harness/namespaces/round-trip.ts";
+import { check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 
 const PORT = 8000;
 const SERVER = `require("http").createServer((request, response) =>

@@ -1,15 +1,16 @@
 /** The first host is lost for good under load, and is replaced from the console. Then a running host is removed. */
 import { type Browser, chromium, type Locator, type Page } from "@playwright/test";
 import { afterAll, expect } from "vitest";
-import { check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../load/recorded-load.mjs";
-import { browserOptions } from "../support/browser.mjs";
-import { logIn, openLive, waitUntilLive } from "../support/log-in.mjs";
-import { expectAccessible } from "../support/test.ts";
-import { ask, soon } from "../torture/administration.mjs";
+import type { Json } from "../harness/http.ts";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { seconds } from "./host-faults.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { recordedLoad } from "../load/recorded-load.ts";
+import { browserOptions } from "../support/browser.mjs";
+import { logIn, openLive, waitUntilLive } from "../support/log-in.ts";
+import { expectAccessible } from "../support/test.ts";
+import { seconds } from "./host-faults.ts";
 
 const LIMIT_MS = 60_000;
 const MOVES_LIMIT_MS = 300_000;
@@ -40,7 +41,7 @@ async function textOf(locator: Locator): Promise<string> {
 }
 
 async function placed(): Promise<Record<string, string[]>> {
-  const { nodes } = await ask(cluster.place, "nodes.list");
+  const { nodes } = await cluster.api.nodes.list.query();
   return Object.fromEntries(nodes.map((node: { name: string; servers: string[] }) => [node.name, node.servers]));
 }
 
@@ -53,7 +54,7 @@ const lost = step(async () => {
   const [host, { "node-1": servers = [] }] = await Promise.all([cluster.hostOf("node-1"), placed()]);
   await host.kill();
   await host.wipe();
-  await soon("the other manager answers", LIMIT_MS, placed);
+  await until("the other manager answers", LIMIT_MS, placed);
   return servers;
 });
 
@@ -95,10 +96,10 @@ const replaced = check("the console invites a replacement, and moves every serve
   expect((await table.getByRole("rowheader").allInnerTexts()).sort()).toEqual(["host-2", "host-3", "host-4"]);
   expect(await textOf(table.getByRole("row", { name: /^host-4/ }))).toMatch(/10\.77\.0\.4\s+all\s+rack-4/);
   expect(await page.content()).not.toContain(token);
-  await cluster.healthy();
+  await cluster.ready();
   expect((await placed())["host-4"]).toEqual(servers);
-  expect((await ask(cluster.place, "cluster.status")).domains).toMatchObject({ toleratedNow: 1, risks: [] });
-  const { startedAt, endedAt } = await ask(cluster.place, "nodes.moves");
+  expect((await cluster.status()).domains).toMatchObject({ toleratedNow: 1, risks: [] });
+  const { startedAt, endedAt }: Json = await cluster.api.nodes.moves.query();
   return `5 servers moved in ${seconds(Date.parse(endedAt) - Date.parse(startedAt))}, longest pause ${seconds(load.longestGapMs)}`;
 });
 
@@ -121,7 +122,7 @@ const withdrawn = check("an open invitation is listed, and can be withdrawn", as
   await inspect(page, "nodes");
   await table.getByRole("button", { name: "Withdraw the invitation of spare" }).click();
   await table.waitFor({ state: "detached" });
-  expect((await ask(cluster.place, "nodes.list")).invitations).toEqual([]);
+  expect((await cluster.api.nodes.list.query()).invitations).toEqual([]);
 });
 
 check("each of these steps is accessible", [replaced, withdrawn], async () => {
@@ -133,14 +134,15 @@ const removed = check("the host of the active manager and the primary regulator 
   await browser?.close();
   const [leaving, replacement] = await Promise.all([cluster.hostOf("host-2"), cluster.hostOf("host-4")]);
   load.startGap();
-  const job = await replacement.redoubtJson<{ state: string; startedAt: string; endedAt: string }>(
-    ["node", "remove", "host-2"],
-    { limitMs: MOVES_LIMIT_MS },
+  const job = await replacement.redoubt<{ state: string; startedAt: string; endedAt: string }>(
+    "node",
+    "remove",
+    "host-2",
   );
   expect(job.state).toBe("done");
   await leaving.kill();
   await load.answers(ANSWERS, LIMIT_MS);
-  const { nodes, servers } = await cluster.healthy();
+  const { nodes, servers } = await cluster.ready();
   expect([nodes.map(({ name }) => name), servers.length]).toEqual([["host-3", "host-4"], 13]);
   return `5 servers moved in ${seconds(Date.parse(job.endedAt) - Date.parse(job.startedAt))}, longest pause ${seconds(load.longestGapMs)}`;
 });

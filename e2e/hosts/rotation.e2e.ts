@@ -3,17 +3,16 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { expect } from "vitest";
-import { after, check, step } from "../cluster/harness.mjs";
-import { projectRoot, until } from "../cluster/place.mjs";
-import { Browser } from "../support/cookie-browser.mjs";
-import { oneTimeCode } from "../support/one-time-code.mjs";
-import { ask, order, poll } from "../torture/administration.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { seconds } from "./host-faults.ts";
-import { refusal } from "../load/kept-requests.ts";
-import { Member, whileMembersWork } from "../load/members.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { after, check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { Member, whileMembersWork } from "../load/members.ts";
+import { Browser } from "../support/cookie-browser.ts";
+import { oneTimeCode } from "../support/one-time-code.ts";
+import { seconds } from "./host-faults.ts";
 
 const LIMIT_MS = 180_000;
 const AGENT_PORT_OFFSET = 9;
@@ -25,7 +24,7 @@ interface Rotated {
 }
 
 const cluster = useHostCluster(useNetwork());
-const { place, access } = cluster;
+const { access } = cluster;
 /** The last one does nothing until both rotations are over. */
 const members = ["ann", "bob", "cy"].map((name) => new Member(cluster.caller, name));
 const [active, sleeper] = [members.slice(0, -1), members.at(-1) as Member];
@@ -39,7 +38,7 @@ function agentIdentity(host: Host): { cert: string; key: string } {
 
 /** An agent acknowledges the data of a peer that it accepts, and otherwise closes the connection. */
 async function isAcceptedBy(host: Host, identity: { cert: string; key: string }): Promise<boolean> {
-  const port = await host.forward(place.portBase + AGENT_PORT_OFFSET, { address: host.address });
+  const port = await host.forward(cluster.network.portBase + AGENT_PORT_OFFSET, { address: host.address });
   const options = { host: "127.0.0.1", port, rejectUnauthorized: false, ALPNProtocols: ["redoubt/2+ack"] };
   const socket = connect({ ...options, ...identity }, () => socket.write(Buffer.of(0)));
   return new Promise<boolean>((resolve) => {
@@ -49,7 +48,7 @@ async function isAcceptedBy(host: Host, identity: { cert: string; key: string })
 }
 
 const statusWith = (token: string): Promise<number> =>
-  fetch(`http://127.0.0.1:${place.portBase + 2}/trpc/cluster.status`, {
+  fetch(`http://127.0.0.1:${cluster.network.portBase + 2}/trpc/cluster.status`, {
     headers: { authorization: `Bearer ${token}` },
   }).then(({ status }) => status);
 
@@ -72,7 +71,7 @@ const started = step(async () => {
   await browser.ask("auth/two-factor/verify-totp", code());
   const tokens: string[] = [
     read(hosts[0], "secrets", "admin-token"),
-    (await order(place, "tokens.create", { name: "script", role: "admin" })).token,
+    (await cluster.api.tokens.create.mutate({ name: "script", role: "admin" })).token,
     (await browser.ask("auth/token")).json.token,
   ];
   const old = { tokens, identity: agentIdentity(hosts[1]), nodeKey: read(hosts[1], "node-key.pem") };
@@ -85,7 +84,7 @@ async function rotateUnderLoad(host: Host, meanwhile = async (): Promise<void> =
   const startedAt = performance.now();
   let result: Rotated | undefined;
   const figures = await whileMembersWork(active, async () => {
-    [result] = await Promise.all([host.redoubtJson<Rotated>(["rotate", "all"]), meanwhile()]);
+    [result] = await Promise.all([host.redoubt<Rotated>("rotate", "all"), meanwhile()]);
   });
   expect(result?.rotation.phase).toBe("done");
   return { ...(result as Rotated), figures: `${seconds(performance.now() - startedAt)}: ${figures}` };
@@ -94,17 +93,18 @@ async function rotateUnderLoad(host: Host, meanwhile = async (): Promise<void> =
 const rotated = check("a rotation outlasts a killed manager, and fails no request", async () => {
   const { hosts } = await started();
   const { lockedOut, notReplaced, figures } = await rotateUnderLoad(hosts[1], async () => {
-    const { servers } = await poll(place);
+    const { servers } = await cluster.status();
     const manager = servers.find(({ component, role }) => component === "configuration-manager" && role === "primary");
     const host = await cluster.hostOf(manager?.node ?? "");
-    const isInstalling = async () => (await ask(place, "rotation.show")).rotation?.phase === "install" || undefined;
+    const isInstalling = async () =>
+      (await cluster.api.rotation.show.query()).rotation?.phase === "install" || undefined;
     await until("the new secrets are being installed", LIMIT_MS, isInstalling, 100);
     await host.shell(`kill -9 ${manager?.pid}`);
   });
   expect(lockedOut).toEqual([]);
   expect(notReplaced.map(({ subject }) => subject)).toContain("client keys (default)");
-  await cluster.healthy();
-  const incidents = JSON.stringify(await hosts[0].redoubtJson(["incidents"]));
+  await cluster.ready();
+  const incidents = JSON.stringify(await hosts[0].redoubt("incidents"));
   expect(incidents).not.toMatch(/certificate/);
   return figures;
 });
@@ -122,8 +122,10 @@ const refused = check("old certificates, tokens, sessions and node keys are refu
   mkdirSync(copy);
   copyFileSync(join(second.data, "node.json"), join(copy, "node.json"));
   writeFileSync(join(copy, "node-key.pem"), old.nodeKey);
-  const { joinAddress } = await ask(place, "nodes.list");
-  expect(await refusal(second, ["join", joinAddress, "--data", copy, "--detach"])).toContain("does not know this node");
+  const { joinAddress } = await cluster.api.nodes.list.query();
+  expect(await second.refusal("join", String(joinAddress), "--data", copy, "--detach")).toContain(
+    "does not know this node",
+  );
   for (const file of ["ca/key.pem", "ca/membership-key.pem", "secrets/user-key", "secrets/auth-secret"])
     expect(read(first, file) === read(second, file), file).toBe(true);
 });
@@ -134,16 +136,16 @@ const returned = check(
   async () => {
     const [first, , third] = (await started()).hosts;
     await third.kill();
-    const isDown = async () => (await poll(place)).nodes.find(({ state }) => state === "down");
+    const isDown = async () => (await cluster.status()).nodes.find(({ state }) => state === "down");
     await until("the host is down", LIMIT_MS, isDown, 500);
     const { lockedOut, figures } = await rotateUnderLoad(first);
     const advice = "redoubt node invite host-3";
     expect(lockedOut).toEqual([{ subject: "host-3", action: expect.stringContaining(advice) }]);
     await third.boot();
-    expect(await refusal(third, ["up", "--detach"])).toContain(advice);
+    expect(await third.refusal("up", "--detach")).toContain(advice);
     await cluster.join(third, await cluster.invite("host-3"));
-    await cluster.healthy();
-    expect((await first.redoubtJson<Rotated>(["rotate", "status"])).lockedOut).toEqual([]);
+    await cluster.ready();
+    expect((await first.redoubt<Rotated>("rotate", "status")).lockedOut).toEqual([]);
     return figures;
   },
 );
@@ -160,14 +162,14 @@ const loggedIn = check("users log in with their passwords, and second factors st
 check("a backup restores with its passwords and an intact audit log", [loggedIn], async () => {
   const [first, ...others] = (await started()).hosts;
   const [file, data] = [join(first.disk, "rotated.backup"), join(first.disk, "restored")];
-  await first.redoubtJson(["backup", "create", file]);
+  await first.redoubt("backup", "create", file);
   for (const host of [first, ...others]) await host.kill();
   await first.boot();
   for (const name of ["MANAGER", "AUTH"]) delete first.environment[`REDOUBT_DATABASE_URL_${name}`];
-  await first.redoubtJson(["restore", file, "--data", data]);
-  await first.redoubtJson(["up", "--detach", "--data", data]);
+  await first.redoubt("restore", file, "--data", data);
+  await first.redoubt("up", "--detach", "--data", data);
   for (const member of members) await member.logIn().then(() => member.checkNote());
-  expect(await first.redoubtJson(["audit", "verify", "--data", data])).toMatchObject({ intact: true });
-  const audit = JSON.stringify(await first.redoubtJson(["audit", "list", "--action", "rotation", "--data", data]));
+  expect(await first.redoubt("audit", "verify", "--data", data)).toMatchObject({ intact: true });
+  const audit = JSON.stringify(await first.redoubt("audit", "list", "--action", "rotation", "--data", data));
   expect(audit.match(/"rotation\.\w+"/g)).toEqual(Array(2).fill(['"rotation.complete"', '"rotation.start"']).flat());
 });

@@ -1,10 +1,10 @@
 /** Three hosts join, and the first loses power under load. The time limits suit a slow machine; failover.e2e.ts has strict ones. */
 import { expect } from "vitest";
-import { check, step } from "../cluster/harness.mjs";
-import { recordedLoad } from "../load/recorded-load.mjs";
 import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
-import { checkManagerTerms, describeLoss, loseHost } from "./host-faults.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
+import { check, step } from "../harness/suite.ts";
+import { recordedLoad } from "../load/recorded-load.ts";
+import { checkManagerTerms, describeLoss, loseHost } from "./host-faults.ts";
 
 const cluster = useHostCluster(useNetwork());
 const { load, loadStarted, checkHistory } = recordedLoad(cluster, {
@@ -18,7 +18,7 @@ const hosts = step(() => cluster.start({ hosts: 3, failover: true, roles: { 3: "
 
 const joined = check("two hosts join by token, and each of the three runs a master and a replica", async () => {
   await hosts();
-  const { servers } = await cluster.healthy();
+  const { servers } = await cluster.ready();
   for (const kind of ["state-master", "state-replica"]) {
     const nodes = servers.filter(({ component }) => component === kind).map(({ node }) => node);
     expect(nodes.sort()).toEqual(["host-2", "host-3", "node-1"]);

@@ -1,62 +1,51 @@
 /** The Helm chart on real kubelets. README.md explains how to run single steps against a kept cluster. */
 import { strict as assert } from "node:assert";
-import { chromium, expect } from "@playwright/test";
+import { expect } from "@playwright/test";
 import { describe } from "vitest";
-import { serversOf, shortOf } from "../cluster/cluster.mjs";
-import { after, check, step } from "../cluster/harness.mjs";
-import { type Caller, call, send } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
-import { checkAccounts } from "../conduit/accounts.mjs";
-import { Api } from "../conduit/api.mjs";
-import { checkArticles } from "../conduit/articles.mjs";
-import { checkBrowser } from "../conduit/browser.mjs";
-import { ApiDescription } from "../conduit/description.mjs";
-import { checkLists } from "../conduit/lists.mjs";
-import { craftedBody } from "../support/attack.mjs";
-import { browserOptions } from "../support/browser.mjs";
-import { logIn, openLive } from "../support/log-in.mjs";
+import { checkAccounts } from "../conduit/accounts.ts";
+import { Api } from "../conduit/api.ts";
+import { checkArticles } from "../conduit/articles.ts";
+import { checkBrowser } from "../conduit/browser.ts";
+import { ApiDescription } from "../conduit/description.ts";
+import { checkLists } from "../conduit/lists.ts";
+import { call, type Caller, send } from "../harness/http.ts";
 import { kubectl } from "../harness/kubernetes/control-plane.ts";
-import { boot, cutPower } from "../harness/kubernetes/nodes.ts";
-import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
-import { underLoad } from "./load.ts";
-import { checkMatrix } from "./matrix.ts";
 import {
   CHANGE_LIMIT_MS,
   describeAfterFailure,
+  HelmCluster,
   type PodState,
-  Release,
   unique,
 } from "../harness/kubernetes/helm-cluster.ts";
+import { boot, cutPower } from "../harness/kubernetes/nodes.ts";
+import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
+import { after, check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { craftedBody } from "../support/attack.ts";
+import { inBrowser, logIn, openLive } from "../support/log-in.ts";
+import { underLoad } from "./load.ts";
+import { checkMatrix } from "./matrix.ts";
 
 useKubernetes();
 
 const seconds = (sinceMs: number): string => `${Math.round((performance.now() - sinceMs) / 1000)} s`;
 
-async function install(release: Release): Promise<string> {
+async function install(release: HelmCluster): Promise<string> {
   const startedAtMs = performance.now();
   const isNew = await release.install();
   const pods = await release.pods();
-  if (isNew)
-    assert.deepEqual(
-      pods.filter(({ isReady, restarts }) => !isReady || restarts > 0),
-      [],
-    );
+  if (isNew) expect(pods.filter(({ isReady, restarts }) => !isReady || restarts > 0)).toStrictEqual([]);
   await release.allReady(pods.length);
   return isNew ? `${pods.length} pods ready after ${seconds(startedAtMs)}` : "installed by an earlier run";
 }
 
 describe("bank", () => {
-  const release = new Release("bank");
+  const release = new HelmCluster("bank");
   describeAfterFailure(release);
   const PODS = 13;
 
   const isWhole = (): Promise<unknown> =>
-    until(
-      "all servers",
-      CHANGE_LIMIT_MS,
-      async () => shortOf(await release.redoubt("status")).length === 0 || undefined,
-      3_000,
-    );
+    until("all servers", CHANGE_LIMIT_MS, async () => (await release.status()).short.length === 0, 3_000);
 
   const installed = step(() => install(release));
   const client = step([installed], () => release.newClient("load", "127.0.0.2"));
@@ -64,20 +53,20 @@ describe("bank", () => {
   check("helm install starts a pod for each server, spread over the nodes", async () => {
     const figures = await installed();
     const pods = await release.allReady(PODS);
-    assert.equal(new Set(pods.map(({ role, node }) => `${role} ${node}`)).size, PODS);
-    const status = await release.redoubt("status");
-    assert.deepEqual(shortOf(status), []);
-    const { nodes } = await release.redoubt("node list");
+    expect(new Set(pods.map(({ role, node }) => `${role} ${node}`)).size).toBe(PODS);
+    const status = await release.status();
+    expect(status.short).toStrictEqual([]);
+    const { nodes } = await release.redoubt("node", "list");
     const domains = nodes.map(({ name, domain }: { name: string; domain: string }) => `${name} ${domain}`);
-    assert.deepEqual(domains.sort(), pods.map(({ name, node }) => `${name} ${node}`).sort());
-    await assert.rejects(release.redoubt("node invite host"), /pods in Kubernetes/);
+    expect(domains.sort()).toStrictEqual(pods.map(({ name, node }) => `${name} ${node}`).sort());
+    expect(await release.refusal("node", "invite", "host")).toMatch(/pods in Kubernetes/);
     return figures;
   });
 
   check("separated processes cannot read their pod's tokens and keys", [installed], async () => {
-    const servers: { name: string; separation?: { mechanism: string } }[] = serversOf(await release.redoubt("status"));
+    const servers = await release.servers();
     const separated = servers.filter(({ name }) => /^(execution-server|state-replica)-/.test(name));
-    assert.deepEqual([...new Set(separated.map(({ separation }) => separation?.mechanism))], ["user"]);
+    expect([...new Set(separated.map(({ separation }) => separation?.mechanism))]).toStrictEqual(["user"]);
     const ofPod = ["/etc/redoubt/join/token", "/var/lib/redoubt/node-key.pem"];
     const ofManager = ["/var/run/secrets/kubernetes.io/serviceaccount/token", "/var/lib/redoubt/ca/key.pem"];
     for (const [pod, name, files] of [
@@ -87,16 +76,15 @@ describe("bank", () => {
       const { userId } = JSON.parse(await release.exec(pod, "cat", `/var/lib/redoubt/run/${name}.json`)).enclosure;
       const readable = ["sh", "-c", `for file in ${files.join(" ")}; do if test -r $file; then echo $file; fi; done`];
       const asProcess = ["setpriv", `--reuid=${userId}`, `--regid=${userId}`, "--clear-groups"];
-      assert.equal(await release.exec(pod, ...asProcess, ...readable), "");
-      assert.equal(await release.exec(pod, ...readable), files.join("\n"), "the agent's user can");
+      expect(await release.exec(pod, ...asProcess, ...readable)).toBe("");
+      expect(await release.exec(pod, ...readable), "the agent's user can").toBe(files.join("\n"));
     }
   });
 
   check("the metrics can be scraped with the ServiceMonitor's settings", [installed], async () => {
-    const { token } = await release.redoubt(`token create ${unique("metrics")} --role viewer`);
-    const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
-    const scraper = { url: urls.admin, key: token, secure: { ca, servername: "redoubt-admin.bank.svc" } };
-    assert.match((await send(scraper, "/metrics", { method: "GET" })).text, /^redoubt_/m);
+    const { token } = await release.redoubt("token", "create", unique("metrics"), "--role", "viewer");
+    const scraper = await release.adminCaller(token);
+    expect((await send(scraper, "/metrics", { method: "GET" })).text).toMatch(/^redoubt_/m);
   });
 
   check("the allow/deny matrix is as designed", [installed], () => checkMatrix(release));
@@ -107,26 +95,20 @@ describe("bank", () => {
     const before = await release.pods();
     const figures = await underLoad(bystander, async () => {
       const reply = await send(attacker, "/v1/operations/import-statement", { body: craftedBody, limitMs: 90_000 });
-      assert.equal(reply.status, 403, reply.text);
+      expect(reply.status, reply.text).toBe(403);
       const statusOf = async (caller: Caller) => (await call(caller, "balance", { customer: 1 })).status;
-      await until(
-        "the block",
-        30_000,
-        async () => (await statusOf({ ...bystander, localAddress: address })) === 403 || undefined,
-      );
-      assert.equal(await statusOf({ ...attacker, localAddress: "127.0.0.3" }), 403);
-      assert.equal(await statusOf({ ...bystander, localAddress: "127.0.0.3" }), 200);
+      await until("the block", 30_000, async () => (await statusOf({ ...bystander, localAddress: address })) === 403);
+      expect(await statusOf({ ...attacker, localAddress: "127.0.0.3" })).toBe(403);
+      expect(await statusOf({ ...bystander, localAddress: "127.0.0.3" })).toBe(200);
     });
     await release.allReady(PODS);
     const runs = (pods: PodState[]) => pods.map(({ uid, restarts }) => [uid, restarts]);
-    assert.deepEqual(runs(await release.pods()), runs(before), "a discard restarts no pod");
+    expect(runs(await release.pods()), "a discard restarts no pod").toStrictEqual(runs(before));
     return figures;
   });
 
   async function setReplicas(count: number): Promise<void> {
-    const browser = await chromium.launch(await browserOptions());
-    try {
-      const page = await browser.newPage({ ignoreHTTPSErrors: true });
+    await inBrowser(async (page) => {
       page.setDefaultTimeout(90_000);
       await logIn(page, { url: urls.admin, email: "admin@redoubt.local", password: await release.password() });
       await page.goto(`${urls.admin}/nodes`);
@@ -141,11 +123,9 @@ describe("bank", () => {
       const patient = { timeout: CHANGE_LIMIT_MS };
       await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible(patient);
       await expect(row.getByLabel("State replicas: size"), "the change is over").toBeEnabled(patient);
-    } finally {
-      await browser.close();
-    }
+    }, true);
     await release.allReady(PODS - 3 + count);
-    assert.equal(await release.kubectl("get statefulset redoubt-replica -o jsonpath={.spec.replicas}"), String(count));
+    expect(await release.kubectl("get statefulset redoubt-replica -o jsonpath={.spec.replicas}")).toBe(String(count));
   }
 
   check("replicas go from 3 to 5 in the browser", async () => underLoad(await client(), () => setReplicas(5)));
@@ -157,9 +137,8 @@ describe("bank", () => {
       await release.helm("upgrade", ["--wait", "--set", `admin.names={${host}},podAnnotations.run=${host}`]);
       await release.allReady(before.length, ({ uid }) => before.every((old) => old.uid !== uid));
       const { wanted } = (await release.redoubt("status")).degrees["state-replica"];
-      assert.equal(wanted, before.filter(({ role }) => role === "replica").length);
-      const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
-      const underNewName = { url: urls.admin, key: "", secure: { ca, servername: host } };
+      expect(wanted).toBe(before.filter(({ role }) => role === "replica").length);
+      const underNewName = await release.adminCaller("", host);
       await until("the new name", 60_000, () => send(underNewName, "/healthz", { method: "GET" }), 1_000);
     }),
   );
@@ -171,7 +150,7 @@ describe("bank", () => {
       await until(
         "the claims",
         60_000,
-        async () => (await claims()).match(/replica-\d/g)?.join() === "replica-1,replica-2,replica-3" || undefined,
+        async () => (await claims()).match(/replica-\d/g)?.join() === "replica-1,replica-2,replica-3",
         2_000,
       );
     }),
@@ -180,7 +159,7 @@ describe("bank", () => {
   check("kubectl scale is undone", [installed], async () => {
     await release.kubectl("scale statefulset redoubt-execution --replicas=2");
     const replicas = () => release.kubectl("get statefulset redoubt-execution -o jsonpath={.spec.replicas}");
-    await until("the manager", 60_000, async () => (await replicas()) === "3" || undefined, 1_000);
+    await until("the manager", 60_000, async () => (await replicas()) === "3", 1_000);
   });
 
   const nodeOfActiveManager = (pods: PodState[]): string =>
@@ -237,7 +216,7 @@ describe("bank", () => {
 });
 
 describe("Conduit", () => {
-  const release = new Release("conduit", { degrees: { manager: 1, execution: 2 } }, "examples/conduit");
+  const release = new HelmCluster("conduit", { degrees: { manager: 1, execution: 2 } }, "examples/conduit");
   describeAfterFailure(release);
   const [service, descriptions] = [{ url: "" }, [] as ApiDescription[]];
   const api = new Api(service, descriptions);
@@ -251,10 +230,7 @@ describe("Conduit", () => {
   const used = after([installed, ...checkArticles(api), ...checkAccounts(api), ...checkLists(api), checkBrowser(api)]);
   check("every operation succeeded at least once", [used], async () => {
     const { operations } = descriptions[0] ?? assert.fail("there is no description");
-    assert.deepEqual(
-      operations.filter((operation: string) => !api.succeeded.has(operation)),
-      [],
-    );
+    expect(operations.filter((operation: string) => !api.succeeded.has(operation))).toStrictEqual([]);
     return `${operations.length} operations, ${api.validated} replies validated`;
   });
 });

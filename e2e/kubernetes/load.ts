@@ -1,8 +1,8 @@
 /** Runs work while clients use the bank, and then checks every customer's money against the replies. */
 import { strict as assert } from "node:assert";
-import { balance } from "../load/bank.mjs";
-import type { Caller } from "../cluster/http.mjs";
-import { Load } from "../load/closed-loop.mjs";
+import type { Caller } from "../harness/http.ts";
+import { balance } from "../load/bank.ts";
+import { Load } from "../load/closed-loop.ts";
 
 const [FIRST, LAST] = [301, 320];
 const ANSWERS_LIMIT_MS = 120_000;

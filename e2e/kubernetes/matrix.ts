@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert";
 import { API_SERVICE, create, OUTSIDE } from "../harness/kubernetes/control-plane.ts";
 import { IMAGE } from "../harness/kubernetes/image.ts";
 import { CLIENTS } from "../harness/kubernetes/outside.ts";
-import type { PodState, Release } from "../harness/kubernetes/helm-cluster.ts";
+import type { PodState, HelmCluster } from "../harness/kubernetes/helm-cluster.ts";
 
 const FIRST_PORT = { manager: 7413, regulator: 7410, master: 7456, replica: 7442, execution: 7416 };
 const SERVERS = Object.keys(FIRST_PORT);
@@ -52,7 +52,7 @@ function targetsOf(pods: readonly PodState[]): Record<string, [string, number]> 
 }
 
 /** Returns the matrix as text. */
-export async function checkMatrix(release: Release): Promise<string> {
+export async function checkMatrix(release: HelmCluster): Promise<string> {
   const container = {
     name: "idle",
     image: `${IMAGE.repository}:${IMAGE.tag}`,

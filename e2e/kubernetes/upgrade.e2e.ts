@@ -2,19 +2,24 @@
 import { strict as assert } from "node:assert";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { describe } from "vitest";
-import { check, step } from "../cluster/harness.mjs";
-import { send } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
-import { builtRelease } from "../harness/release.mjs";
+import { describe, expect } from "vitest";
+import { send } from "../harness/http.ts";
 import { kubectl } from "../harness/kubernetes/control-plane.ts";
+import {
+  CHANGE_LIMIT_MS,
+  describeAfterFailure,
+  HelmCluster,
+  type PodState,
+} from "../harness/kubernetes/helm-cluster.ts";
 import { ARCHIVES, buildImages, IMAGE } from "../harness/kubernetes/image.ts";
 import { loadImage } from "../harness/kubernetes/nodes.ts";
 import { inside } from "../harness/kubernetes/sandbox.ts";
 import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
 import { WORK_FOLDER } from "../harness/kubernetes/tools.ts";
+import { builtRelease } from "../harness/release.ts";
+import { check, step } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 import { underLoad } from "./load.ts";
-import { CHANGE_LIMIT_MS, describeAfterFailure, type PodState, Release } from "../harness/kubernetes/helm-cluster.ts";
 
 useKubernetes();
 
@@ -27,20 +32,19 @@ const isNew = ({ image }: PodState): boolean => image === `${IMAGE.repository}:$
 const runsOf = (pods: readonly PodState[]): string[] =>
   pods.map(({ name, uid, restarts }) => `${name} ${uid} ${restarts}`);
 
-async function assertPasswordWorks(release: Release, password: string): Promise<void> {
-  const ca = await release.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
-  const browser = { url: urls.admin, key: "", secure: { ca, servername: `redoubt-admin.${release.namespace}.svc` } };
+async function assertPasswordWorks(release: HelmCluster, password: string): Promise<void> {
+  const browser = await release.adminCaller();
   const body = JSON.stringify({ email: "admin@redoubt.local", password });
   const logIn = async (): Promise<boolean> => {
     const { status, text } = await send(browser, "/api/auth/sign-in/email", { body, headers: { origin: urls.admin } });
-    assert.equal(status, 200, text);
+    expect(status, text).toBe(200);
     return true;
   };
   await until("the login", 90_000, logIn, 5_000);
 }
 
 describe("from the last release", () => {
-  const release = new Release("released");
+  const release = new HelmCluster("released");
   describeAfterFailure(release);
 
   const installed = step(async () => {
@@ -84,7 +88,7 @@ describe("from the last release", () => {
       return breaches.size > 0 || isDone(pods) ? pods : undefined;
     };
     const pods = await until(what, CHANGE_LIMIT_MS, poll, POLL_MS);
-    assert.deepEqual([...breaches], [], "pods of one component were down together");
+    expect([...breaches], "pods of one component were down together").toStrictEqual([]);
     return pods;
   }
 
@@ -102,7 +106,7 @@ describe("from the last release", () => {
         const upgraded = pods.filter((pod) => isNew(pod) && (pod.isReady || pod.name === unready.name));
         return upgraded.length === PODS - healthy(before).length;
       });
-      assert.deepEqual(runsOf(healthy(held)), runsOf(healthy(before)));
+      expect(runsOf(healthy(held))).toStrictEqual(runsOf(healthy(before)));
       await served();
       await repair();
       await watchUntil(
@@ -111,19 +115,15 @@ describe("from the last release", () => {
         (pods) => pods.filter((pod) => isNew(pod) && pod.isReady).length === PODS,
       );
     });
-    assert.equal(await release.password(), password);
+    expect(await release.password()).toBe(password);
     await assertPasswordWorks(release, password);
-    assert.doesNotMatch(
-      await release.kubectl("get jobs,roles,serviceaccounts -o name"),
-      /strategy/,
-      "the hook is gone",
-    );
+    expect(await release.kubectl("get jobs,roles,serviceaccounts -o name"), "the hook is gone").not.toMatch(/strategy/);
     return figures;
   });
 });
 
 describe("a new installation", () => {
-  const release = new Release("new", { components: { execution: { resources: { limits: { cpu: "500m" } } } } });
+  const release = new HelmCluster("new", { components: { execution: { resources: { limits: { cpu: "500m" } } } } });
   describeAfterFailure(release);
 
   const installed = step(async () => {
@@ -139,7 +139,7 @@ describe("a new installation", () => {
     // The brackets keep grep from finding itself.
     const script = "grep -las 'execution-worke[r].mjs' /proc/[0-9]*/cmdline; true";
     const found = await release.exec("redoubt-execution-1", "sh", "-c", script);
-    assert.equal(found.trim().split("\n").length, 2, "one worker and the spare");
+    expect(found.trim().split("\n").length, "one worker and the spare").toBe(2);
   });
 
   const claimsHave = (field: string, size: string): Promise<boolean> => {
@@ -147,14 +147,14 @@ describe("a new installation", () => {
       const sizes = await release.kubectl(
         `get pvc -l app.kubernetes.io/component=replica -o jsonpath={.items[*].${field}.storage}`,
       );
-      assert.deepEqual(sizes.split(" "), [size, size, size]);
+      expect(sizes.split(" ")).toStrictEqual([size, size, size]);
       return true;
     };
     return until(`${field} of ${size}`, 180_000, poll, POLL_MS);
   };
 
   const volumeIncident = async (): Promise<string | undefined> => {
-    const incidents: { title: string; closedAt: string | null }[] = await release.redoubt("incidents");
+    const incidents = await release.incidents();
     const incident = incidents.find(({ title, closedAt }) => title.includes("grow the volumes") && closedAt === null);
     return incident && JSON.stringify(incident);
   };
@@ -182,23 +182,17 @@ describe("a new installation", () => {
         /className: "local" expected/,
       );
       await release.helm("upgrade", ["--set", "components.replica.storage=30Gi"]);
-      assert.match(
-        await until("the incident", 120_000, volumeIncident, POLL_MS),
+      expect(await until("the incident", 120_000, volumeIncident, POLL_MS)).toMatch(
         /data-redoubt-replica-1 cannot grow to 30Gi/,
       );
       await allowExpansion(true);
       await claimsHave("spec.resources.requests", "30Gi");
       await growDisks("30Gi");
       await claimsHave("status.capacity", "30Gi");
-      await until(
-        "the incident's end",
-        120_000,
-        async () => (await volumeIncident()) === undefined || undefined,
-        POLL_MS,
-      );
+      await until("the incident's end", 120_000, async () => (await volumeIncident()) === undefined, POLL_MS);
     });
-    assert.deepEqual(runsOf(await release.pods()), runsOf(before));
-    assert.equal(await release.password(), password);
+    expect(runsOf(await release.pods())).toStrictEqual(runsOf(before));
+    expect(await release.password()).toBe(password);
     return figures;
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type History, judge, type Operation } from "./history.mjs";
+import { type History, judge, type Operation } from "./history.ts";
 
 const START = { checking: 1000, savings: 500 };
 

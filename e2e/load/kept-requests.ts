@@ -1,10 +1,10 @@
-/** Checks for the tests that move a cluster's data: that it still has the bank's requests, and that a command is refused. */
+/** Checks for the tests that move a cluster's data: it still has the bank's requests. */
 import { expect } from "vitest";
-import type { Asked } from "./bank.mjs";
-import { type Caller, callUntilAnswered } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
-import type { Host } from "../harness/namespaces/host.ts";
+import { type Caller, callUntilAnswered } from "../harness/http.ts";
 import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { until } from "../harness/wait.ts";
+import type { Asked } from "./bank.ts";
 
 const AT_ONCE = 10;
 const EQUAL_LIMIT_MS = 60_000;
@@ -36,14 +36,7 @@ export async function expectReplayed(caller: Caller, asked: readonly Asked[]): P
 
 export async function expectEqualMasters(host: Host): Promise<void> {
   type Comparison = { equal: boolean; masters: { reachable: boolean }[] };
-  const compare = () => host.redoubtJson<Comparison>(["masters", "compare"]);
+  const compare = () => host.redoubt<Comparison>("masters", "compare");
   const { equal, masters } = await until("the masters' databases are equal", EQUAL_LIMIT_MS, compare);
   expect([equal, masters.map(({ reachable }) => reachable)]).toEqual([true, [true, true, true]]);
-}
-
-/** The standard error of a command that must fail. */
-export async function refusal(host: Host, args: string[]): Promise<string> {
-  const { code, stderr } = await host.redoubt(args);
-  expect(code, stderr).toBe(1);
-  return stderr;
 }

@@ -1,8 +1,8 @@
 /** End users of e2e/applications/members, as clients that retry and that log in again when their token is refused. */
 import { randomUUID } from "node:crypto";
 import { expect } from "vitest";
-import type { Caller } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
+import type { Caller } from "../harness/http.ts";
+import { until } from "../harness/wait.ts";
 
 const LIMIT_MS = 120_000;
 const ATTEMPT_LIMIT_MS = 30_000;

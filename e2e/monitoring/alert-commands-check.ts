@@ -2,18 +2,17 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { check } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 import { openMailServer } from "../support/mail-server.ts";
-import { check } from "../cluster/harness.mjs";
-import { type Place, redoubtJson, until } from "../cluster/place.mjs";
 
 const MAIL_LIMIT_MS = 20_000;
 
-export function checkAlertCommands(place: Place): void {
-  const run = async (...args: string[]) => (await redoubtJson(place, args)).value;
-  const fail = (...args: string[]) => redoubtJson(place, args, { mayFail: true });
+export function checkAlertCommands(cluster: LocalCluster): void {
   const fileWith = (name: string, text: string): string => {
-    writeFileSync(join(place.data, name), `${text}\n`);
-    return join(place.data, name);
+    writeFileSync(join(cluster.data, name), `${text}\n`);
+    return join(cluster.data, name);
   };
 
   check("commands set up a mail server and a subscription, and report whether a test alert is accepted", async () => {
@@ -21,37 +20,51 @@ export function checkAlertCommands(place: Place): void {
     const mail = ["channel", "email", "127.0.0.1", "--port", String(server.port), "--from", "redoubt@example.org"];
     let id = "";
     try {
-      const withoutTls = await fail(...mail);
+      const withoutTls = await cluster.attempt(...mail);
       expect([withoutTls.code, withoutTls.value.mail.problem]).toEqual([1, expect.any(String)]);
-      expect((await run(...mail, "--security", "none")).mail).toMatchObject({ security: "none", problem: null });
+      expect((await cluster.redoubt(...mail, "--security", "none")).mail).toMatchObject({
+        security: "none",
+        problem: null,
+      });
       const address = fileWith("address", "ops@example.org");
-      id = (await run("subscription", "add", "email", "--address-file", address, "--after", "2h")).subscriptionId;
-      const code = await until("the code", MAIL_LIMIT_MS, async () => /code is (\d+)/.exec(server.mails.join())?.[1]);
-      expect(await run("subscription", "verify", id, code)).toMatchObject({ state: "active", afterMinutes: 120 });
-      const updated = await run("subscription", "update", id, "--severity", "critical");
+      id = (await cluster.redoubt("subscription", "add", "email", "--address-file", address, "--after", "2h"))
+        .subscriptionId;
+      const code = await until("the code", MAIL_LIMIT_MS, () => /code is (\d+)/.exec(server.mails.join())?.[1]);
+      expect(await cluster.redoubt("subscription", "verify", id, code)).toMatchObject({
+        state: "active",
+        afterMinutes: 120,
+      });
+      const updated = await cluster.redoubt("subscription", "update", id, "--severity", "critical");
       expect(updated).toMatchObject({ subscriptionId: id, minimumSeverity: "critical", afterMinutes: 120 });
-      expect(await run("subscription", "test", id)).toMatchObject({ state: "sent" });
+      expect(await cluster.redoubt("subscription", "test", id)).toMatchObject({ state: "sent" });
       expect(server.mails.at(-1)).toContain("Subject: Redoubt test alert");
     } finally {
       await server.close();
     }
-    expect(await fail("subscription", "test", id)).toMatchObject({ code: 1, value: { state: "delayed" } });
-    expect(await run("subscription", "deliveries", "--limit", "1")).toMatchObject([{ state: "delayed" }]);
-    await run("subscription", "remove", id);
-    expect(JSON.stringify(await run("subscription", "list"))).not.toContain(id);
-    expect((await run("channel", "remove", "email")).mail).toBeNull();
+    expect(await cluster.attempt("subscription", "test", id)).toMatchObject({ code: 1, value: { state: "delayed" } });
+    expect(await cluster.redoubt("subscription", "deliveries", "--limit", "1")).toMatchObject([{ state: "delayed" }]);
+    await cluster.redoubt("subscription", "remove", id);
+    expect(JSON.stringify(await cluster.redoubt("subscription", "list"))).not.toContain(id);
+    expect((await cluster.redoubt("channel", "remove", "email")).mail).toBeNull();
   });
 
   check("commands save a secret without showing it, and start and end a silence", async () => {
     const body = ["--body-file", fileWith("body", "To={to}&Body={text}")];
-    await run("channel", "sms", "http://127.0.0.1/sms", ...body, "--header-file", fileWith("header", "X-Key: s3cret"));
-    const channels = await run("channel", "list");
+    await cluster.redoubt(
+      "channel",
+      "sms",
+      "http://127.0.0.1/sms",
+      ...body,
+      "--header-file",
+      fileWith("header", "X-Key: s3cret"),
+    );
+    const channels = await cluster.redoubt("channel", "list");
     expect([channels.sms.header, JSON.stringify(channels).includes("s3cret")]).toEqual(["X-Key", false]);
-    await run("channel", "remove", "sms");
-    const silence = await run("silence", "add", "node-2", "--for", "2h", "--reason", "new disk");
+    await cluster.redoubt("channel", "remove", "sms");
+    const silence = await cluster.redoubt("silence", "add", "node-2", "--for", "2h", "--reason", "new disk");
     expect(Date.parse(silence.until) - Date.parse(silence.since)).toBe(7_200_000);
-    expect(await run("silence", "list")).toMatchObject([{ about: "node-2", reason: "new disk" }]);
-    await run("silence", "end", silence.silenceId);
-    expect(await run("silence", "list")).toEqual([]);
+    expect(await cluster.redoubt("silence", "list")).toMatchObject([{ about: "node-2", reason: "new disk" }]);
+    await cluster.redoubt("silence", "end", silence.silenceId);
+    expect(await cluster.redoubt("silence", "list")).toEqual([]);
   });
 }

@@ -2,30 +2,20 @@
  * A dead database, an expired certificate and a full disk each show within 30 s in `status --check`, the metrics and a shipped alert
  * rule. The cluster runs in the foreground, as under systemd, with its data folder on a tmpfs in a mount namespace of its own.
  */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import {
-  mkdtempSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readlinkSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { NO_PRIVATE_MOUNTS, openPrivateMounts, type PrivateMounts } from "../../tooling/test/private-mounts.ts";
 import { checkMetrics, firingAlerts, NO_PROMTOOL, SCRAPE_SECONDS } from "../../tooling/test/promtool.ts";
-import { writeCertificate, writeKey } from "../support/short-certificate.mjs";
-import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
-import { recordedProcesses, serversOf, status } from "../cluster/cluster.mjs";
-import { usePlace } from "../cluster/harness.mjs";
-import { call, callUntilAnswered } from "../cluster/http.mjs";
-import { projectRoot, redoubt, redoubtJson, until } from "../cluster/place.mjs";
-import { addSubscription, administer, clusterStatus, incidents, verifySubscription } from "../cluster/scenes.mjs";
+import type { Running } from "../harness/command.ts";
+import { call, callUntilAnswered } from "../harness/http.ts";
+import { useStoppedCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { postLogin } from "../support/log-in.ts";
+import { writeCertificate, writeKey } from "../support/short-certificate.ts";
+import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.ts";
 
 const LIMIT_MS = 30_000;
 const LOAD_MS = 20_000;
@@ -33,35 +23,28 @@ const RECOVERY_MS = 90_000;
 const YEAR_MS = 365 * 86_400_000;
 const MIB = 1024 * 1024;
 
-const inside = usePlace();
+const inside = useStoppedCluster();
 /** The same folder, as this process reaches it. */
-const place = { data: "", portBase: 0 };
-const caller = { url: "", key: "" };
+const cluster = inside.with({});
+const { caller } = cluster;
 const certificates = mkdtempSync(join(tmpdir(), "redoubt-tls-"));
 const scrapes: { at: number; page: string }[] = [];
 let mounts: PrivateMounts | undefined;
 let receiver: WebhookReceiver;
-let up: ChildProcess;
-let exited: Promise<unknown[]>;
-let output = "";
+let up: Running;
 let scraper: NodeJS.Timeout | undefined;
 
-const secret = (name: string): string => readFileSync(join(place.data, "secrets", name), "utf8").trim();
-const pidOf = (name: string): number => recordedProcesses(place).find((each) => each.name === name)?.pid ?? Number.NaN;
+const output = (): string => up.output.stdout + up.output.stderr;
 const controlFileOf = (name: string): string =>
-  `/proc/${up.pid}/root${readlinkSync(`/proc/${pidOf(name)}/cwd`)}/global/pg_control`;
-const healthCheck = () => administer(place, "monitoring.check", null, "GET");
+  `/proc/${up.child.pid}/root${readlinkSync(`/proc/${cluster.pidOf(name)}/cwd`)}/global/pg_control`;
+const healthCheck = () => cluster.api.monitoring.check.query();
 const subjects = (): string => receiver.received.map(({ subject }) => subject).join("\n");
 const eventually = (what: string, limitMs: number, assertion: () => Promise<unknown>) =>
   until(what, limitMs, () => assertion().then(() => true), 500);
-const recovered = () =>
-  eventually("a healthy cluster", RECOVERY_MS, async () => expect((await healthCheck()).problems).toEqual([]));
 
 async function scrape(): Promise<void> {
   const signal = AbortSignal.timeout(SCRAPE_SECONDS * 1_000);
-  const page = await fetch(`http://127.0.0.1:${place.portBase + 3}/metrics`, { signal })
-    .then((response) => response.text())
-    .catch(() => "");
+  const page = await cluster.metrics(signal).catch(() => "");
   scrapes.push({ at: Date.now(), page });
 }
 
@@ -83,9 +66,9 @@ async function expectShown(failedAt: number, { state, problem, series, alert }: 
     });
   });
   const checkMs = Date.now() - failedAt;
-  const { value, code } = await redoubtJson(place, ["status", "--check"], { mayFail: true });
+  const { value, code } = await cluster.attempt("status", "--check");
   expect([code, value.state, value.problems.join("\n")]).toEqual([1, state, expect.stringMatching(problem)]);
-  const shown = await until(`the metrics ${series.join(", ")}`, leftMs(), async () =>
+  const shown = await until(`the metrics ${series.join(", ")}`, leftMs(), () =>
     scrapes.find(({ at, page }) => at > failedAt && series.every((line) => page.includes(`\n${line}\n`))),
   );
   expect(Math.max(checkMs, shown.at - failedAt)).toBeLessThan(LIMIT_MS);
@@ -106,41 +89,25 @@ async function expectShown(failedAt: number, { state, problem, series, alert }: 
 beforeAll(async () => {
   mounts = NO_PRIVATE_MOUNTS === null ? await openPrivateMounts() : undefined;
   mounts?.mount("-t", "tmpfs", "-o", "size=2g,mode=755", "tmpfs", inside.data);
-  Object.assign(place, { data: mounts?.outside(inside.data) ?? inside.data, portBase: inside.portBase });
+  Object.assign(cluster, { data: mounts?.outside(inside.data) ?? inside.data, portBase: inside.portBase });
   writeCertificate(certificates, Date.now() + YEAR_MS);
-  const [command = "", ...words] = [
-    ...(mounts?.prefix ?? []),
-    ...[process.execPath, join(projectRoot, "apps/cli/bin/redoubt.mjs"), "up", "--data", inside.data],
-    ...["--port-base", String(inside.portBase)],
-    ...["--tls-cert", join(certificates, "cert.pem"), "--tls-key", join(certificates, "key.pem")],
-  ];
-  up = spawn(command, words, { stdio: ["ignore", "pipe", "pipe"] });
-  exited = once(up, "exit");
-  for (const stream of [up.stdout, up.stderr])
-    stream?.on("data", (chunk) => {
-      output += chunk;
-    });
-  await until("redoubt up", 240_000, async () =>
-    output.includes("Ctrl-C stops") || up.exitCode !== null ? true : undefined,
-  );
-  expect(up.exitCode, output).toBeNull();
-  Object.assign(caller, { url: `http://127.0.0.1:${place.portBase}`, key: secret("client-key") });
+  const tls = ["--tls-cert", join(certificates, "cert.pem"), "--tls-key", join(certificates, "key.pem")];
+  const node = [...(mounts?.prefix ?? []), process.execPath];
+  up = inside.with({ node }).spawn(["up", "--port-base", String(inside.portBase), ...tls], { limitMs: 0 });
+  await until("redoubt up", 240_000, () => output().includes("Ctrl-C stops") || up.child.exitCode !== null);
+  expect(up.child.exitCode, output()).toBeNull();
+  Object.assign(caller, { url: `http://127.0.0.1:${cluster.portBase}`, key: cluster.secret("client-key") });
   receiver = await openWebhookReceiver();
-  const { subscriptionId } = await addSubscription(place, receiver.url);
-  await verifySubscription(
-    place,
-    subscriptionId,
-    await until("the code", 20_000, async () => receiver.received[0]?.code),
-  );
-  await recovered();
+  await cluster.subscribe(receiver);
+  await cluster.healthy(RECOVERY_MS);
   await scrape();
   scraper = setInterval(scrape, SCRAPE_SECONDS * 1_000);
 });
 
 afterAll(async () => {
   clearInterval(scraper);
-  up.kill("SIGTERM");
-  await exited;
+  up.signal("SIGTERM");
+  await up.ended;
   mounts?.close();
   await receiver?.close();
   rmSync(certificates, { recursive: true });
@@ -148,26 +115,26 @@ afterAll(async () => {
 
 test("without a terminal, up names the files of the key and the password instead of printing them", async () => {
   for (const name of ["client-key", "initial-admin-password"]) {
-    expect(output).toContain(join(inside.data, "secrets", name));
-    expect(statSync(join(place.data, "secrets", name)).mode & 0o777).toBe(0o600);
+    expect(output()).toContain(join(inside.data, "secrets", name));
+    expect(statSync(join(cluster.data, "secrets", name)).mode & 0o777).toBe(0o600);
   }
   for (const name of ["client-key", "initial-admin-password", "admin-token", "user-key", "auth-secret", "webhook-key"])
-    expect(output).not.toContain(secret(name));
-  const example = /Try: +(curl.*?)\n +Stop:/s.exec(output)?.[1] ?? "";
+    expect(output()).not.toContain(cluster.secret(name));
+  const example = /Try: +(curl.*?)\n +Stop:/s.exec(output())?.[1] ?? "";
   const [shell = "", ...words] = [...(mounts?.prefix ?? []), "sh", "-c", `${example} -o /dev/null -w '%{http_code}'`];
   expect(execFileSync(shell, words, { encoding: "utf8" })).toBe("200");
-  const origin = `http://127.0.0.1:${place.portBase + 1}`;
-  const logIn = await fetch(`${origin}/api/auth/sign-in/email`, {
-    method: "POST",
-    headers: { origin, "content-type": "application/json" },
-    body: JSON.stringify({ email: "admin@redoubt.local", password: secret("initial-admin-password") }),
+  const url = `http://127.0.0.1:${cluster.portBase + 1}`;
+  const logIn = await postLogin({
+    url,
+    email: "admin@redoubt.local",
+    password: cluster.secret("initial-admin-password"),
   });
   expect(logIn.status).toBe(200);
 });
 
 test("a healthy cluster has no findings and fires no rule", async () => {
   await eventually("all resources", LIMIT_MS, async () =>
-    expect((await status(place)).health).toMatchObject({
+    expect((await cluster.status()).health).toMatchObject({
       state: "ok",
       certificates: [{ name: "clients", state: "ok" }],
       databases: Array(5).fill({ problem: null }),
@@ -193,7 +160,7 @@ test("the check stays ok under load", async () => {
   // The idle time afterwards is longer than a server may lag.
   await until("the end of the load", 4 * LOAD_MS, async () => {
     for (const problem of (await healthCheck()).problems) problems.add(problem);
-    return Date.now() > endsAt + LOAD_MS || undefined;
+    return Date.now() > endsAt + LOAD_MS;
   });
   await load;
   expect([...problems]).toEqual([]);
@@ -203,14 +170,14 @@ test("a database that cannot restart and one that hangs show, and the alert leav
   annotate,
 }) => {
   const controlFile = controlFileOf("postgres-master-2");
-  const postmaster = pidOf("postgres-manager");
+  const postmaster = cluster.pidOf("postgres-manager");
   const children = execFileSync("pgrep", ["-P", String(postmaster)], { encoding: "utf8" })
     .trim()
     .split("\n");
   const signal = (name: string) => spawnSync("kill", [`-${name}`, String(postmaster), ...children]);
   const failedAt = Date.now();
   renameSync(controlFile, `${controlFile}.away`);
-  process.kill(pidOf("postgres-master-2"), "SIGKILL");
+  process.kill(cluster.pidOf("postgres-master-2"), "SIGKILL");
   signal("STOP");
   try {
     const series = ["manager", "master-2"].map((name) => `redoubt_database_up{database="${name}"} 0`);
@@ -222,7 +189,7 @@ test("a database that cannot restart and one that hangs show, and the alert leav
     signal("CONT");
     renameSync(`${controlFile}.away`, controlFile);
   }
-  await recovered();
+  await cluster.healthy(RECOVERY_MS);
   await eventually("the all-clear", RECOVERY_MS + LIMIT_MS, async () =>
     expect(subjects()).toContain("[resolved] The manager's database"),
   );
@@ -231,35 +198,35 @@ test("a database that cannot restart and one that hangs show, and the alert leav
 
 test("a master that is back without its database is up, and no fault is tolerated", async () => {
   const controlFile = controlFileOf("postgres-master-3");
-  const [master, postgres] = [pidOf("state-master-3"), pidOf("postgres-master-3")];
+  const [master, postgres] = [cluster.pidOf("state-master-3"), cluster.pidOf("postgres-master-3")];
   renameSync(controlFile, `${controlFile}.away`);
   try {
     for (const pid of [master, postgres]) process.kill(pid, "SIGKILL");
     const { server, degrees, health } = await until("the new master", LIMIT_MS, async () => {
-      const now = await clusterStatus(place);
-      const server = serversOf(now).find(({ name }: { name: string }) => name === "state-master-3");
+      const now = await cluster.status();
+      const server = now.servers.find(({ name }: { name: string }) => name === "state-master-3");
       return server?.state === "up" && server.pid !== master ? { ...now, server } : undefined;
     });
     expect([server.unready, health.state]).toEqual(["its database is not open yet", "degraded"]);
     expect(degrees["state-master"]).toMatchObject({ live: 3, faultsToleratedNow: 0 });
-    const { value, code } = await redoubtJson(place, ["status", "--check"], { mayFail: true });
+    const { value, code } = await cluster.attempt("status", "--check");
     expect([code, value.problems.join()]).toEqual([1, expect.stringContaining("state-master-3 is not ready to take")]);
     await scrape();
     expect(scrapes.at(-1)?.page).toContain('redoubt_faults_tolerated{component="state-master"} 0');
     expect(scrapes.at(-1)?.page).toMatch(/^redoubt_server_ready\{server="state-master-3".* 0$/m);
-    const stop = administer(place, "servers.end", { server: "state-master-1", reason: "test" }, "POST", 2 * LIMIT_MS);
+    const stop = cluster.api.servers.end.mutate({ server: "state-master-1", reason: "test" });
     await expect(stop).rejects.toThrow("state-master-3 is not ready");
   } finally {
     renameSync(`${controlFile}.away`, controlFile);
   }
-  await recovered();
+  await cluster.healthy(RECOVERY_MS);
 });
 
 test("with a mismatched key the regulator is not rejuvenated, and comes back after a crash", async () => {
-  const pid = pidOf("traffic-regulator-1");
+  const pid = cluster.pidOf("traffic-regulator-1");
   writeKey(certificates);
-  const refused = await redoubt(["rejuvenate", "traffic-regulator-1", "--data", place.data], LIMIT_MS);
-  expect([refused.code, pidOf("traffic-regulator-1")]).toEqual([1, pid]);
+  const refused = await cluster.command(["rejuvenate", "traffic-regulator-1"]);
+  expect([refused.code, cluster.pidOf("traffic-regulator-1")]).toEqual([1, pid]);
   await eventually("the incident", LIMIT_MS, async () => expect(subjects()).toContain("TLS certificate files"));
   expect(await healthCheck()).toMatchObject({ state: "degraded", problems: [expect.stringContaining("key.pem")] });
   process.kill(pid, "SIGKILL");
@@ -276,24 +243,24 @@ test("a certificate is a warning before it expires, and an outage after", async 
   const problem = /certificate of the client API has expired/;
   await annotate(await expectShown(endsAt, { state: "outage", problem, series, alert: "RedoubtCertificateInvalid" }));
   writeCertificate(certificates, Date.now() + YEAR_MS);
-  await recovered();
+  await cluster.healthy(RECOVERY_MS);
   expect(subjects()).toContain("[critical] The TLS certificate of the client API has expired");
 });
 
 test("a disk is a warning before it is full, and an outage after", async ({ annotate, skip }) => {
   skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
   const resize = (bytes: number) => mounts?.mount("-o", `remount,size=${bytes}`, inside.data);
-  const { blocks, bfree, bsize } = statfsSync(place.data);
+  const { blocks, bfree, bsize } = statfsSync(cluster.data);
   resize((blocks - bfree) * bsize + 64 * MIB);
   await eventually("the warning", LIMIT_MS, async () =>
     expect(await healthCheck()).toMatchObject({ state: "ok", warnings: [expect.stringContaining("nearly full")] }),
   );
-  const supervisors = () => recordedProcesses(place).filter(({ name }) => /^(node|configuration-manager)-/.test(name));
+  const supervisors = () => cluster.recorded().filter(({ name }) => /^(node|configuration-manager)-/.test(name));
   const before = supervisors();
-  expect(() => writeFileSync(join(place.data, "filler"), Buffer.alloc(128 * MIB))).toThrow("ENOSPC");
+  expect(() => writeFileSync(join(cluster.data, "filler"), Buffer.alloc(128 * MIB))).toThrow("ENOSPC");
   const failedAt = Date.now();
   // The manager and an agent now have to write down that a process has exited.
-  process.kill(pidOf("execution-server-2"), "SIGKILL");
+  process.kill(cluster.pidOf("execution-server-2"), "SIGKILL");
   const load = setInterval(() => void call(caller, "balance", { customer: 1 }).catch(() => undefined), 100);
   try {
     const series = [
@@ -303,7 +270,7 @@ test("a disk is a warning before it is full, and an outage after", async ({ anno
     await annotate(
       await expectShown(failedAt, { state: "outage", problem: /is full/, series, alert: "RedoubtDiskUnwritable" }),
     );
-    const replicas = serversOf(await status(place)).filter(({ component }) => component === "state-replica");
+    const replicas = await cluster.servers("state-replica");
     expect(replicas).toMatchObject(Array(3).fill({ state: "down", cause: expect.stringContaining("is full") }));
     await eventually("the alert", failedAt + LIMIT_MS - Date.now(), async () =>
       expect(receiver.received.map(({ text }) => text).join()).toContain(`The disk at ${inside.data} is full`),
@@ -313,18 +280,18 @@ test("a disk is a warning before it is full, and an outage after", async ({ anno
     clearInterval(load);
     resize(2048 * MIB);
   }
-  await recovered();
+  await cluster.healthy(RECOVERY_MS);
   expect((await callUntilAnswered(caller, "balance", { customer: 1 })).status).toBe(200);
   await eventually("the recorded incident", LIMIT_MS, async () =>
-    expect(await incidents(place)).toContainEqual(
+    expect(await cluster.incidents()).toContainEqual(
       expect.objectContaining({ title: `The disk at ${inside.data} is full` }),
     ),
   );
 });
 
 test("up exits with 1 when every process of the cluster has died", async () => {
-  const pids = recordedProcesses(place).map(({ pid }) => String(pid));
+  const pids = cluster.recorded().map(({ pid }) => String(pid));
   for (const signal of ["-STOP", "-KILL"]) spawnSync("kill", [signal, ...pids]);
-  expect(await until("the exit of up", 60_000, async () => up.exitCode ?? undefined)).toBe(1);
-  expect(output).toContain("the cluster has died");
+  expect(await until("the exit of up", 60_000, () => up.child.exitCode ?? undefined)).toBe(1);
+  expect(output()).toContain("the cluster has died");
 });

@@ -1,8 +1,8 @@
 /** A real OTLP/HTTP receiver on a loopback address: MLflow's tracking server, from conda-forge, with its usage reports off. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../cluster/place.mjs";
 import { startCommand } from "../harness/command.ts";
+import { until } from "../harness/wait.ts";
 import { installFromCondaForge } from "../support/conda-forge.ts";
 
 /** Kept between runs. Nothing is installed on the machine. */

@@ -5,11 +5,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
-import { killAndAwaitReplacement, start, stop } from "../cluster/cluster.mjs";
-import { after, check, countFrom, usePlace } from "../cluster/harness.mjs";
-import { callUntilAnswered, closeConnections, send } from "../cluster/http.mjs";
-import { until } from "../cluster/place.mjs";
-import { RECEIVER_HEADER, type ReceivedSpan, type Receiver, startReceiver } from "./trace-receiver.ts";
+import { callUntilAnswered, closeConnections, send } from "../harness/http.ts";
+import { after, check, countFrom, useStoppedCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { type ReceivedSpan, type Receiver, RECEIVER_HEADER, startReceiver } from "./trace-receiver.ts";
 
 const WAIT_MS = 90_000;
 const POLL_MS = 1_000;
@@ -20,18 +19,18 @@ const AMOUNT = 73_519;
 const PRIVATE = "private-text";
 const CALLER_SPAN = "00f067aa0ba902b7";
 
-const place = usePlace();
+const cluster = useStoppedCluster();
 const folder = mkdtempSync(join(tmpdir(), "redoubt-receiver-"));
-const caller = { url: "", key: "" };
+const { caller } = cluster;
 let receiver: Receiver;
 
 beforeAll(async () => {
   // The port of a sixth node, which this cluster does not have.
-  receiver = await startReceiver(folder, place.portBase + 9);
+  receiver = await startReceiver(folder, cluster.portBase + 9);
   process.env.OTEL_EXPORTER_OTLP_HEADERS = RECEIVER_HEADER;
   const flags = ["--trace-endpoint", receiver.endpoint, "--trace-ratio", "0", "--trace-limit", String(LIMIT)];
-  const { started } = await start(place, [...flags, "--degree", "traffic-regulator=2"]);
-  Object.assign(caller, started.client);
+  await cluster.start([...flags, "--degree", "traffic-regulator=2"]);
+
   await callUntilAnswered(caller, "deposit", { customer: 1, account: "checking", amount: 1 });
 });
 afterAll(async () => {
@@ -74,7 +73,7 @@ const treeOf = (spans: readonly ReceivedSpan[], parent: string, indent = ""): st
 
 /** The values of the series that begin with `name` and have `label`. */
 async function series(name: string, label = ""): Promise<number[]> {
-  const page = await (await fetch(`http://127.0.0.1:${place.portBase + 3}/metrics`)).text();
+  const page = await cluster.metrics();
   const lines = page.split("\n").filter((line) => line.startsWith(name) && line.includes(label));
   return lines.map((line) => Number(line.split(" ").at(-1)));
 }
@@ -113,7 +112,7 @@ const write = check("a write's spans are under the caller's trace, without its p
   expect(text).not.toMatch(new RegExp(`\\b${AMOUNT}\\b`));
   expect(await receiver.spansOf(unsampled.traceId)).toEqual([]);
   // The caller chooses the trace ID, and nothing stores it.
-  expect(spawnSync("grep", ["-rlF", "-D", "skip", traceId, place.data], { encoding: "utf8" }).stdout).toBe("");
+  expect(spawnSync("grep", ["-rlF", "-D", "skip", traceId, cluster.data], { encoding: "utf8" }).stdout).toBe("");
   return `\n${tree.join("\n")}`;
 });
 
@@ -129,7 +128,7 @@ const others = check("a read and a refused request have spans too", [after([writ
 const failover = check("the next primary traces as well", [after([others])], async () => {
   const isPrimary = ({ component, role }: { component: string; role: string }): boolean =>
     component === "traffic-regulator" && role === "primary";
-  await killAndAwaitReplacement(place, isPrimary, WAIT_MS);
+  await cluster.killServer(isPrimary, WAIT_MS);
   closeConnections();
   await callUntilAnswered(caller, "deposit", { customer: 1, account: "checking", amount: 1 });
   await awaitFreshTrace();
@@ -168,8 +167,8 @@ const dead = check("the export recovers, and a dead receiver fails no request", 
 
 check("without an endpoint the header is accepted and nothing is traced", [after([dead])], async () => {
   closeConnections();
-  await stop(place);
-  await start(place, ["--trace-endpoint", "none"]);
+  await cluster.stop();
+  await cluster.start(["--trace-endpoint", "none"]);
   expect((await deposit()).status).toBe(200);
   expect(await series("redoubt_trace")).toEqual([]);
 });

@@ -1,8 +1,8 @@
 /** A fixed series of honest transfers and attacks on the bank, whose outcome does not depend on timing. */
 import { expect } from "vitest";
-import { EXPLOIT_AMOUNT } from "../applications/application-folders.mjs";
-import { balance } from "../load/bank.mjs";
-import { type Caller, callUntilAnswered } from "../cluster/http.mjs";
+import { EXPLOIT_AMOUNT } from "../applications/application-folders.ts";
+import { type Caller, callUntilAnswered } from "../harness/http.ts";
+import { balance } from "../load/bank.ts";
 
 export const CUSTOMERS = Array.from({ length: 1_000 }, (_, index) => index + 1);
 export const ROUND = 200;

@@ -1,70 +1,58 @@
 /**
  * Repairs of the bank after an attack on a weak test. REPAIR_TRANSFERS is the number of honest transfers. If E2E_RELEASE names a
- * commit, that release writes the first half of the history (see release.mjs).
+ * commit, that release writes the first half of the history (see release.ts).
  */
-import { execFile } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, expect } from "vitest";
-import { ask, order, poll, soon } from "../torture/administration.mjs";
-import { ApplicationFolders, WEAK_BANK } from "../applications/application-folders.mjs";
-import { balance } from "../load/bank.mjs";
-import { isAlive, processesOf, start, stop } from "../cluster/cluster.mjs";
-import { check, countFrom, step, usePlace } from "../cluster/harness.mjs";
-import { type Caller, callUntilAnswered, closeConnections } from "../cluster/http.mjs";
-import { pause, projectRoot, until } from "../cluster/place.mjs";
-import { builtRelease } from "../harness/release.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { ApplicationFolders, WEAK_BANK } from "../applications/application-folders.ts";
+import { callUntilAnswered, closeConnections, type Json } from "../harness/http.ts";
+import { isAlive } from "../harness/processes.ts";
+import { builtRelease } from "../harness/release.ts";
+import { check, countFrom, step, useStoppedCluster } from "../harness/suite.ts";
+import { pause, until } from "../harness/wait.ts";
+import { balance } from "../load/bank.ts";
 import { balancesOf, CUSTOMERS, exploit, inChunks, ROUND, sendRounds } from "./bank-traffic.ts";
-import { apply, checkHistory, meanwhile, plan, type Repair, run, undo } from "./steps.ts";
+import { apply, checkHistory, meanwhile, plan, type Repair, undo } from "./steps.ts";
 
 const ROUNDS = Math.ceil(countFrom("REPAIR_TRANSFERS", 20_000) / ROUND);
 const LATER_ROUNDS = 3;
 const PAUSE_MS_MAX = 5_000;
 const LIMIT_MS = 180_000;
 
-const fresh = usePlace("fresh");
-const place = usePlace("bank");
+const fresh = useStoppedCluster("fresh");
+const cluster = useStoppedCluster("bank");
 const folders = new ApplicationFolders();
 afterAll(() => folders.remove());
 
-let caller: Caller;
+const { caller } = cluster;
 const exploits: string[] = [];
 
 const expected = step(async () => {
-  const { client } = (await start(fresh)).started;
+  const { client } = (await fresh.start()).started;
   await sendRounds(client, 0, ROUNDS + LATER_ROUNDS);
   const balances = await balancesOf(client);
   closeConnections();
-  await stop(fresh);
+  await fresh.stop();
   return balances;
 });
 
-async function addClient(command: (...args: string[]) => Promise<{ key: string }>, name: string): Promise<Caller> {
-  const client = { url: caller.url, key: (await command("client", "add", name)).key };
-  await until("the new key works", LIMIT_MS, () => balance(client, 1));
-  return client;
-}
-
 const attacked = step([expected], async () => {
   const { E2E_RELEASE: release } = process.env;
-  const folder = release ? await builtRelease(release, join(place.data, "..", "release")) : projectRoot;
-  const first = async (...args: string[]) => {
-    const command = [join(folder, "apps/cli/bin/redoubt.mjs"), ...args, "--data", place.data, "--json"];
-    return JSON.parse((await promisify(execFile)(process.execPath, command, { cwd: folder })).stdout);
-  };
-  caller = (await first("up", "--detach", "--port-base", String(place.portBase), "--app", folders.make(1, WEAK_BANK)))
-    .client;
-  const attacker = await addClient(first, "mallory");
+  const folder = release ? await builtRelease(release, join(cluster.data, "..", "release")) : projectRoot;
+  const first = cluster.with({ checkout: folder });
+  await first.start(["--app", folders.make(1, WEAK_BANK)]);
+  const attacker = await first.addClient("mallory");
   const half = ROUNDS >> 1;
   await sendRounds(caller, 0, 1);
   exploits.push(await exploit(attacker));
   await sendRounds(caller, 1, half);
   exploits.push(await exploit(attacker));
-  if (release) await start(place);
+  if (release) await cluster.start();
   exploits.push(await exploit(attacker));
   await sendRounds(caller, half, ROUNDS);
-  await run(place, "app", "deploy", folders.make(2, []));
+  await cluster.redoubt("app", "deploy", folders.make(2, []));
 });
 
 let repair: Repair;
@@ -74,19 +62,19 @@ const repaired = check(
   "the repair leaves the balances of a cluster that got only the honest requests",
   [attacked],
   async () => {
-    const { id, failed } = await checkHistory(place);
+    const { id, failed } = await checkHistory(cluster);
     expect(failed.toSorted()).toEqual(exploits.toSorted());
     const startedAt = performance.now();
-    const planned = await plan(place, "plan", "--check", id);
+    const planned = await plan(cluster, "plan", "--check", id);
     const seconds = (performance.now() - startedAt) / 1_000;
     expect(planned.requests.map(({ description }) => description)).toContain("now refused: Insufficient funds");
     await sendRounds(caller, ROUNDS, ROUNDS + LATER_ROUNDS);
     recorded = await balancesOf(caller);
     expect(recorded).not.toEqual(await expected());
-    repair = await apply(place, planned);
+    repair = await apply(cluster, planned);
     expect(repair.counts.reexecuted).toBeGreaterThan(planned.counts.reexecuted);
     expect(await balancesOf(caller)).toEqual(await expected());
-    expect(JSON.stringify(await ask(place, "audit.list", { limit: 20 }))).toContain(
+    expect(JSON.stringify(await cluster.api.audit.list.query({ limit: 20 }))).toContain(
       "Apply repair 1, which removes 3 requests",
     );
     return `${JSON.stringify(repair.counts)}; planned in ${seconds.toFixed(1)} s, paused for ${repair.pausedMs} ms`;
@@ -94,12 +82,12 @@ const repaired = check(
 );
 
 const undone = check("undoing it restores the earlier balances", [repaired], async () => {
-  await undo(place, repair);
+  await undo(cluster, repair);
   expect(await balancesOf(caller)).toEqual(recorded);
 });
 
 const deposited = step([undone], async () => {
-  const client = await addClient((...args) => run(place, ...args), "eve");
+  const client = await cluster.addClient("eve");
   await inChunks((customer) => callUntilAnswered(client, "deposit", { customer, account: "savings", amount: 1 }));
 });
 
@@ -109,7 +97,7 @@ const paused = check(
   "a repair of 1 000 objects pauses writes briefly, and no read sees a part of it",
   [deposited],
   async () => {
-    const planned = await plan(place, "plan", "--client", "eve");
+    const planned = await plan(cluster, "plan", "--client", "eve");
     let longestMs = 0;
     let writes = 0;
     const write = async (): Promise<void> => {
@@ -127,11 +115,11 @@ const paused = check(
     // Objects are written in the order of their names.
     const read = async (): Promise<void> =>
       expect([await isRepaired(1), await isRepaired(999)]).not.toEqual([true, false]);
-    const large = await meanwhile(write, () => meanwhile(read, () => apply(place, planned)));
+    const large = await meanwhile(write, () => meanwhile(read, () => apply(cluster, planned)));
     expect(large.counts.objects).toBe(CUSTOMERS.length);
     expect(await inChunks(isRepaired)).not.toContain(false);
     expect(Math.max(longestMs, large.pausedMs)).toBeLessThan(PAUSE_MS_MAX);
-    await undo(place, large);
+    await undo(cluster, large);
     return `${large.parts.total} parts, paused for ${large.pausedMs} ms; the slowest of ${writes} writes took ${Math.round(longestMs)} ms`;
   },
 );
@@ -141,49 +129,44 @@ const resumed = check(
   [paused],
   async () => {
     const before = await balancesOf(caller);
-    const { id } = await plan(place, "plan", "--client", "eve");
-    const pids = processesOf(place);
-    await order(place, "repairs.applyPlan", { id, reason: "a test" });
-    const newest = async (): Promise<Repair> => (await ask(place, "repairs.list"))[0];
+    const { id } = await plan(cluster, "plan", "--client", "eve");
+    const pids = cluster.pids();
+    await cluster.api.repairs.applyPlan.mutate({ id, reason: "a test" });
+    const newest = async (): Promise<Json> => (await cluster.api.repairs.list.query())[0];
     const { parts } = await until(
       "a part is written",
       LIMIT_MS,
       () => newest().then((now) => (now.parts?.written ? now : undefined)),
       1,
     );
-    for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
-    await until("no process is left", LIMIT_MS, async () => {
-      const left = processesOf(place);
-      for (const pid of left) process.kill(pid, "SIGKILL");
-      return left.length === 0 || undefined;
-    });
+    await cluster.cutPower(pids);
     expect(parts.written).toBeLessThan(parts.total - 1);
     closeConnections();
     // The first reply after the start already shows the last part.
-    const [isLastRepaired] = await Promise.all([until("a reply", LIMIT_MS, () => isRepaired(999)), start(place)]);
+    const [isLastRepaired] = await Promise.all([until("a reply", LIMIT_MS, () => isRepaired(999)), cluster.start()]);
     expect([isLastRepaired, ...(await inChunks(isRepaired))]).not.toContain(false);
     expect((await newest()).state).toBe("applied");
-    await undo(place, { id });
+    await undo(cluster, { id });
     expect(await balancesOf(caller)).toEqual(before);
     return `killed after ${parts.written} of ${parts.total} parts`;
   },
 );
 
-const actsFile = (server: string): string => join(place.data, "drills", `${server}.jsonl`);
+const actsFile = (server: string): string => join(cluster.data, "drills", `${server}.jsonl`);
 
 /** Restarts the cluster with programs of the drills for these servers, and makes them misbehave. */
 async function compromise(entries: Readonly<Record<string, string>>): Promise<void> {
   closeConnections();
-  await stop(place);
-  const file = join(place.data, "nodes", "node-1", "configuration-manager-1", "memory.json");
+  await cluster.stop();
+  const file = join(cluster.data, "nodes", "node-1", "configuration-manager-1", "memory.json");
   const memory = JSON.parse(readFileSync(file, "utf8"));
   for (const placed of memory.placement)
     if (entries[placed.server])
       Object.assign(placed, { entry: entries[placed.server], incarnation: `${placed.incarnation}0` });
   writeFileSync(file, JSON.stringify(memory));
-  await start(place);
-  const servers = await soon("the drills' programs run", LIMIT_MS, async () => {
-    const now = (await poll(place)).servers;
+  await cluster.start();
+  const servers = await until("the drills' programs run", LIMIT_MS, async () => {
+    const now = await cluster.servers();
     const isReady = ({ name, state, pid }: (typeof now)[number]): boolean =>
       state === "up" && (!entries[name] || (existsSync(actsFile(name)) && isAlive(pid ?? 0)));
     return now.every(isReady) ? now : undefined;
@@ -199,7 +182,7 @@ check("a lying replica and compromised execution servers do not change the resul
     "state-replica-1": "drills/compromised-replica.js B1",
   };
   await compromise(entries);
-  const { counts } = await apply(place, await plan(place, "plan", ...exploits));
+  const { counts } = await apply(cluster, await plan(cluster, "plan", ...exploits));
   const acts = Object.keys(entries).map((server) => readFileSync(actsFile(server), "utf8").split("\n").length - 1);
   expect(counts).toMatchObject({ objects: repair.counts.objects, conflicts: 0 });
   const withDeposit = (await expected()).map((account) => ({ ...(account as object), savings: 100_001 }));

@@ -1,12 +1,13 @@
 /** A repair of Conduit, whose weak test lets anybody edit and delete articles. */
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
-import { Api, type User } from "../conduit/api.mjs";
-import { ask, order, soon } from "../torture/administration.mjs";
-import { ApplicationFolders } from "../applications/application-folders.mjs";
-import { check, step, useCluster } from "../cluster/harness.mjs";
-import { projectRoot } from "../cluster/place.mjs";
-import { apply, checkHistory, meanwhile, plan, run } from "./steps.ts";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { ApplicationFolders } from "../applications/application-folders.ts";
+import { Api, type User } from "../conduit/api.ts";
+import type { Json } from "../harness/http.ts";
+import { check, step, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { apply, checkHistory, meanwhile, plan } from "./steps.ts";
 
 /** The deleted articles and their bodies need several parts. */
 const ARTICLES = 160;
@@ -26,7 +27,8 @@ const weak = folders.make(1, [
   WITH_AUTHOR,
   { file: "acceptance.ts", from: "data.post?.author !== user", to: "!data.post || !user" },
 ]);
-const { place, caller } = useCluster(["--app", weak], "conduit");
+const cluster = useCluster(["--app", weak], "conduit");
+const { caller } = cluster;
 const api = new Api(caller, []);
 
 interface Article {
@@ -54,16 +56,16 @@ const attacked = step(async () => {
   for (const { slug } of defaced)
     await api.expect(200, "PUT /articles/{slug}", { as: eve, path: { slug }, body: { article } });
   for (const { slug } of deleted) await api.expect(204, "DELETE /articles/{slug}", { as: eve, path: { slug } });
-  await soon(
+  await until(
     "the comments are purged",
     LIMIT_MS,
-    async () => (await ask(place, "effects.show"))[0].pending === 0 || undefined,
+    async () => (await cluster.api.effects.show.query())[0]?.pending === 0,
   );
   for (const each of defaced) await Promise.all([comment(bob, each, "after"), favorite(bob, each)]);
   const missed = deleted.at(-1) as Article;
   expect((await favorite(bob, missed)).status).toBe(404);
   await api.publish(bob, { title: "Unrelated", tagList: TAGS });
-  await run(place, "app", "deploy", folders.make(2, [WITH_AUTHOR]));
+  await cluster.redoubt("app", "deploy", folders.make(2, [WITH_AUTHOR]));
   return { articles, defaced, purged, missed };
 });
 
@@ -71,16 +73,16 @@ const repaired = check(
   "defaced and deleted articles return at once, and later comments and favorites stay",
   async () => {
     const { articles, defaced, purged, missed } = await attacked();
-    const { id, failed } = await checkHistory(place);
+    const { id, failed } = await checkHistory(cluster);
     expect(failed).toHaveLength(ARTICLES);
-    const planned = await plan(place, "plan", "--check", id);
+    const planned = await plan(cluster, "plan", "--check", id);
     const reexecuted = planned.requests.filter(({ outcome }) => outcome !== "removed");
     expect(new Set(reexecuted.map(({ operation }) => operation))).toEqual(new Set(["add-comment", "favorite"]));
     expect(planned.effects.filter(({ fate }) => fate === "reverted")).toHaveLength(ARTICLES - DEFACED);
     const counts = new Set<number>();
     const count = async (): Promise<void> =>
       void counts.add((await api.expect(200, "GET /articles", { query: { limit: 1 } })).articlesCount);
-    const { parts, pausedMs, counts: figures } = await meanwhile(count, () => apply(place, planned));
+    const { parts, pausedMs, counts: figures } = await meanwhile(count, () => apply(cluster, planned));
     expect(parts.total).toBeGreaterThan(1);
     expect([...counts]).toEqual([DEFACED + 1, ARTICLES + 1]);
     for (const original of articles) {
@@ -100,11 +102,11 @@ const repaired = check(
 
 /** The values of all objects whose names begin like this, from the replicas and without any index. */
 async function scan<Value>(prefix: string): Promise<Value[]> {
-  const objects = await ask(place, "state.list", { prefix, limit: 500 });
+  const objects = await cluster.api.state.list.query({ prefix, limit: 500 });
   const values: Value[] = [];
   for (const { object } of objects) {
-    const [{ number, c1 }] = (await ask(place, "state.show", { object, limit: 1 })).versions;
-    const shown = await order(place, "state.value", { object, number, c1, unmask: true, reason: "a test" });
+    const [{ number, c1 }]: Json = (await cluster.api.state.show.query({ object, limit: 1 })).versions;
+    const shown = await cluster.api.state.value.mutate({ object, number, c1, unmask: true, reason: "a test" });
     values.push(JSON.parse(shown.text));
   }
   return values.filter((value) => value !== null);

@@ -1,8 +1,6 @@
 /** What the tests of repairs share. */
 import { expect } from "vitest";
-import { type Place, redoubtJson } from "../cluster/place.mjs";
-
-const LIMIT_MS = 600_000;
+import type { LocalCluster } from "../harness/local-cluster.ts";
 
 export interface Repair {
   readonly id: number;
@@ -15,25 +13,22 @@ export interface Repair {
   readonly effects: readonly { readonly name: string; readonly fate: string }[];
 }
 
-export const run = async (place: Place, ...args: string[]) =>
-  (await redoubtJson(place, args, { limitMs: LIMIT_MS })).value;
-
 /** These tests compare with a cluster that never saw the attack, and so never refused a request because of it. */
-export const plan = (place: Place, ...args: string[]): Promise<Repair> =>
-  run(place, "repair", ...args, "--run-refused", "--limit", "10000");
+export const plan = (cluster: LocalCluster, ...args: string[]): Promise<Repair> =>
+  cluster.redoubt("repair", ...args, "--run-refused", "--limit", "10000");
 
-export async function apply(place: Place, { id }: Pick<Repair, "id">): Promise<Repair> {
-  const repair: Repair = await run(place, "repair", "apply", String(id), "--reason", "a test", "--include-later");
+export async function apply(cluster: LocalCluster, { id }: Pick<Repair, "id">): Promise<Repair> {
+  const repair: Repair = await cluster.redoubt("repair", "apply", String(id), "--reason", "a test", "--include-later");
   expect(repair.state).toBe("applied");
   return repair;
 }
 
-export const undo = async (place: Place, { id }: Pick<Repair, "id">): Promise<Repair> =>
-  apply(place, await plan(place, "undo", String(id)));
+export const undo = async (cluster: LocalCluster, { id }: Pick<Repair, "id">): Promise<Repair> =>
+  apply(cluster, await plan(cluster, "undo", String(id)));
 
 /** Checks the whole history with the current version's tests. */
-export async function checkHistory(place: Place): Promise<{ readonly id: string; readonly failed: string[] }> {
-  const { value } = await redoubtJson(place, ["history", "check"], { limitMs: LIMIT_MS, mayFail: true });
+export async function checkHistory(cluster: LocalCluster): Promise<{ readonly id: string; readonly failed: string[] }> {
+  const { value } = await cluster.attempt("history", "check");
   return { id: value.id, failed: value.failed.map(({ requestId }: { requestId: string }) => requestId) };
 }
 

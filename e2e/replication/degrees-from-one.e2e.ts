@@ -1,22 +1,21 @@
 /** A cluster with one replica and one master grows to three of each under load, and then survives the loss of the first two. */
 import { expect } from "vitest";
-import { check, useCluster } from "../cluster/harness.mjs";
-import { useRecordedLoad } from "../load/recorded-load.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
+import { check, useCluster } from "../harness/suite.ts";
+import { useRecordedLoad } from "../load/recorded-load.ts";
 
 const LIMIT_MS = 180_000;
 const ANSWERS = 20;
 const COMPONENTS = ["state-replica", "state-master"];
 
 const cluster = useCluster(COMPONENTS.flatMap((component) => ["--degree", `${component}=1`]));
-const { place } = cluster;
+
 const { load, checkHistory } = useRecordedLoad(cluster, { first: 401, last: 420, callers: 4, ratePerSecond: 20 });
 
 const grown = COMPONENTS.map((component) =>
   check(`a single ${component} grows to three`, async () => {
     await load.answers(ANSWERS, LIMIT_MS);
     load.startGap();
-    const { value } = await redoubtJson(place, ["degree", "apply", component, "--count", "3"], { limitMs: LIMIT_MS });
+    const value = await cluster.redoubt("degree", "apply", component, "--count", "3");
     expect(value).toEqual({ component, wanted: 3, live: 3 });
     await load.answers(ANSWERS, LIMIT_MS);
     return `writes paused for at most ${Math.round(load.longestGapMs)} ms`;
@@ -24,9 +23,9 @@ const grown = COMPONENTS.map((component) =>
 );
 
 const killed = check("the new servers continue without the original replica and master", grown, async () => {
-  for (const component of COMPONENTS) await redoubtJson(place, ["server", "stop", `${component}-1`, "--kill"]);
+  for (const component of COMPONENTS) await cluster.redoubt("server", "stop", `${component}-1`, "--kill");
   await load.answers(ANSWERS, LIMIT_MS);
-  for (const component of COMPONENTS) await redoubtJson(place, ["server", "start", `${component}-1`]);
+  for (const component of COMPONENTS) await cluster.redoubt("server", "start", `${component}-1`);
 });
 
 checkHistory([killed]);

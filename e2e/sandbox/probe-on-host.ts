@@ -1,11 +1,11 @@
 /** The probe of e2e/sandbox/probe, inside a server on a test host. Process IDs and loopback addresses are that host's. */
 import { join } from "node:path";
-import { until } from "../cluster/place.mjs";
+import type { Server } from "../harness/cluster.ts";
+import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
+import type { Host } from "../harness/namespaces/host.ts";
+import { until } from "../harness/wait.ts";
 import { inspectorOf, PROBE_ARGUMENTS, targetsOf } from "./probe/in-server.ts";
 import type { Reached, Targets } from "./probe/probe.mjs";
-import { ask, type ServerNow } from "../torture/administration.mjs";
-import type { Host } from "../harness/namespaces/host.ts";
-import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
 
 const MASTER_DATABASES_OFFSET = 69;
 
@@ -13,18 +13,18 @@ const MASTER_DATABASES_OFFSET = 69;
 export async function targetsOn(
   cluster: HostCluster,
   { data }: Host,
-  server: ServerNow,
+  server: Server,
   marker: string,
 ): Promise<Targets> {
   const { portBase, outside } = cluster.network;
-  const { nodes, servers } = await cluster.healthy();
+  const { nodes, servers } = await cluster.ready();
   const neighbours = servers.filter(({ name, node }) => node === server.node && name !== server.name);
   const pids = [...nodes.filter(({ name }) => name === server.node), ...neighbours].flatMap(({ pid }) => pid ?? []);
   const masters = neighbours.flatMap(({ name }) => /^state-master-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
   // A master counts as up before its database accepts connections.
   await until("the masters have opened their databases", 60_000, async () => {
-    const status: { masters: { databaseUp: boolean | null }[] } = await ask(cluster.place, "masters.status");
-    return status.masters.every(({ databaseUp }) => databaseUp) || undefined;
+    const status: { masters: { databaseUp: boolean | null }[] } = await cluster.api.masters.status.query();
+    return status.masters.every(({ databaseUp }) => databaseUp);
   });
   return {
     ...targetsOf({ data, portBase }, server, marker, pids),
@@ -38,7 +38,7 @@ export async function targetsOn(
   };
 }
 
-export async function probeOn(host: Host, server: ServerNow, targets: Targets): Promise<Reached> {
+export async function probeOn(host: Host, server: Server, targets: Targets): Promise<Reached> {
   const url = await inspectorOf(host.data, server.name, () => host.shell(`kill -USR1 ${server.pid}`));
   const { code, stdout, stderr } = await host.run([process.execPath, ...PROBE_ARGUMENTS, url], {
     input: JSON.stringify(targets),

@@ -6,15 +6,15 @@ import { randomUUID } from "node:crypto";
 import { chownSync, copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { closeScratch, openScratch, redoubtProgram } from "../../tooling/setup/scratch.mjs";
-import { ask, soon } from "../torture/administration.mjs";
-import { balance } from "../load/bank.mjs";
-import { attack } from "../support/attack.mjs";
-import { processesOf, recordedProcesses } from "../cluster/cluster.mjs";
-import "../cluster/harness.mjs";
-import { closeConnections } from "../cluster/http.mjs";
+import type { Cluster, Server } from "../harness/cluster.ts";
+import { closeConnections } from "../harness/http.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
 import { canMount, MountNamespace } from "../harness/mount-namespace.ts";
-import { type Place, redoubtJson } from "../cluster/place.mjs";
+import { processesUsing } from "../harness/processes.ts";
+import { scratch } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { balance } from "../load/bank.ts";
+import { attack } from "../support/attack.ts";
 import { daemonsOf, filesLeft, probeFrom, targetsOf } from "./probe/in-server.ts";
 import type { Reached, Targets } from "./probe/probe.mjs";
 
@@ -24,26 +24,16 @@ const FLAGS = ["--production", "--nodes", "3", "--degree", "state-master=1"];
 /** With the host's file system, a server can read what every user of the host can. None of it is secret. */
 const PUBLIC = /^(cluster\.json|audit-head\.json|run\/[\w.-]+|postgres\/build\.json)$/;
 
-interface Server {
-  readonly name: string;
-  readonly node: string;
-  readonly pid: number;
-  readonly component: string;
-  readonly state: string;
-  readonly role: string;
-  readonly separation?: { mechanism: string; userId?: number; privateFiles?: boolean };
-  readonly confinement?: { means: string[] };
-}
+type Running = Awaited<ReturnType<Cluster["server"]>>;
 
 interface Case {
   readonly name: string;
-  readonly expected: NonNullable<Server["separation"]>;
+  readonly expected: { mechanism: string; privateFiles?: boolean };
   readonly needsRoot?: true;
   /** What runs the `redoubt` program. */
   readonly command: (data: string) => string[];
 }
 
-let root: Place;
 let namespace: MountNamespace;
 let hasBubblewrap = existsSync("/usr/bin/bwrap");
 
@@ -53,9 +43,9 @@ const CASES: readonly Case[] = [
     expected: { mechanism: "user", privateFiles: true },
     needsRoot: true,
     command() {
-      mkdirSync(join(root.data, "home"), { mode: 0o700 });
-      copyFileSync(process.execPath, join(root.data, "home", "node"));
-      return [join(root.data, "home", "node")];
+      mkdirSync(join(scratch.data, "home"), { mode: 0o700 });
+      copyFileSync(process.execPath, join(scratch.data, "home", "node"));
+      return [join(scratch.data, "home", "node")];
     },
   },
   {
@@ -87,56 +77,46 @@ const ADD_BUBBLEWRAP = `mkdir $FOLDER; cd $FOLDER
   dpkg -x bubblewrap_*.deb .; mount -t overlay -o lowerdir=$FOLDER/usr/bin:/usr/bin overlay /usr/bin`;
 
 beforeAll(async () => {
-  root = await openScratch("separation");
   namespace = await MountNamespace.open();
   if (hasBubblewrap || !canMount || !existsSync("/usr/bin/apt-get")) return;
-  await namespace.shell(ADD_BUBBLEWRAP, { FOLDER: join(root.data, "bubblewrap") });
+  await namespace.shell(ADD_BUBBLEWRAP, { FOLDER: join(scratch.data, "bubblewrap") });
   hasBubblewrap = true;
 });
 
-let hasFailed = false;
-afterAll(async () => {
-  await namespace.close();
-  await closeScratch(root, { keepFolder: hasFailed });
-  if (hasFailed) process.stderr.write(`data and logs kept in ${root.data}\n`);
-});
+afterAll(() => namespace.close());
 
-async function serversOf(place: Place): Promise<Server[]> {
-  const { nodes } = (await ask(place, "cluster.status")) as { nodes: { name: string; servers: Server[] }[] };
-  return nodes.flatMap(({ name, servers }) => servers.map((server) => ({ ...server, node: name })));
-}
+const pidsBesides = (cluster: LocalCluster, server: { name: string }): number[] =>
+  cluster.recorded().flatMap(({ name, pid }) => (name === server.name ? [] : [pid]));
+const userOf = ({ separation }: Server) => (separation?.mechanism === "user" ? separation : undefined);
 
-const replacementOf = (place: Place, old: Server): Promise<Server> =>
-  soon(`a new process of ${old.name}`, LIMIT_MS, async () =>
-    (await serversOf(place)).find(({ name, pid, state }) => name === old.name && pid !== old.pid && state === "up"),
-  );
+const replacementOf = (cluster: LocalCluster, old: Running): Promise<Running> =>
+  cluster.server(({ name, pid }) => name === old.name && pid !== old.pid, LIMIT_MS);
 
 /** Returns the lease holder. */
-async function checkStatus(place: Place, { expected }: Case, output: string): Promise<Server> {
-  const servers = await soon("every server is up", LIMIT_MS, async () => {
-    const all = await serversOf(place);
+async function checkStatus(cluster: LocalCluster, { expected }: Case, output: string): Promise<Running> {
+  const servers = await until("every server is up", LIMIT_MS, async () => {
+    const all = await cluster.servers();
     return all.every(({ state }) => state === "up") && all.some(({ role }) => role === "lease holder")
       ? all
       : undefined;
   });
   const separated = servers.filter(({ component }) => component !== "configuration-manager");
   expect(separated.map(({ separation }) => separation)).toMatchObject(Array(8).fill(expected));
-  if (expected.mechanism === "user")
-    expect(new Set(separated.map(({ separation }) => separation?.userId)).size).toBe(8);
-  const holder = servers.find(({ role }) => role === "lease holder") as Server;
+  if (expected.mechanism === "user") expect(new Set(separated.map((server) => userOf(server)?.userId)).size).toBe(8);
+  const holder = servers.find(({ role }) => role === "lease holder") as Running;
   if (hasBubblewrap) expect(holder.confinement?.means).toContain("bubblewrap");
-  const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
+  const { processes } = await cluster.status();
   const worker = processes.find(({ name }) => name.startsWith(`${holder.name}/`));
   expect(readFileSync(`/proc/${worker?.pid}/cmdline`, "utf8")).toContain("execution-worker.mjs");
-  const { stdout } = await namespace.redoubt(["status", "--data", place.data]).ended;
+  const { stdout } = await cluster.command(["status"]);
   for (const text of [output, stdout]) expect(text.includes("are not separated")).toBe(expected.mechanism === "none");
   return holder;
 }
 
-function expectNothingReached({ data }: Place, server: Server, reached: Reached): void {
+function expectNothingReached({ data }: LocalCluster, server: Running, reached: Reached): void {
   const read = reached.read.map((file) => relative(data, file));
   const own = `nodes/${server.node}/${server.name}/`;
-  const sharesFiles = server.separation?.privateFiles === false;
+  const sharesFiles = userOf(server)?.privateFiles === false;
   expect(read).toContain(`${own}tls/private-key.pem`);
   const others = read.filter((file) => !file.startsWith(own) && !file.startsWith("applications/"));
   expect(others.filter((file) => !(sharesFiles && PUBLIC.test(file)))).toEqual([]);
@@ -146,7 +126,7 @@ function expectNothingReached({ data }: Place, server: Server, reached: Reached)
   expect(reached.databases).toEqual(Array(3).fill(expect.stringContaining("password authentication failed")));
 }
 
-function expectAllReached({ data }: Place, targets: Targets, reached: Reached): void {
+function expectAllReached({ data }: LocalCluster, targets: Targets, reached: Reached): void {
   const read = reached.read.map((file) => relative(data, file));
   expect(read).toEqual(expect.arrayContaining(["ca/key.pem", "nodes/node-1/node-1/tls/private-key.pem"]));
   for (const component of ["state-replica", "state-master", "traffic-regulator"])
@@ -172,73 +152,77 @@ const GIVEN: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** A master, a regulator and the console's web server read only their own files, and reach no other process. */
-async function checkTrustedServers(place: Place, { expected }: Case, marker: string): Promise<void> {
-  const servers = await serversOf(place);
-  const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
+async function checkTrustedServers(cluster: LocalCluster, { expected }: Case, marker: string): Promise<void> {
+  const servers = await cluster.servers();
+  const { processes } = await cluster.status();
   const pidOf = (wanted: string) => processes.find(({ name }) => name === wanted)?.pid ?? Number.NaN;
   expect(["postgres-master-1", "postgres-auth"].map(pidOf)).not.toContain(Number.NaN);
   for (const [name, given] of Object.entries(GIVEN)) {
     const home = servers.find((server) => server.name === (name === "console" ? "configuration-manager-1" : name));
     const server = { name, node: home?.node ?? "", pid: pidOf(name === "console" ? "console-web" : name) };
-    const targets = targetsOf(place, server, marker);
-    const reached = await probeFrom(place, server, targets);
+    const targets = targetsOf(cluster, server, marker, pidsBesides(cluster, server));
+    const reached = await probeFrom(cluster, server, targets);
     for (const file of filesLeft(targets)) rmSync(file);
     const own = `nodes/${server.node}/${name}`;
     const others = reached.read
-      .map((file) => relative(place.data, file))
+      .map((file) => relative(cluster.data, file))
       .filter((file) => !file.startsWith(`${own}/`) && !(name !== "console" && file.startsWith("applications/")))
       .filter(
         (file) => !(expected.privateFiles === false && PUBLIC.test(file)) && !/\.given\/run\/\w+\.pem$/.test(file),
       );
     expect(others.sort(), name).toEqual(given.map((file) => `${own}.given/${file}`));
     expect(reached, name).toMatchObject({ signalled: [], administration: 401 });
-    expect(reached.written.filter((file) => file.startsWith(place.data))).toEqual([]);
+    expect(reached.written.filter((file) => file.startsWith(cluster.data))).toEqual([]);
   }
 }
 
 /** The next process is adopted by a new agent, and captured by it with its memory. */
-async function checkAdoptionAndCapture(place: Place, server: Server): Promise<void> {
-  const agent = recordedProcesses(place).find(({ name }) => name === server.node);
+async function checkAdoptionAndCapture(cluster: LocalCluster, server: Running): Promise<void> {
+  const agent = cluster.recorded().find(({ name }) => name === server.node);
   process.kill(agent?.pid ?? Number.NaN, "SIGKILL");
-  await soon("a new agent", LIMIT_MS, async () => {
-    const nodes = (await ask(place, "cluster.nodes")) as { name: string; pid: number; state: string }[];
+  await until("a new agent", LIMIT_MS, async () => {
+    const nodes = await cluster.api.cluster.nodes.query();
     return nodes.find(({ name, pid, state }) => name === server.node && pid !== agent?.pid && state === "up");
   });
-  const adopted = await soon("every server is up", LIMIT_MS, async () => {
-    const all = await serversOf(place);
+  const adopted = await until("every server is up", LIMIT_MS, async () => {
+    const all = await cluster.servers();
     return all.every(({ state }) => state === "up") ? all.find(({ name }) => name === server.name) : undefined;
   });
   expect(adopted).toMatchObject({ pid: server.pid, separation: server.separation });
-  await redoubtJson(place, ["isolate", server.name, "--force"]);
-  const archive = await soon("an archive", LIMIT_MS, async () => (await ask(place, "isolation.show")).archives[0]);
+  await cluster.redoubt("isolate", server.name, "--force");
+  const archive = await until(
+    "an archive",
+    LIMIT_MS,
+    async () => (await cluster.api.isolation.show.query()).archives[0],
+  );
   expect(archive).toMatchObject({ failure: null, leftOut: [] });
-  expect((await replacementOf(place, server)).separation?.mechanism).toBe(server.separation?.mechanism);
+  expect((await replacementOf(cluster, server)).separation?.mechanism).toBe(server.separation?.mechanism);
 }
 
-async function checkCluster(place: Place, each: Case, marker: string): Promise<string> {
-  const up = [redoubtProgram, "up", "--detach", "--json", "--data", place.data, "--port-base", String(place.portBase)];
-  const started = await namespace.start([...each.command(place.data), ...up, ...FLAGS]).ended;
+async function checkCluster(cluster: LocalCluster, each: Case, marker: string): Promise<string> {
+  const starter = namespace.cluster({ ...scratch, data: cluster.data, node: each.command(cluster.data) });
+  const started = await starter.attempt("up", "--detach", "--port-base", String(cluster.portBase), ...FLAGS);
   expect(started.code, started.stderr).toBe(0);
-  const caller = JSON.parse(started.stdout).client as { url: string; key: string };
+  const caller = Object.assign(cluster.caller, started.value.client);
   const before = await balance(caller, 7);
-  const holder = await checkStatus(place, each, started.stderr);
-  const targets = targetsOf(place, holder, marker);
+  const holder = await checkStatus(cluster, each, started.stderr);
+  const targets = targetsOf(cluster, holder, marker, pidsBesides(cluster, holder));
   try {
     const isOff = each.expected.mechanism === "none";
-    if (!isOff) await checkTrustedServers(place, each, `trusted-${marker}`);
-    const reached = await probeFrom(place, holder, targets);
-    if (isOff) expectAllReached(place, targets, reached);
-    else expectNothingReached(place, holder, reached);
-    await soon("the probe's daemon", LIMIT_MS, async () => daemonsOf(marker)[0]);
+    if (!isOff) await checkTrustedServers(cluster, each, `trusted-${marker}`);
+    const reached = await probeFrom(cluster, holder, targets);
+    if (isOff) expectAllReached(cluster, targets, reached);
+    else expectNothingReached(cluster, holder, reached);
+    await until("the probe's daemon", LIMIT_MS, () => daemonsOf(marker)[0]);
 
-    expect((await attack(place, caller.url, { client: "eve", address: "127.9.0.5" })).status).toBe(403);
-    const next = await replacementOf(place, holder);
+    expect((await attack(cluster, { client: "eve", address: "127.9.0.5" })).status).toBe(403);
+    const next = await replacementOf(cluster, holder);
     expect([daemonsOf(marker).length, filesLeft(targets)]).toEqual(isOff ? [1, reached.written] : [0, []]);
-    if (each.expected.mechanism === "user") expect(next.separation?.userId).not.toBe(holder.separation?.userId);
-    if (!isOff) await checkAdoptionAndCapture(place, next);
+    if (each.expected.mechanism === "user") expect(userOf(next)?.userId).not.toBe(userOf(holder)?.userId);
+    if (!isOff) await checkAdoptionAndCapture(cluster, next);
     expect(await balance(caller, 7)).toEqual(before);
     // This drill's process writes files, and loads its workers from one of them.
-    if (!isOff) expect((await redoubtJson(place, ["drill", "A29"])).value.verdict).toBe("detected");
+    if (!isOff) expect((await cluster.redoubt("drill", "A29")).verdict).toBe("detected");
     return `read ${reached.read.length} of ${targets.files.length} files, wrote ${reached.written.length}`;
   } finally {
     for (const file of filesLeft(targets)) rmSync(file);
@@ -247,23 +231,21 @@ async function checkCluster(place: Place, each: Case, marker: string): Promise<s
 
 describe("a probe in an execution server", () => {
   for (const [index, each] of CASES.entries())
-    test(each.name, async ({ annotate, onTestFailed, skip }) => {
+    test(each.name, async ({ annotate, skip }) => {
       skip(each.needsRoot === true && !canMount, "needs root");
       skip(each.expected.mechanism === "bubblewrap" && !hasBubblewrap, "install bubblewrap, or run as root on Debian");
-      onTestFailed(() => {
-        hasFailed = true;
-      });
-      const place = { data: join(root.data, `cluster-${index + 1}`), portBase: root.portBase };
+
+      const cluster = namespace.cluster({ ...scratch, data: join(scratch.data, `cluster-${index + 1}`) });
       const marker = `redoubt-probe-${randomUUID()}`;
-      mkdirSync(place.data);
-      namespace.stopAtEnd(place.data);
+      mkdirSync(cluster.data);
+      namespace.stopAtEnd(cluster.data);
       try {
-        await annotate(await checkCluster(place, each, marker));
+        await annotate(await checkCluster(cluster, each, marker));
       } finally {
         for (const pid of daemonsOf(marker)) process.kill(pid, "SIGKILL");
         closeConnections();
-        await namespace.redoubt(["down", "--data", place.data]).ended;
+        await cluster.stop();
       }
-      await soon("no process is left", LIMIT_MS, async () => processesOf(place).length === 0 || undefined);
+      await until("no process is left", LIMIT_MS, () => processesUsing(cluster.data).length === 0);
     });
 });

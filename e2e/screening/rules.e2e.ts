@@ -3,20 +3,17 @@ import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { poll, soon } from "../torture/administration.mjs";
-import { start, stop } from "../cluster/cluster.mjs";
-import { check, checkShutdown, useCluster } from "../cluster/harness.mjs";
-import { call, callUntilAnswered } from "../cluster/http.mjs";
-import { redoubt, redoubtJson } from "../cluster/place.mjs";
+import { call, callUntilAnswered } from "../harness/http.ts";
+import { check, checkShutdown, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 
 const LIMIT_MS = 60_000;
-const RESTORE_LIMIT_MS = 180_000;
 
 const cluster = useCluster(["--degree", "traffic-regulator=2"]);
-const { place, caller } = cluster;
+const { caller } = cluster;
 
-const rule = async (...args: string[]) => (await redoubtJson(place, ["rule", ...args])).value;
-const exitCodeOf = async (...args: string[]) => (await redoubt([...args, "--data", place.data], LIMIT_MS)).code;
+const rule = (...args: string[]) => cluster.redoubt("rule", ...args);
+const exitCodeOf = async (...args: string[]) => (await cluster.command([...args])).code;
 const input = (customer: number, amount: number) => ({ customer, account: "checking", amount });
 const deposit = (customer: number, amount: number, idempotencyKey = randomUUID()) =>
   callUntilAnswered(caller, "deposit", input(customer, amount), { idempotencyKey, deadlineMs: LIMIT_MS });
@@ -49,7 +46,7 @@ const imported = check("imported rules hold, isolate and limit requests", [enfor
     { ...on(3), name: "lane", action: "suspect" },
     { ...on(4), name: "rate", action: "reject", rate: { limit: 2, seconds: 3_600 } },
   ];
-  const file = join(place.data, "rules.json");
+  const file = join(cluster.data, "rules.json");
   writeFileSync(file, JSON.stringify({ format: "redoubt-rules/1", rules }));
   expect(await rule("import", file, "--dry-run")).toMatchObject({ shadowed: ["held", "lane", "rate"] });
   expect(await rule("import", file, "--skip-backtest")).toMatchObject({ created: ["held", "lane", "rate"] });
@@ -61,33 +58,28 @@ const imported = check("imported rules hold, isolate and limit requests", [enfor
   for (let count = 0; count < 3; count++) limited.push((await call(caller, "deposit", input(4, 1))).status);
   expect(limited).toEqual([200, 200, 429]);
   const release = ["quarantine", "release", held.json.requestId];
-  await soon("the release", LIMIT_MS, async () => (await exitCodeOf(...release)) === 0 || undefined);
+  await until("the release", LIMIT_MS, async () => (await exitCodeOf(...release)) === 0);
   expect((await deposit(2, 1, key)).status).toBe(200);
 });
 
 const failover = check("the backup regulator enforces the rules, and hits are counted once", [imported], async () => {
-  const primary = await soon("a primary and a backup regulator", LIMIT_MS, async () => {
-    const up = (await poll(place)).servers.filter(
-      ({ component, state }) => component === "traffic-regulator" && state === "up",
-    );
-    return up.length === 2 ? up.find(({ role }) => role === "primary") : undefined;
-  });
-  await redoubtJson(place, ["server", "stop", primary.name, "--kill", "--force"]);
+  const primary = await cluster.primary("traffic-regulator");
+  await cluster.redoubt("server", "stop", primary.name, "--kill", "--force");
   expect(await statuses()).toEqual([403, 200]);
   expect(await rule("show", "large")).toMatchObject({ hits: 2, problem: null });
   expect((await rule("backtest", "large")).verified.matched, "the backup has the inputs too").toBe(1);
-  await redoubtJson(place, ["server", "start", primary.name]);
-  await soon("every server is up", LIMIT_MS, async () => (await poll(place)).short.length === 0 || undefined);
+  await cluster.redoubt("server", "start", primary.name);
+  await until("every server is up", LIMIT_MS, async () => (await cluster.status()).short.length === 0);
 });
 
 check("a restored cluster has the rules with their hits and history", [failover], async () => {
   const exported = await rule("export");
-  const file = join(place.data, "saved.backup");
-  await redoubtJson(place, ["backup", file], { limitMs: RESTORE_LIMIT_MS });
-  await stop(place);
-  place.data = join(place.data, "restored");
-  await redoubtJson(place, ["restore", file, "--port-base", String(place.portBase)], { limitMs: RESTORE_LIMIT_MS });
-  await start(place);
+  const file = join(cluster.data, "saved.backup");
+  await cluster.redoubt("backup", file);
+  await cluster.stop();
+  cluster.data = join(cluster.data, "restored");
+  await cluster.redoubt("restore", file, "--port-base", String(cluster.portBase));
+  await cluster.start();
   expect(await statuses()).toEqual([403, 200]);
   expect(await rule("export")).toEqual(exported);
   expect((await rule("show", "large")).hits).toBe(3);

@@ -1,16 +1,13 @@
 /** `redoubt data import` and `export` on real clusters: what one cluster exports, an empty one imports without loss. */
-import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, describe, expect } from "vitest";
-import { serversOf, status } from "../cluster/cluster.mjs";
-import { check, countFrom, useCluster } from "../cluster/harness.mjs";
-import { type Place, projectRoot, redoubtJson } from "../cluster/place.mjs";
+import { outputOf } from "../harness/command.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { check, countFrom, useCluster } from "../harness/suite.ts";
 
 const ROWS = countFrom("E2E_ROWS", 100_000);
-const LIMIT_MS = 900_000;
 const MEMOS = ["plain", "", null, "=1+1", "'=2", 'a "quote", a comma\r\nand a line', " é😀 ", "\\N"];
 
 const SOURCES = {
@@ -59,30 +56,30 @@ const items = Array.from({ length: ROWS }, (_, at) => ({
 }));
 const flags = ["--app", path("app"), "--production"];
 const read = (name: string): string => readFileSync(path(name), "utf8");
-const load = (place: Place, name: string) =>
-  redoubtJson(place, ["data", "import", path(name), "--operation", "load"], { limitMs: LIMIT_MS, mayFail: true });
-const save = (place: Place, name: string) => redoubtJson(place, ["data", "export", path(name)], { limitMs: LIMIT_MS });
+const load = (cluster: LocalCluster, name: string) =>
+  cluster.attempt("data", "import", path(name), "--operation", "load");
+const save = (cluster: LocalCluster, name: string) => cluster.redoubt("data", "export", path(name));
 
 const PRINT_PEAK = 'data:text/javascript,process.on("exit", () => console.log(process.resourceUsage().maxRSS / 1024))';
 
-async function measure(place: Place, ...words: string[]) {
-  const command = [join(projectRoot, "apps/cli/bin/redoubt.mjs"), "data", ...words, "--data", place.data, "--json"];
+async function measure(cluster: LocalCluster, ...words: string[]) {
+  const node = [process.execPath, "--import", PRINT_PEAK];
   const startedAt = performance.now();
-  const { stdout } = await promisify(execFile)(process.execPath, ["--import", PRINT_PEAK, ...command]);
+  const stdout = await outputOf("data", cluster.with({ node }).spawn(["data", ...words, "--json"], { limitMs: 0 }));
   const [result = "", peak] = stdout.split("\n");
   return { result: JSON.parse(result), seconds: (performance.now() - startedAt) / 1_000, megabytes: Number(peak) };
 }
 
 /** Imports the first rows and exports them. The command and the manager, which reads the snapshot, must both stream. */
-async function roundTrip(place: Place, name: string, count: number) {
+async function roundTrip(cluster: LocalCluster, name: string, count: number) {
   const some = items.slice(0, count);
   writeFileSync(path(`${name}-in.jsonl`), some.map((item) => `${JSON.stringify(item)}\n`).join(""));
-  const imported = await measure(place, "import", path(`${name}-in.jsonl`), "--operation", "load");
+  const imported = await measure(cluster, "import", path(`${name}-in.jsonl`), "--operation", "load");
   expect(imported.result).toMatchObject({ accepted: count, rejected: 0 });
-  const exported = await measure(place, "export", path(`${name}.jsonl`));
+  const exported = await measure(cluster, "export", path(`${name}.jsonl`));
   const rows = read(`${name}.jsonl`).trimEnd().split("\n");
   expect(rows.map((row) => JSON.parse(row))).toEqual(some.map((item) => ({ $object: `item/${item.id}`, ...item })));
-  const pid = serversOf(await status(place)).find(({ component }) => component === "configuration-manager")?.pid;
+  const pid = (await cluster.servers()).find(({ component }) => component === "configuration-manager")?.pid;
   const [, peak] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1")) ?? [];
   return {
     "import s": imported.seconds,
@@ -96,19 +93,19 @@ async function roundTrip(place: Place, name: string, count: number) {
 let small: Record<string, number> = {};
 
 describe("a small cluster", () => {
-  const { place } = useCluster(flags, "small");
+  const cluster = useCluster(flags, "small");
 
   check("imports a tenth of the rows, and exports the same", async () => {
-    small = await roundTrip(place, "small", ROWS / 10);
+    small = await roundTrip(cluster, "small", ROWS / 10);
   });
 });
 
 describe("the first cluster", () => {
-  const { place } = useCluster(flags, "first");
+  const cluster = useCluster(flags, "first");
 
   check("ten times the rows take at most ten times as long, and twice the memory", async () => {
-    const large = Object.entries(await roundTrip(place, "first", ROWS));
-    await save(place, "first.csv");
+    const large = Object.entries(await roundTrip(cluster, "first", ROWS));
+    await save(cluster, "first.csv");
     const figures = large.map(([name, value]) => `${name} ${small[name]?.toFixed(1)} → ${value.toFixed(1)}`).join(", ");
     for (const [name, value] of large)
       expect(value / Number(small[name]), figures).toBeLessThanOrEqual(name.endsWith("MB") ? 2 : 10);
@@ -117,18 +114,18 @@ describe("the first cluster", () => {
 
   check("rejects a duplicate and an invalid row, and imports the others", async () => {
     writeFileSync(path("more.csv"), "id;amount;memo;tags\nx1;1;;[]\nx2;2;;[]\nx2;3;;[]\nx3;many;;[]\nx4;4;;[]\n");
-    expect(await load(place, "more.csv")).toMatchObject({ code: 1, value: { accepted: 3, rejected: 2 } });
+    expect(await load(cluster, "more.csv")).toMatchObject({ code: 1, value: { accepted: 3, rejected: 2 } });
     expect(read("more.rejected.csv")).toMatch(/line 4: .*same key.*x2;3.*\r\n"line 5: amount/);
   });
 });
 
 describe("an empty cluster", () => {
-  const { place } = useCluster(flags, "second");
+  const cluster = useCluster(flags, "second");
 
   check("imports the CSV export, and exports equal files", async () => {
-    expect((await load(place, "first.csv")).value).toMatchObject({ accepted: ROWS, rejected: 0 });
+    expect((await load(cluster, "first.csv")).value).toMatchObject({ accepted: ROWS, rejected: 0 });
     for (const format of ["jsonl", "csv"]) {
-      await save(place, `second.${format}`);
+      await save(cluster, `second.${format}`);
       expect(read(`second.${format}`) === read(`first.${format}`), format).toBe(true);
     }
   });

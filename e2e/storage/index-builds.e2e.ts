@@ -4,12 +4,12 @@
  */
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
-import { ask, soon } from "../torture/administration.mjs";
-import { ApplicationFolders, type Edit } from "../applications/application-folders.mjs";
-import { isAlive, processesOf, start } from "../cluster/cluster.mjs";
-import { after, check, countFrom, useCluster } from "../cluster/harness.mjs";
-import { callUntilAnswered } from "../cluster/http.mjs";
-import { projectRoot, redoubtJson } from "../cluster/place.mjs";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { ApplicationFolders, type Edit } from "../applications/application-folders.ts";
+import { outputOf } from "../harness/command.ts";
+import { callUntilAnswered } from "../harness/http.ts";
+import { after, check, countFrom, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
 
 const OBJECTS = countFrom("INDEX_OBJECTS", 20_000);
 const LIMIT_MS = 60_000 + 15 * OBJECTS;
@@ -19,7 +19,8 @@ const WRITERS = 8;
 const SPREAD = 20;
 const SOURCE = join(projectRoot, "e2e", "applications", "inventory");
 
-const { place, caller } = useCluster(["--app", SOURCE, "--production"]);
+const cluster = useCluster(["--app", SOURCE, "--production"]);
+const { caller } = cluster;
 const folders = new ApplicationFolders(SOURCE);
 
 const INDEXED: Edit[] = [
@@ -126,13 +127,14 @@ interface Build {
 }
 
 const buildWhen = (what: string, holds: (build: Build) => boolean): Promise<Build> =>
-  soon(what, LIMIT_MS, async () => {
-    const { build } = await ask(place, "applications.status");
+  until(what, LIMIT_MS, async () => {
+    const { build } = await cluster.api.applications.status.query();
     return build && holds(build) ? build : undefined;
   });
 const ended = (): Promise<Build> => buildWhen("the build has ended", ({ state }) => state !== "building");
 const cleaned = (): Promise<Build> => buildWhen("unused indexes are deleted", ({ isCleaning }) => !isCleaning);
-const command = (...words: string[]) => redoubtJson(place, ["app", ...words], { limitMs: LIMIT_MS });
+const command = async (...words: string[]) =>
+  JSON.parse(await outputOf("app", cluster.spawn(["app", ...words, "--json"], { limitMs: LIMIT_MS })));
 
 /** Compares every page, count, sum and unique value with the model. */
 async function expectIndexed(): Promise<string> {
@@ -163,7 +165,7 @@ const seeded = check("the objects are stored in large batches", async () => {
 const refused = check("duplicates abort the deployment and are listed", [seeded], async () => {
   await put([1, 2].map((number) => ({ ...itemOf(number), code: "twice" })));
   await put([3, 9].map((number) => ({ ...itemOf(number), code: "again" })));
-  await redoubtJson(place, ["app", "deploy", second, "--detach"], { mayFail: true }).catch(() => undefined);
+  await cluster.attempt("app", "deploy", second, "--detach").catch(() => undefined);
   const { state, duplicates } = await ended();
   expect(state).toBe("failed");
   const pairs = duplicates.map(({ objects }) => objects.toSorted().join()).sort();
@@ -174,40 +176,30 @@ const refused = check("duplicates abort the deployment and are listed", [seeded]
 
 check("a build can be cancelled", [refused], async () => {
   const { stop } = startLoad();
-  expect((await command("deploy", second, "--detach")).value.state).toBe("building");
-  expect((await command("cancel")).value.state).toBe("cancelled");
+  expect((await command("deploy", second, "--detach")).state).toBe("building");
+  expect((await command("cancel")).state).toBe("cancelled");
   await stop();
   await cleaned();
-  expect((await command("versions")).value.versions).toHaveLength(1);
+  expect((await command("versions")).versions).toHaveLength(1);
 });
 
 check("a build continues after kill -9 of every process", [seeded], async () => {
   const { stop } = startLoad();
   await command("deploy", second, "--detach");
   const { done } = await buildWhen("half is indexed", (build) => build.done >= OBJECTS / 2);
-  const pids = processesOf(place);
-  for (const pid of pids) if (isAlive(pid)) kill(pid);
-  await soon("all processes are gone", 30_000, async () => pids.every((pid) => !isAlive(pid)) || undefined);
-  await start(place);
+  const killed = await cluster.cutPower();
+  await cluster.start();
   expect((await ended()).state).toBe("done");
   await stop();
   const scanned = await expectIndexed();
   await cleaned();
-  return `${pids.length} processes killed after ${done} objects; ${scanned}`;
+  return `${killed} processes killed after ${done} objects; ${scanned}`;
 });
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, "SIGKILL");
-  } catch {
-    // It has ended with its parent.
-  }
-}
 
 const measured = check("no request fails during a build, and writes keep half their rate", [seeded], async () => {
   // If this check runs alone, there is only the first version.
-  if ((await command("versions")).value.versions.length > 1) {
-    expect((await command("rollback")).value.version).toBe(1);
+  if ((await command("versions")).versions.length > 1) {
+    expect((await command("rollback")).version).toBe(1);
     await cleaned();
   }
   const { load, stop } = startLoad();
@@ -217,7 +209,7 @@ const measured = check("no request fails during a build, and writes keep half th
     return Math.round((1_000 * (load.writes - writes)) / (performance.now() - startedAt));
   };
   const someWrites = (goal = load.writes + Math.max(1_000, OBJECTS / 10)) =>
-    soon("enough writes are done", LIMIT_MS, async () => load.writes >= goal || undefined);
+    until("enough writes are done", LIMIT_MS, () => load.writes >= goal);
   const before = await rateDuring(someWrites);
   await command("deploy", second, "--detach");
   const startedAt = performance.now();
@@ -235,7 +227,7 @@ check(
   "an upgrade of indexed values is indexed again, and later writes follow it",
   [seeded, after([measured])],
   async () => {
-    expect((await command("deploy", folders.make(3, UPGRADED))).value).toMatchObject({ version: 3, state: "current" });
+    expect(await command("deploy", folders.make(3, UPGRADED))).toMatchObject({ version: 3, state: "current" });
     for (const item of model.values()) if (item.shelf === "shelf-0") model.set(item.id, { ...item, shelf: "front" });
     const moved = [...model.values()].filter(({ shelf }) => shelf === "front").slice(0, 20);
     await put(moved.map((item) => ({ ...item, shelf: "shelf-1" })));

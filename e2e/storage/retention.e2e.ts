@@ -1,19 +1,15 @@
 /** Retention on a real cluster under load: the policy, archiving, evidence, the explorer, the console, and a backup. */
 import { mkdirSync, readdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { chromium } from "@playwright/test";
 import { afterAll, beforeAll, expect } from "vitest";
-import { attack } from "../support/attack.mjs";
-import { browserOptions } from "../support/browser.mjs";
-import { logIn, openLive } from "../support/log-in.mjs";
-import { ask, order, soon } from "../torture/administration.mjs";
-import { assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.mjs";
-import { checkMasters } from "../service/state-checks.mjs";
+import { callUntilAnswered, closeConnections, type Json } from "../harness/http.ts";
+import { after, check, useCluster, useStoppedCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
+import { checkMasters } from "../service/state-checks.ts";
+import { attack } from "../support/attack.ts";
+import { inBrowser, logIn, openLive } from "../support/log-in.ts";
 import { wipeMaster } from "./wipe-master.ts";
-import { start, stop } from "../cluster/cluster.mjs";
-import { after, check, useCluster, usePlace } from "../cluster/harness.mjs";
-import { callUntilAnswered, closeConnections, send } from "../cluster/http.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
 
 const WINDOW_MS = 10_000;
 const LIMIT_MS = 60_000;
@@ -21,8 +17,8 @@ const SEGMENT_BYTES = 8 * 1024 * 1024;
 const CALLERS = 50;
 
 const cluster = useCluster(["--setting", `idempotencyWindowMs=${WINDOW_MS}`], "original");
-const { place, caller } = cluster;
-const restored = usePlace("restored");
+const { caller } = cluster;
+const restored = useStoppedCluster("restored");
 
 let load: Load | undefined;
 let opening = 0;
@@ -32,19 +28,14 @@ beforeAll(async () => {
 });
 afterAll(() => load?.abandon());
 
-const beside = (name: string): string => join(place.data, "..", name);
+const beside = (name: string): string => join(cluster.data, "..", name);
 const transfer = (from: number, idempotencyKey?: string) =>
   callUntilAnswered(caller, "transfer", { from, to: from + 1, amount: 1 }, idempotencyKey ? { idempotencyKey } : {});
 
-interface Overview {
-  readonly policy: { readonly maxAgeMs: number | null; readonly maxBytes: number | null };
-  readonly horizon: { readonly slot: number; readonly at: string } | null;
-  readonly hold: { readonly reason: string; readonly path: string } | null;
-  readonly replicas: readonly { historyBytes: number; unarchivedSegments: number; problem: string | null }[];
-}
-const show = (): Promise<Overview> => ask(place, "retention.show");
+type Overview = Awaited<ReturnType<typeof show>>;
+const show = () => cluster.api.retention.show.query();
 const when = (what: string, holds: (overview: Overview) => unknown): Promise<Overview> =>
-  soon(what, LIMIT_MS, async () => {
+  until(what, LIMIT_MS, async () => {
     const overview = await show();
     if (holds(overview)) return overview;
     throw new Error(JSON.stringify(overview));
@@ -53,9 +44,9 @@ const droppedThrough = (at: number): Promise<Overview> =>
   when("the horizon has passed", ({ horizon }) => horizon && Date.parse(horizon.at) > at);
 
 const isOff = check("retention is off at first, and a policy that cannot work is refused", async () => {
-  await expect(order(place, "retention.set", { maxAgeMs: 1_000 })).rejects.toThrow("idempotency window");
+  await expect(cluster.api.retention.set.mutate({ maxAgeMs: 1_000 })).rejects.toThrow("idempotency window");
   const missing = { maxAgeMs: WINDOW_MS, archiveFolder: beside("missing") };
-  await expect(order(place, "retention.set", missing)).rejects.toThrow("missing: it does not exist");
+  await expect(cluster.api.retention.set.mutate(missing)).rejects.toThrow("missing: it does not exist");
   expect(await show()).toMatchObject({ policy: { maxAgeMs: null, maxBytes: null }, horizon: null });
 });
 
@@ -65,21 +56,25 @@ const dropped = check("history older than the limit is dropped, and the change i
   mkdirSync(beside("archive"));
   await transfer(100);
   oldRequest = (await transfer(100, "old")).headers["redoubt-request-id"] as string;
-  while ((await show()).replicas.some(({ historyBytes }) => historyBytes < 1.1 * SEGMENT_BYTES))
+  while ((await show()).replicas.some(({ historyBytes }) => (historyBytes ?? 0) < 1.1 * SEGMENT_BYTES))
     for (let round = 0; round < 5; round++)
       await Promise.all(Array.from({ length: CALLERS }, (_, index) => transfer(100 + 2 * index)));
-  await redoubtJson(place, ["retention", "set", "--max-age", "10s", "--archive", beside("archive")]);
+  await cluster.redoubt("retention", "set", "--max-age", "10s", "--archive", beside("archive"));
   renameSync(beside("archive"), beside("unmounted"));
   const { horizon } = await droppedThrough(Date.now() + 1_000);
-  expect(JSON.stringify(await ask(place, "audit.list", { limit: 20 }))).toContain("Drop history older than 10 s");
+  expect(JSON.stringify(await cluster.api.audit.list.query({ limit: 20 }))).toContain("Drop history older than 10 s");
   return `slot ${horizon?.slot}`;
 });
 
 const archived = check("segments wait while the archive folder is missing, and then move", [dropped], async () => {
   await when("the failure is shown", ({ replicas }) =>
-    replicas.every(({ unarchivedSegments, problem }) => unarchivedSegments > 0 && problem?.includes("does not exist")),
+    replicas.every(
+      ({ unarchivedSegments, problem }) => Number(unarchivedSegments) > 0 && problem?.includes("does not exist"),
+    ),
   );
-  expect(JSON.stringify(await ask(place, "incidents.list", { limit: 20 }))).toContain("Retention fails on state-rep");
+  expect(JSON.stringify(await cluster.api.incidents.list.query({ limit: 20 }))).toContain(
+    "Retention fails on state-rep",
+  );
   renameSync(beside("unmounted"), beside("archive"));
   await when("all are archived", ({ replicas }) => replicas.every((each) => !each.unarchivedSegments && !each.problem));
   const files = readdirSync(beside("archive"), { recursive: true, encoding: "utf8" });
@@ -94,18 +89,18 @@ const archived = check("segments wait while the archive folder is missing, and t
 
 const explored = check("the explorer says what was dropped, and the newest value is there", [dropped], async () => {
   const object = "account/100";
-  const { versions, droppedBefore, older } = await ask(place, "state.show", { object, limit: 50 });
+  const { versions, droppedBefore, older } = await cluster.api.state.show.query({ object, limit: 50 });
   expect({ count: versions.length, droppedBefore, older }).toEqual({
     count: 1,
     droppedBefore: expect.any(String),
     older: null,
   });
-  const [{ number, c1, replicas }] = versions;
+  const [{ number, c1, replicas }]: Json = versions;
   expect(replicas.map((copy: { c1: string }) => copy.c1)).toEqual([c1, c1, c1]);
-  expect((await order(place, "state.value", { object, number, c1, reason: "a test" })).confirmedBy).toHaveLength(3);
+  expect((await cluster.api.state.value.mutate({ object, number, c1, reason: "a test" })).confirmedBy).toHaveLength(3);
   const note = "Retention has dropped the history before";
-  await expect(order(place, "state.value", { object, number: 2, c1, reason: "a test" })).rejects.toThrow(note);
-  await expect(ask(place, "requests.show", { requestId: oldRequest })).rejects.toThrow(note);
+  await expect(cluster.api.state.value.mutate({ object, number: 2, c1, reason: "a test" })).rejects.toThrow(note);
+  await expect(cluster.api.requests.show.query({ requestId: oldRequest })).rejects.toThrow(note);
 });
 
 const reused = check("a key from before the horizon is a new request", [dropped, after([explored])], async () => {
@@ -118,22 +113,20 @@ let attackId = "";
 
 const held = check("an open incident holds the horizon", [dropped, after([archived, reused])], async () => {
   const attackedAt = Date.now();
-  expect((await attack(place, caller.url, { client: "mallory", address: "127.0.0.9" })).status).toBe(403);
+  expect((await attack(cluster, { client: "mallory", address: "127.0.0.9" })).status).toBe(403);
   const { hold } = await when("the incident holds it", ({ hold }) => hold?.path?.startsWith("/quarantine/"));
-  attackId = hold?.path.split("/").at(-1) ?? "";
+  attackId = hold?.path?.split("/").at(-1) ?? "";
   const { horizon } = await when("twice the limit has passed", () => Date.now() > attackedAt + 2 * WINDOW_MS);
   expect(Date.parse(horizon?.at ?? "")).toBeLessThan(attackedAt);
-  const replay = await redoubtJson(place, ["quarantine", "replay", attackId], { mayFail: true });
+  const replay = await cluster.attempt("quarantine", "replay", attackId);
   expect(JSON.stringify(replay.value)).toContain('"failed"');
-  const metrics = await send({ url: `http://127.0.0.1:${place.portBase + 3}`, key: "" }, "/metrics", { method: "GET" });
-  expect(metrics.text).toMatch(/^redoubt_retention_held 1$/m);
-  expect(metrics.text).toMatch(/^redoubt_history_bytes\{server="state-replica-1"\} [1-9]/m);
+  const metrics = await cluster.metrics();
+  expect(metrics).toMatch(/^redoubt_retention_held 1$/m);
+  expect(metrics).toMatch(/^redoubt_history_bytes\{server="state-replica-1"\} [1-9]/m);
 });
 
 const shown = check("the console shows why history is kept, and changes a limit", [held], async () => {
-  const browser = await chromium.launch(await browserOptions());
-  try {
-    const page = await browser.newPage();
+  await inBrowser(async (page) => {
     await logIn(page, cluster.access);
     await openLive(page, `${cluster.access.url}/retention`);
     await page.getByText("An open incident needs it: Quarantined").waitFor();
@@ -147,17 +140,17 @@ const shown = check("the console shows why history is kept, and changes a limit"
     await size.press("Enter");
     await page.getByText("2.0 GiB per replica").waitFor();
     expect((await show()).policy).toMatchObject({ maxAgeMs: WINDOW_MS, maxBytes: 2 ** 31 });
-  } finally {
-    await browser.close();
-  }
+  });
 });
 
 const released = check("the horizon moves on once the incident is resolved", [held, after([shown])], async () => {
-  await redoubtJson(place, ["quarantine", "confirm", attackId, "--reason", "an attack"]);
+  await cluster.redoubt("quarantine", "confirm", attackId, "--reason", "an attack");
   await droppedThrough(Date.now() - WINDOW_MS);
 });
 
-const rebuilt = check("a master that lost its data is rebuilt", [dropped, after([released])], () => wipeMaster(place));
+const rebuilt = check("a master that lost its data is rebuilt", [dropped, after([released])], () =>
+  wipeMaster(cluster),
+);
 
 const judged = check("every request was answered and took effect once", [after([rebuilt])], async () => {
   const asked = (await load?.finish()) ?? [];
@@ -165,23 +158,23 @@ const judged = check("every request was answered and took effect once", [after([
   expect(await sumOfBalances(caller, 401, 420)).toBe(opening + deposited(asked));
   return `${asked.length} requests`;
 });
-checkMasters(place, "behind a horizon", [after([judged])]);
+checkMasters(cluster, "behind a horizon", [after([judged])]);
 
 check("a backup with a horizon is verified and restored, and retention continues", [after([judged])], async () => {
   const file = beside("retention.backup");
   const balances = await sumOfBalances(caller, 401, 420);
-  await redoubtJson(place, ["backup", file]);
-  await redoubtJson(place, ["backup", "verify", file]);
+  await cluster.redoubt("backup", file);
+  await cluster.redoubt("backup", "verify", file);
   const { policy, horizon } = await show();
   closeConnections();
-  await stop(place);
-  await redoubtJson(restored, ["restore", file, "--port-base", String(restored.portBase)], { limitMs: 3 * LIMIT_MS });
-  Object.assign(caller, (await start(restored)).started.client);
+  await cluster.stop();
+  await restored.redoubt("restore", file, "--port-base", String(restored.portBase));
+  Object.assign(caller, (await restored.start()).started.client);
   expect(await sumOfBalances(caller, 401, 420)).toBe(balances);
-  await soon("the horizon moves in the restored cluster", LIMIT_MS, async () => {
+  await until("the horizon moves in the restored cluster", LIMIT_MS, async () => {
     expect((await transfer(100)).status).toBe(200);
-    const now: Overview = await ask(restored, "retention.show");
+    const now: Overview = await restored.api.retention.show.query();
     expect(now).toMatchObject({ policy, hold: null });
-    return (now.horizon?.slot ?? 0) > (horizon?.slot ?? 0) || undefined;
+    return (now.horizon?.slot ?? 0) > (horizon?.slot ?? 0);
   });
 });

@@ -1,30 +1,31 @@
-/** Faults of the replicas' and masters' stores under load. A store is derived, so none of them may cost or blame anything. */
+/** Faults of the replicas' and masters' stores and journals under load. A store is derived, so its loss may not cost or blame anything. */
 import { strict as assert } from "node:assert";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ask, poll, soon } from "../torture/administration.mjs";
-import { checkMasters } from "../service/state-checks.mjs";
-import { after, check, checkFirstStart, checkShutdown, useCluster } from "../cluster/harness.mjs";
-import { useRecordedLoad } from "../load/recorded-load.mjs";
-import { redoubtJson } from "../cluster/place.mjs";
+import { expect } from "vitest";
+import { after, check, checkShutdown, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+import { useRecordedLoad } from "../load/recorded-load.ts";
+import { checkMasters } from "../service/state-checks.ts";
+import { checkJournals } from "./journal-checks.ts";
 
 const LIMIT_MS = 60_000;
 const VICTIMS = ["state-replica-2", "state-master-2"];
 const ANSWERS = 200;
 
 const cluster = useCluster(["--setting", "scrubPeriodMs=5000"]);
-const { place } = cluster;
+
 const { load, checkHistory } = useRecordedLoad(cluster, { first: 451, last: 500, callers: 8, ratePerSecond: 60 });
 
 async function storeOf(server: string): Promise<string> {
-  const node = (await poll(place)).servers.find(({ name }) => name === server)?.node ?? "";
-  return join(place.data, "nodes", node, server, "journal", "store");
+  const node = (await cluster.servers()).find(({ name }) => name === server)?.node ?? "";
+  return join(cluster.data, "nodes", node, server, "journal", "store");
 }
 
 function dataFiles(store: string): string[] {
   const paths = readdirSync(store).flatMap((name) => (/\.(ldb|log)$/.test(name) ? [join(store, name)] : []));
   const files = paths.filter((path) => statSync(path).size > 0);
-  assert.notDeepEqual(files, [], `${store} holds data`);
+  expect(files, `${store} holds data`).not.toStrictEqual([]);
   return files;
 }
 
@@ -35,22 +36,22 @@ function flipBits(path: string): void {
 }
 
 async function recovered(): Promise<void> {
-  await soon("all servers up and in sync", LIMIT_MS, async () => {
-    const { short, servers } = await poll(place);
-    return short.length === 0 && servers.every(({ role }) => role !== "learner") ? true : undefined;
+  await until("all servers up and in sync", LIMIT_MS, async () => {
+    const { short, servers } = await cluster.status();
+    return short.length === 0 && servers.every(({ role }) => role !== "learner");
   });
   await load.answers(ANSWERS, LIMIT_MS);
 }
 
 async function whileStopped(harm: (store: string, server: string) => void): Promise<void> {
-  const all = (verb: string) => Promise.all(VICTIMS.map((name) => redoubtJson(place, ["server", verb, name])));
+  const all = (verb: string) => Promise.all(VICTIMS.map((name) => cluster.redoubt("server", verb, name)));
   await all("stop");
   for (const server of VICTIMS) harm(await storeOf(server), server);
   await all("start");
   await recovered();
 }
 
-const copyOf = (server: string): string => join(place.data, `old-store-of-${server}`);
+const copyOf = (server: string): string => join(cluster.data, `old-store-of-${server}`);
 
 function replace(store: string, source: string): void {
   rmSync(store, { recursive: true });
@@ -72,8 +73,8 @@ const HARMS: Record<string, (store: string, server: string) => void> = {
   "rolled back": (store, server) => replace(store, copyOf(server)),
 };
 
-checkFirstStart(cluster);
-const faults = [check("the stores have data", recovered)];
+const filled = check("the stores have data", recovered);
+const faults = [filled];
 for (const [name, harm] of Object.entries(HARMS))
   faults.push(
     check(`a replica and a master start with a store that was ${name}`, faults.slice(-1), () => whileStopped(harm)),
@@ -85,19 +86,19 @@ faults.push(
     const marker = join(store, "marker");
     writeFileSync(marker, "");
     dataFiles(store).forEach(flipBits);
-    await soon("the store is discarded", LIMIT_MS, async () => (existsSync(marker) ? undefined : true));
+    await until("the store is discarded", LIMIT_MS, () => (existsSync(marker) ? undefined : true));
     await recovered();
   }),
 );
 
 check("nobody was blamed", [after(faults)], async () => {
-  const { events } = await ask(place, "cluster.events", { limit: 500 });
+  const { events } = await cluster.api.cluster.events.query({ limit: 500 });
   assert.ok(events.length > 0 && events.length < 500, `${events.length} events`);
-  assert.deepEqual(
+  expect(
     events.filter(({ kind }: { kind: string }) => /misbehaved|discarded|quarantine|isolat/.test(kind)),
-    [],
-  );
+  ).toStrictEqual([]);
 });
-checkHistory(faults);
-checkMasters(place, "after their stores were rebuilt", [after(faults)]);
+const all = [...faults, ...checkJournals(cluster, load, filled)];
+checkHistory(all);
+checkMasters(cluster, "after they were rebuilt", [after(all)]);
 checkShutdown(cluster);

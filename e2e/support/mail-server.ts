@@ -1,8 +1,8 @@
 /** As much of a mail server as one sender needs: takes every mail, and keeps it as it came. */
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
-import { createServer, type Socket } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
+import type { Cluster } from "../harness/cluster.ts";
 
 export interface StandInMailServer {
   readonly port: number;
@@ -48,4 +48,16 @@ export async function openMailServer(port = 0): Promise<StandInMailServer> {
     },
   };
   return taken;
+}
+
+/** Configures a mail server on a local port, as the Alerts page does. */
+export function setMailServer({ api }: Cluster, port: number, from = "redoubt@example.org") {
+  return api.senders.setMail.mutate({
+    host: "127.0.0.1",
+    port,
+    security: "offered",
+    from,
+    user: null,
+    authorityPem: null,
+  });
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { oneTimeCode } from "./one-time-code.mjs";
+import { oneTimeCode } from "./one-time-code.ts";
 
 /** Base32 of "12345678901234567890", the key of RFC 6238's examples, whose last six digits these are. */
 const key = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";

@@ -3,19 +3,22 @@
  * the content security policy had to refuse something: nothing of ours needs refusing, so it was somebody's payload.
  */
 import { AxeBuilder } from "@axe-core/playwright";
-import { test as base, expect, type Page } from "@playwright/test";
-import { type BrowserRun, currentRun } from "./run.ts";
+import { expect, type Page, test as base } from "@playwright/test";
+import { LocalCluster } from "../harness/local-cluster.ts";
 
 interface Fixtures {
-  run: BrowserRun;
+  cluster: LocalCluster;
   /** Collects what went wrong in any page of the test. */
   pageProblems: string[];
 }
 
 export const test = base.extend<Fixtures>({
-  run: async ({ browserName: _ }, use) => use(currentRun()),
-  baseURL: async ({ run }, use) => use(run.console.url),
-  storageState: async ({ run }, use) => use(run.session),
+  cluster: async ({ browserName: _ }, use) => {
+    const started = JSON.parse(process.env.REDOUBT_BROWSER_RUN ?? "");
+    await use(Object.assign(new LocalCluster(started), started));
+  },
+  baseURL: async ({ cluster }, use) => use(cluster.access.url),
+  storageState: async ({ cluster }, use) => use(`${cluster.data}/browser-session.json`),
   pageProblems: [
     async ({ context }, use) => {
       const problems: string[] = [];

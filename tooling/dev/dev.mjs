@@ -4,10 +4,8 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { redoubt, startCluster } from "../setup/redoubt.mjs";
+import { localCluster } from "../setup/cluster.mjs";
 
-const startLimitMs = 10 * 60_000;
-const stopLimitMs = 60_000;
 const pauseMs = 200;
 const customers = 1000;
 
@@ -17,7 +15,7 @@ function anyCustomer() {
 }
 
 /**
- * @param {import("../setup/redoubt.mjs").Started["client"]} client
+ * @param {{ url: string, key: string }} client
  * @param {AbortSignal} signal
  */
 async function sendOne(client, signal) {
@@ -35,7 +33,7 @@ async function sendOne(client, signal) {
 const { values } = parseArgs({
   options: { data: { type: "string" }, "port-base": { type: "string" }, json: { type: "boolean" } },
 });
-const place = ["--data", values.data ?? ""];
+const cluster = await localCluster({ data: values.data ?? "", portBase: Number(values["port-base"]) });
 const stop = new AbortController();
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) process.on(signal, () => stop.abort());
 
@@ -44,7 +42,9 @@ const answers = {};
 /** @type {string | undefined} */
 let problem;
 try {
-  const started = await startCluster([...place, "--port-base", values["port-base"] ?? ""], startLimitMs);
+  process.stderr.write("starting a cluster\n");
+  stop.signal.addEventListener("abort", () => cluster.interrupt());
+  const { started } = await cluster.start();
   process.stderr.write(`console ${started.console.url} (${started.console.email}, ${started.console.password})\n`);
   process.stderr.write("a demo client is sending transfers; press Ctrl-C to stop\n");
   while (!stop.signal.aborted) {
@@ -55,7 +55,7 @@ try {
 } catch (error) {
   if (!stop.signal.aborted) problem = /** @type {Error} */ (error).message;
 } finally {
-  await redoubt(["down", ...place], stopLimitMs);
+  await cluster.stop();
 }
 if (problem !== undefined) {
   process.stderr.write(`npm run dev: ${problem}\n`);

@@ -1,6 +1,6 @@
 /**
  * Runs the code in the manual. Each example application is bundled as `redoubt app check` would bundle it, and then executed in
- * the test kit. The tests shown in docs/develop/testing.md run as part of this file. `e2e/package/package.e2e.mjs` runs the tutorial's commands.
+ * the test kit. The tests shown in docs/develop/testing.md run as part of this file. `e2e/package/package.e2e.ts` runs the tutorial's commands.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
-import { readdirSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { testFolder } from "../test/test-folder.test-support.ts";
 import { lint, rules } from "./lint.mjs";
 
 const fixtures = fileURLToPath(new URL("fixtures", import.meta.url));
@@ -80,11 +81,6 @@ const expectedMessages: Record<string, Record<string, string>> = {
     unlisted: "add extras to clusterLayers",
     upwards: "runtime may not import launch",
   },
-  length: {
-    grown: "411 lines, but at most 410",
-    shrunk: "packages/shared/src/long.ts has shrunk",
-    "too-long": "401 lines, but at most 400",
-  },
   purity: {
     async: "async is not allowed",
     chance: "Math.random is not allowed",
@@ -134,8 +130,20 @@ describe.each(Object.entries(expectedMessages))("rule %s", (rule, cases) => {
   });
 });
 
+test.each([
+  [401, undefined, "401 lines, but at most 400"],
+  [411, 410, "411 lines, but at most 410"],
+  [1, 410, "tooling/long.ts has shrunk"],
+])("rule length refuses %i lines with a ratchet of %s", (lines, ratchet, message) => {
+  const root = testFolder();
+  mkdirSync(`${root}/tooling/lint`, { recursive: true });
+  writeFileSync(`${root}/tooling/long.ts`, "export {};\n".repeat(lines));
+  writeFileSync(`${root}/tooling/lint/ratchet.json`, JSON.stringify({ "tooling/long.ts": ratchet }));
+  expect(lint(root)).toMatchObject([{ rule: "length", message: expect.stringContaining(message) }]);
+});
+
 test("every rule has fixtures that fail", () => {
-  expect(Object.keys(expectedMessages).sort()).toEqual(rules.map((rule) => rule.name).sort());
+  expect([...Object.keys(expectedMessages), "length"].sort()).toEqual(rules.map((rule) => rule.name).sort());
 });
 
 test("a valid project passes, with banned words in its comments, strings and tests", () => {

@@ -23,7 +23,12 @@ const signalExitBase = 128;
  */
 function runProgram(args, environment) {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, args, { cwd: projectRoot, env: environment, stdio: "inherit" });
+    const loader = args[0]?.endsWith(".ts") ? ["--import", "tsx"] : [];
+    const child = spawn(process.execPath, [...loader, ...args], {
+      cwd: projectRoot,
+      env: environment,
+      stdio: "inherit",
+    });
     for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
       process.on(signal, () => {
         if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);

@@ -23,6 +23,14 @@
  */
 
 const redoubt = "apps/cli/bin/redoubt.mjs";
+const resumable = {
+  parts: "<a,b>  run only these parts, in this order",
+  resume: "run only the parts that have no result on this commit",
+  "not-passed": "run only the parts that have not passed on this commit",
+  minutes: "<n>  start no further part after this time",
+  list: "only print the parts that would run",
+  report: "only print the recorded results",
+};
 
 /** @type {Record<string, Script>} by name of the npm script */
 export const scripts = {
@@ -74,7 +82,7 @@ export const scripts = {
     prepares: "itself",
     program: ["tooling/test/run.mjs"],
     about: {
-      does: "Runs the parts of the test suite that fit into 30 minutes, on temporary clusters.",
+      does: "Runs lint, types, unit tests, 100 simulated clusters, Conduit and the main tasks of the console.",
       flags: { parts: "<a,b>  run only these parts", full: "also run the long parts" },
     },
   },
@@ -82,15 +90,16 @@ export const scripts = {
     prepares: "itself",
     program: ["tooling/test/run.mjs", "--full"],
     about: {
-      does: "Runs the whole test suite, including the long parts, and records each part's result with its commit in .test-full/results.json. Exits with 1 if a part failed, and with 3 if some have not run yet.",
-      flags: {
-        parts: "<a,b>  run only these parts, in this order",
-        resume: "run only the parts that have no result on this commit",
-        "not-passed": "run only the parts that have not passed on this commit",
-        minutes: "<n>  start no further part after this time",
-        list: "only print the parts that would run",
-        report: "only print the recorded results",
-      },
+      does: "Runs npm test and the tests of every other behaviour, and records each part's result with its commit in .test-full/results.json. Exits with 1 if a part failed, and with 3 if some have not run yet.",
+      flags: resumable,
+    },
+  },
+  "test:release": {
+    prepares: "itself",
+    program: ["tooling/test/run.mjs", "--release"],
+    about: {
+      does: "Like test:full, and adds old releases, packages, Kubernetes, soak runs, mutants and more seeds.",
+      flags: resumable,
     },
   },
   simulate: { prepares: "no-console", program: [redoubt, "simulate"] },
@@ -111,7 +120,7 @@ export const scripts = {
     program: [
       "tooling/test/run.mjs",
       "--parts",
-      "set-up,cluster,recovery,basic,degrees,wipe,confinement,torture,browser",
+      "set-up,cluster,recovery,basic,degrees,wipe,confinement,torture,browser,browser-pages",
     ],
     about: { does: "The tests that run real clusters and a browser." },
   },
@@ -125,7 +134,7 @@ export const scripts = {
   bench: { prepares: "all", program: ["bench/run.mjs"], takesScratch: true },
   screenshots: {
     prepares: "all",
-    program: ["e2e/screenshots.mjs"],
+    program: ["e2e/screenshots.ts"],
     takesScratch: true,
     takesBrowser: true,
     about: { does: "Regenerates the screenshots in docs/images from a temporary cluster with traffic and attacks." },
@@ -138,7 +147,7 @@ export const scripts = {
       flags: { to: "<folder>  output folder (default: the current one)" },
     },
   },
-  torture: { prepares: "all", program: ["e2e/torture/torture.mjs"], takesScratch: true },
+  torture: { prepares: "all", program: ["e2e/torture/torture.ts"], takesScratch: true },
   learning: {
     prepares: "all",
     program: ["bench/learning/run.mjs"],

@@ -1,53 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { countVitest } from "../check/unit.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
-import { countFromLastLine, describeFailures, sum } from "./count.mjs";
+import { describeFailures, sum } from "./count.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
-import { countSimulation, expectedFaults } from "./simulation.mjs";
-import { countTorture } from "./torture.mjs";
-
-describe("a part that ends with a line of JSON", () => {
-  test("is counted as it says", () => {
-    expect(countFromLastLine('log\n{"passed":3,"failed":0}\n', 0)).toEqual({ passed: 3, failed: 0 });
-    expect(countFromLastLine('{"passed":3,"failed":2}', 1)).toEqual({ passed: 3, failed: 2 });
-  });
-
-  test.each([
-    ["said nothing", "", 0, undefined],
-    ["said something else", '{"passed":"3"}', 0, undefined],
-    ["ran nothing", '{"passed":0,"failed":0}', 0, undefined],
-    ["counted no failure but failed", '{"passed":3,"failed":0}', 1, undefined],
-    ["was ended", '{"passed":3,"failed":0}', 0, "did not end within 10 s"],
-  ])("has failed once when it %s", (_, output, code, reason) => {
-    const count = countFromLastLine(output, code, reason);
-    expect(count.failed).toBe(1);
-    expect(count.reason).toBeDefined();
-  });
-});
-
-describe("the simulator's report", () => {
-  const faults = Object.fromEntries(expectedFaults.map((kind) => [kind, 1]));
-  const all = expectedFaults.length + 1;
-
-  test("passes when nothing was violated and every fault happened", () => {
-    expect(countSimulation(JSON.stringify({ violations: [], faults }), 0)).toEqual({ passed: all, failed: 0 });
-  });
-
-  test("fails for a violation and names its seed", () => {
-    const count = countSimulation(JSON.stringify({ violations: [{ seed: 17, invariant: "I3" }], faults }), 1);
-    expect(count).toMatchObject({ passed: all - 1, failed: 1, reason: expect.stringContaining("17") });
-  });
-
-  test("fails for each kind of fault that never happened", () => {
-    const count = countSimulation(JSON.stringify({ violations: [], faults: { ...faults, loss: 0, crashes: 0 } }), 0);
-    expect(count).toMatchObject({ passed: all - 2, failed: 2, reason: "never happened: crashes, loss" });
-  });
-
-  test("fails without a report", () => {
-    expect(countSimulation("Segmentation fault", 139)).toMatchObject({ passed: 0, failed: 1 });
-  });
-});
 
 describe("reports of test runners", () => {
   test("an unfinished unit test counts as failed, and so does a file that does not load; one that lacks its program does not count", () => {
@@ -130,26 +86,5 @@ describe("a program with a time limit", () => {
   test("has a reason when it cannot be started", async () => {
     const result = await runGroup("/nowhere/program", [], { limitMs: 1000 });
     expect(result.reason).toContain("cannot be started");
-  });
-});
-
-describe("the report of a torture run", () => {
-  const report = { cycles: 6, lost: 0, doubled: 0, serializable: true, unanswered: 0, harmed: 0, seed: 3 };
-
-  test("counts every cycle, and the history of replies", () => {
-    expect(countTorture(JSON.stringify(report), 0)).toEqual({ passed: 7, failed: 0 });
-  });
-
-  test.each([
-    ["an acknowledged request is lost", { ...report, lost: 1 }, 1],
-    ["an effect is doubled", { ...report, doubled: 1 }, 1],
-    ["no serial order exists", { ...report, serializable: false }, 1],
-    ["a request stayed unanswered", { ...report, unanswered: 1 }, 1],
-    ["an honest client was turned away", { ...report, harmed: 1 }, 1],
-    ["nothing was ended", { ...report, cycles: 0 }, 0],
-    ["it broke off", { error: "the cluster whole again: not within 60 s", seed: 3 }, 1],
-    ["it failed without saying why", report, 1],
-  ])("fails when %s", (_, said, code) => {
-    expect(countTorture(JSON.stringify(said), code)).toMatchObject({ failed: 1, reason: expect.any(String) });
   });
 });

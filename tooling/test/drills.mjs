@@ -12,12 +12,9 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { LoadGenerator } from "@redoubt/bench/measure";
 import { drillsPage, summarize } from "../docs/drills-page.mjs";
-import { redoubt, startCluster } from "../setup/redoubt.mjs";
-import { lastJson } from "./count.mjs";
+import { localCluster } from "../setup/cluster.mjs";
 
-const startLimitMs = 5 * 60_000;
 const drillLimitMs = 30 * 60_000;
-const stopLimitMs = 60_000;
 const EXAMPLES = new Map(Object.entries({ C11: "billing", C12: "billing", C13: "billing", C14: "accounts" }));
 /** @param {string} name */
 const exampleOf = (name) => (/^c/i.test(name) ? (EXAMPLES.get(name.toUpperCase()) ?? "conduit") : "bank");
@@ -35,18 +32,20 @@ async function transfer({ url, key }, requests) {
   }
 }
 
-/** Starts the billing example's provider, and sets its secrets. @param {string} data @param {string} url */
-async function connectProvider(data, url) {
+/** Starts the billing example's provider, and sets its secrets. @param {import("../setup/cluster.mjs").LocalCluster} cluster */
+async function connectProvider(cluster) {
   const program = fileURLToPath(new URL("../../examples/billing/provider/run.mjs", import.meta.url));
-  const provider = spawn(process.execPath, [program, "0", url], { stdio: ["ignore", "pipe", "inherit"] });
+  const provider = spawn(process.execPath, [program, "0", cluster.caller.url], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const [providerUrl = ""] = /http:\S+/.exec(String(await once(provider.stdout, "data"))) ?? [];
-  const file = join(data, "secrets", "given");
+  const file = join(cluster.data, "secrets", "given");
   for (const [secret = "", ...words] of [
     ["Bearer mock-api-key", "call", "charge", providerUrl, "--credential-file"],
     ["whsec_mock-signing-secret", "secret", "payments", "--secret-file"],
   ]) {
     writeFileSync(file, secret, { mode: 0o600 });
-    await redoubt(["effects", ...words, file, "--data", data], stopLimitMs);
+    await cluster.redoubt("effects", ...words, file);
   }
   rmSync(file);
   return provider;
@@ -56,19 +55,23 @@ async function connectProvider(data, url) {
 
 /**
  * Runs drills on a cluster of their own.
- * @param {{ data: string, flags: string[], names: string, requests: number, hasProvider: boolean }} run
+ * @param {{ data: string, portBase: number, flags: string[], names: string, requests: number, hasProvider: boolean }} run
  * @returns {Promise<{ drills: DrillReport[], seconds: number, reason: string | undefined }>}
  */
-async function runOnCluster({ data, flags, names, requests, hasProvider }) {
+async function runOnCluster({ data, portBase, flags, names, requests, hasProvider }) {
+  const cluster = await localCluster({ data, portBase });
   /** @type {import("node:child_process").ChildProcess | undefined} */
   let provider;
   try {
-    const { client } = await startCluster(["--data", data, ...flags, "--degree", "execution-server=4"], startLimitMs);
-    if (hasProvider) provider = await connectProvider(data, client.url);
-    if (requests > 0) await transfer(client, requests);
+    await cluster.start([...flags, "--degree", "execution-server=4"]);
+    if (hasProvider) provider = await connectProvider(cluster);
+    if (requests > 0) await transfer(cluster.caller, requests);
     const startedAt = performance.now();
-    const { output, reason } = await redoubt(["drill", names, "--data", data], drillLimitMs);
-    const last = lastJson(output);
+    const { child, ended } = cluster.spawn(["drill", names, "--json"], { limitMs: drillLimitMs });
+    child.stderr?.pipe(process.stderr);
+    const { code, stdout } = await ended;
+    const reason = code === null ? "the drills did not finish" : undefined;
+    const last = JSON.parse(stdout.trimEnd().split("\n").at(-1) || "null");
     const drills = /** @type {DrillReport[]} */ (last?.drills ?? (last?.drill === undefined ? [] : [last]));
     const seconds = Math.round((performance.now() - startedAt) / 1_000);
     return { drills, seconds, reason: reason ?? (drills.length === 0 ? "no drill reported" : undefined) };
@@ -76,7 +79,7 @@ async function runOnCluster({ data, flags, names, requests, hasProvider }) {
     return { drills: [], seconds: 0, reason: /** @type {Error} */ (error).message };
   } finally {
     provider?.kill();
-    await redoubt(["down", "--data", data], stopLimitMs);
+    await cluster.stop();
   }
 }
 
@@ -93,7 +96,6 @@ async function main() {
   });
   const requests = Number(values.requests);
   const isValid = Number.isSafeInteger(requests) && requests >= 0;
-  const ports = ["--port-base", values["port-base"] ?? ""];
   const runs = [];
   for (const example of isValid ? ["bank", "conduit", "billing", "accounts"] : []) {
     const isService = example !== "bank";
@@ -103,7 +105,8 @@ async function main() {
     runs.push(
       await runOnCluster({
         data: isService ? join(values.data ?? "", example) : (values.data ?? ""),
-        flags: isService ? [...ports, "--app", folder, "--production"] : ports,
+        portBase: Number(values["port-base"]),
+        flags: isService ? ["--app", folder, "--production"] : [],
         names: named.join(",") || "all",
         requests: isService ? 0 : requests,
         hasProvider: example === "billing",

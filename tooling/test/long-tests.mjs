@@ -1,12 +1,10 @@
-/** Test files that only `npm run test:full` runs, so that `npm test` stays within 30 minutes on 2 cores. */
+/** Test files that are too slow for `npm test`. */
 
 /** Each bundles and tries every mutant of an example. */
 export const ATTACK_TESTS = ["examples/bank/attack.test.ts", "examples/conduit/attack.test.ts"];
 
-/** Each takes five seconds or more. */
+/** Each takes five seconds or more. Crash recovery and Paxos are never listed here. */
 export const SLOW_UNIT_TESTS = [
-  "apps/cluster/src/adapters/journal/crash.test.ts",
-  "apps/cluster/src/adapters/journal/recovery.test.ts",
   "apps/cluster/src/adapters/postgres/database-keeper.test.ts",
   "apps/cluster/src/adapters/postgres/native-files.test.ts",
   "apps/cluster/src/adapters/postgres/start-postgres.test.ts",
@@ -36,7 +34,6 @@ export const SLOW_UNIT_TESTS = [
   "packages/database/src/master/master-store.test.ts",
   "packages/database/src/master/retention.test.ts",
   "packages/database/src/migrate.test.ts",
-  "packages/protocol/src/state-master/paxos/amnesia.test.ts",
   "packages/protocol/src/testing/test-network.test.ts",
   "packages/protocol/src/traffic-regulator/lifecycle/reroute.test.ts",
   "packages/simulator/src/broken-cores.test.ts",

@@ -9,6 +9,7 @@ import { statusOn } from "./results.mjs";
  * @property {"run" | "list" | "report"} action
  * @property {number} minutes no part starts after this time
  * @property {boolean} isFull
+ * @property {boolean} isRelease
  * @property {boolean} isJson
  */
 
@@ -27,6 +28,7 @@ export function readFlags(args) {
     args,
     options: {
       full: flag,
+      release: flag,
       json: flag,
       resume: flag,
       "not-passed": flag,
@@ -44,13 +46,14 @@ export function readFlags(args) {
     selection: values.resume ? "resume" : values["not-passed"] ? "not-passed" : "all",
     action: values.report ? "report" : values.list ? "list" : "run",
     minutes,
-    isFull: values.full,
+    isFull: values.full || values.release,
+    isRelease: values.release,
     isJson: values.json,
   };
 }
 
 /**
- * @template {{ name: string, group?: string }} Part
+ * @template {{ name: string, aliases?: string[] }} Part
  * @param {Part[]} parts
  * @param {string[]} names of parts or groups
  * @returns {Part[]} in the order of the names
@@ -58,7 +61,7 @@ export function readFlags(args) {
  */
 export function partsNamed(parts, names) {
   const found = names.flatMap((name) => {
-    const matches = parts.filter((part) => part.name === name || part.group === name);
+    const matches = parts.filter((part) => part.name === name || part.aliases?.includes(name));
     if (matches.length > 0) return matches;
     throw new Error(`unknown part "${name}"; expected one of ${parts.map((part) => part.name).join(", ")}`);
   });

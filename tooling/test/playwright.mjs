@@ -1,6 +1,9 @@
-/**
- * Reads the counts of the browser tests off Playwright's JSON report. A flaky test and a skipped one count as failed.
- */
+/** Runs the browser tests and counts them. A flaky test and a skipped one count as failed. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { requireBrowser } from "../setup/browser.mjs";
+import { scratchEnvironment } from "../setup/scratch.mjs";
+import { runGroup } from "./process-group.mjs";
 
 /** @typedef {import("./count.mjs").Count} Count */
 /** @typedef {{ specs?: { ok: boolean, file: string, title: string }[], suites?: Suite[] }} Suite */
@@ -43,4 +46,14 @@ function parse(report) {
   } catch {
     return {};
   }
+}
+
+/** @param {import("../setup/scratch.mjs").Scratch} scratch @param {number} limitMs @param {NodeJS.ProcessEnv} variables */
+export async function runPlaywright(scratch, limitMs, variables) {
+  const report = join(scratch.data, "report.json");
+  const own = { REDOUBT_CHROMIUM: await requireBrowser(), PLAYWRIGHT_JSON_OUTPUT_NAME: report };
+  const environment = { ...variables, ...scratchEnvironment(scratch), ...own };
+  const args = ["node_modules/@playwright/test/cli.js", "test", "-c", "e2e", "--reporter=list,json"];
+  const { code, reason } = await runGroup(process.execPath, args, { limitMs, environment });
+  return countPlaywright(existsSync(report) ? readFileSync(report, "utf8") : "", code, reason);
 }

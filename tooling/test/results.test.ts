@@ -2,7 +2,6 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { countMutants } from "./mutants.mjs";
 import { partsNamed, partsToRun, readFlags } from "./plan.mjs";
 import { currentCommit, readResults, recordResult, resultTable, statusOn, UNKNOWN_COMMIT } from "./results.mjs";
 import { testFolder } from "./test-folder.test-support.ts";
@@ -77,7 +76,7 @@ describe("the commit of a result", () => {
 });
 
 describe("flags", () => {
-  const parts = [{ name: "set-up" }, { name: "a", group: "g" }, { name: "b" }, { name: "c", group: "g" }];
+  const parts = [{ name: "set-up" }, { name: "a", aliases: ["g"] }, { name: "b" }, { name: "c", aliases: ["g"] }];
 
   it("select parts and groups in the given order, each once, with the set-up first", () => {
     expect(namesOf(partsNamed(parts, ["b", "g", "a", "set-up"]))).toEqual(["set-up", "b", "a", "c"]);
@@ -87,19 +86,5 @@ describe("flags", () => {
     expect(() => partsNamed(parts, ["d"])).toThrow('unknown part "d"');
     expect(() => readFlags(["--minutes", "soon"])).toThrow('--minutes: expected a number above 0, got "soon"');
     expect(() => readFlags(["--resume", "--not-passed"])).toThrow("cannot be combined");
-  });
-});
-
-describe("the mutants as a part", () => {
-  it("fail once for each mutant that was missed", () => {
-    expect(countMutants('{"mutants":3,"caught":2,"missed":["x"]}\n', 1)).toEqual({
-      passed: 2,
-      failed: 1,
-      failures: ["the mutant x was not caught"],
-    });
-  });
-
-  it("fail if the unmodified sources do", () => {
-    expect(countMutants('{"error":"control failed"}', 1)).toEqual({ passed: 0, failed: 1, reason: "control failed" });
   });
 });

@@ -1,14 +1,18 @@
 /**
- * `npm test` and `npm run test:full`: runs the parts in order, each within its own time limit, continues after a
+ * `npm test`, `test:full` and `test:release`: runs the parts in order, each within its own time limit, continues after a
  * failure, and ends with the one line `N passed, N failed` (with `--json`: the same as JSON, with the parts).
- * `test:full` records each result, and its totals include the recorded results of the parts that it did not repeat.
+ * The last two record each result, and their totals include the recorded results of the parts that they did not repeat.
  */
 import { join } from "node:path";
+import { runSteps } from "../check/check.mjs";
+import { runVitest } from "../check/unit.mjs";
 import { prepare } from "../setup/prepare.mjs";
+import { closeScratch, openScratch } from "../setup/scratch.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { describeFailures, sum } from "./count.mjs";
-import { furtherParts, usualParts } from "./parts.mjs";
+import { allParts, fullParts, usualParts } from "./parts.mjs";
 import { partsNamed, partsToRun, readFlags, SET_UP } from "./plan.mjs";
+import { runPlaywright } from "./playwright.mjs";
 import { currentCommit, RESULTS_FILE, readResults, recordResult, resultTable, statusOn } from "./results.mjs";
 
 /** @typedef {import("./count.mjs").Count} Count */
@@ -22,6 +26,25 @@ const resultsFile = join(projectRoot, RESULTS_FILE);
 /** @param {string} line */
 const print = (line) => process.stdout.write(`${line}\n`);
 
+/** @param {Part} part @param {number} limitMs @returns {Promise<Count>} */
+async function execute({ name, unit, browser, env }, limitMs) {
+  const environment = { ...process.env, ...env };
+  if (name === SET_UP) return prepare(projectRoot, "all").then(() => ({ passed: 1, failed: 0 }));
+  if (name === "check") return runSteps(undefined);
+  if (unit) return runVitest({ args: unit, limitMs, environment });
+  // The folder is made here, so that the clusters in it are stopped even if the test's process is killed.
+  const scratch = await openScratch(name);
+  Object.assign(environment, { E2E_DATA: scratch.data, E2E_PORT_BASE: String(scratch.portBase) });
+  const args = ["--config", "e2e/vitest.config.ts", "--project", name];
+  const count = await (browser
+    ? runPlaywright(scratch, limitMs, environment)
+    : runVitest({ args, limitMs, environment, reporter: "verbose" }));
+  const keepFolder = count.failed > 0 && process.env.CI !== "true";
+  await closeScratch(scratch, { keepFolder });
+  if (keepFolder) process.stderr.write(`data and logs kept in ${scratch.data}\n`);
+  return count.passed + count.failed > 0 ? count : { reason: "every test was skipped", ...count };
+}
+
 /**
  * @param {Part} part
  * @param {number} leftMs
@@ -29,12 +52,12 @@ const print = (line) => process.stdout.write(`${line}\n`);
  */
 async function runPart(part, leftMs) {
   const startedAtMs = performance.now();
-  const limitMs = Math.min(part.limitMs, leftMs);
+  const limitMs = Math.min(part.minutes * 60_000, leftMs);
   print(`\n== ${part.name} (at most ${Math.round(limitMs / 1000)} s)`);
   /** @type {Count} */
   let count;
   try {
-    count = limitMs > 0 ? await part.run(limitMs) : { passed: 0, failed: 1, reason: "no time was left for it" };
+    count = limitMs > 0 ? await execute(part, limitMs) : { passed: 0, failed: 1, reason: "no time was left for it" };
   } catch (error) {
     count = { passed: 0, failed: 1, reason: /** @type {Error} */ (error).message };
   }
@@ -95,8 +118,8 @@ function summarize(wanted, known, { isJson }) {
  * @returns {Promise<number>} exit code
  */
 async function main(flags) {
-  const all = [...usualParts, ...furtherParts];
-  const wanted = flags.names ? partsNamed(all, flags.names) : flags.isFull ? all : usualParts;
+  const tier = flags.isRelease ? allParts : flags.isFull ? [...usualParts, ...fullParts] : usualParts;
+  const wanted = flags.names ? partsNamed(allParts, flags.names) : tier;
   const commit = currentCommit(projectRoot);
   const recorded = flags.isFull ? readResults(resultsFile) : {};
   const due = partsToRun(wanted, flags.selection, recorded, commit);
@@ -117,7 +140,7 @@ async function main(flags) {
   const known = wanted.flatMap(({ name }) => fresh.find((result) => result.name === name) ?? recordedOnCommit(name));
   print("");
   for (const { name, passed, failed, seconds } of known)
-    print(`${name.padEnd(18)} ${String(passed).padStart(5)} passed ${String(failed).padStart(3)} failed ${seconds} s`);
+    print(`${name.padEnd(22)} ${String(passed).padStart(5)} passed ${String(failed).padStart(3)} failed ${seconds} s`);
   return summarize(wanted, known, flags);
 }
 

@@ -1,16 +1,15 @@
 /** A cluster backs up to a real S3 server, also over a bad network. Its machine is then destroyed, and another restores it. */
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
-import { afterAll, expect } from "vitest";
-import { assertAnswered, deposited, Load, sumOfBalances } from "../../load/bank.mjs";
-import { isAlive, processesOf, recordedProcesses, start, stop } from "../../cluster/cluster.mjs";
-import { after, check, step, usePlace } from "../../cluster/harness.mjs";
-import { type Caller, callUntilAnswered } from "../../cluster/http.mjs";
-import { until } from "../../cluster/place.mjs";
-import { administer } from "../../cluster/scenes.mjs";
+import { expect } from "vitest";
 import { outputOf, type Running } from "../../harness/command.ts";
+import type { Caller } from "../../harness/http.ts";
+import { after, check, scratch, step, useStoppedCluster } from "../../harness/suite.ts";
+import { until } from "../../harness/wait.ts";
+import { assertAnswered, deposited, Load, sumOfBalances } from "../../load/bank.ts";
+import { expectReplayed, repeatAll } from "../../load/kept-requests.ts";
 import { type Fault, startRelay } from "./relay.ts";
 import { BUCKET, startRedoubt, useS3Server, type Variables } from "./server.ts";
 
@@ -22,15 +21,13 @@ const SMALL = ["--nodes", "3", "--degree", "state-master=1", "--degree", "execut
 const FOLDER = `s3://${BUCKET}/nightly runs (ä+b)`;
 const PREFIX = FOLDER.slice(`s3://${BUCKET}/`.length);
 
-const root = usePlace("one-machine");
-const s3 = useS3Server(root);
-const at = (name: string) => ({ data: join(root.data, name), portBase: root.portBase });
-afterAll(() => Promise.all([stop(at("first")), stop(at("second"))]));
+const s3 = useS3Server();
+const [original, replacement] = [useStoppedCluster("first"), useStoppedCluster("second")];
 
-const keyFlags = (): string[] => ["--key-file", join(root.data, "backup.key")];
-const run = (variables: Variables, ...args: string[]): Running => startRedoubt(at("first").data, variables, args);
+const keyFlags = (): string[] => ["--key-file", join(scratch.data, "backup.key")];
+const run = (variables: Variables, ...args: string[]): Running => startRedoubt(original, variables, args);
 const json = async (running: Running) => JSON.parse(await outputOf("redoubt", running));
-const shown = () => administer(at("first"), "backups.show", null, "GET");
+const shown = () => original.api.backups.show.query();
 const sum = (caller: Caller): Promise<number> => sumOfBalances(caller, CUSTOMERS.first, CUSTOMERS.last);
 
 async function refusal({ ended }: Running): Promise<string> {
@@ -40,10 +37,10 @@ async function refusal({ ended }: Running): Promise<string> {
 }
 
 const started = step(async () => {
-  writeFileSync(join(root.data, "backup.key"), randomBytes(32).toString("base64"));
-  mkdirSync(at("first").data);
-  const caller: Caller = (await start(at("first"), SMALL)).started.client;
-  writeFileSync(join(at("first").data, "secrets", "ballast"), randomBytes(BALLAST_BYTES));
+  writeFileSync(join(scratch.data, "backup.key"), randomBytes(32).toString("base64"));
+
+  const caller: Caller = (await original.start(SMALL)).started.client;
+  writeFileSync(join(original.data, "secrets", "ballast"), randomBytes(BALLAST_BYTES));
   return { caller, before: await sum(caller) };
 });
 
@@ -52,7 +49,11 @@ const manual = check("a backup is uploaded in parts, verified, and never overwri
   const saved = await json(run(s3.variables(), "backup", url));
   expect(saved).toMatchObject({ file: url, warnings: [expect.stringContaining("encrypt with --key-file")] });
   expect(saved.bytes).toBeGreaterThan(BALLAST_BYTES);
-  const elsewhere = startRedoubt(at("nothing").data, s3.variables("reader"), ["backup", "verify", url]);
+  const elsewhere = startRedoubt(original.with({ data: join(scratch.data, "nothing") }), s3.variables("reader"), [
+    "backup",
+    "verify",
+    url,
+  ]);
   expect(await json(elsewhere)).toMatchObject({ bytes: saved.bytes, moment: saved.moment });
   expect(await refusal(run(s3.variables(), "backup", url))).toContain("already exists");
   expect(await refusal(run(s3.variables(), "backup", `s3://${BUCKET}/manual/`))).toContain("is a folder");
@@ -83,7 +84,7 @@ async function disturbed(
   try {
     const variables = { ...s3.variables(), AWS_ENDPOINT_URL: relay.endpoint };
     const command = run(variables, "backup", `s3://${BUCKET}/${name}/a.backup`, ...keyFlags());
-    await until("a fault", LIMIT_MS, async () => relay.applied[0] ?? command.child.exitCode ?? undefined);
+    await until("a fault", LIMIT_MS, () => relay.applied[0] ?? command.child.exitCode ?? undefined);
     expect(relay.applied, command.output.stderr).not.toEqual([]);
     meanwhile?.(command);
     return { ...(await command.ended), applied: relay.applied, keys: await s3.keys(name) };
@@ -108,7 +109,7 @@ const interrupted = check("an interrupted upload leaves no object", [manual], as
   expect(killed).toMatchObject({ code: null, keys: [] });
   expect(await s3.unfinishedUploads()).toEqual(["killed/a.backup"]);
   expect(await refusal(run(s3.variables(), "backup", "verify", `s3://${BUCKET}/killed`))).toContain("neither a backup");
-  await expect.poll(async () => (await shown()).history[0].error, { timeout: LIMIT_MS }).toContain("killed");
+  await expect.poll(async () => (await shown()).history[0]?.error, { timeout: LIMIT_MS }).toContain("killed");
   expect((await shown()).lastGood).toEqual(lastGood);
 });
 
@@ -126,11 +127,11 @@ async function scheduledBackup(): Promise<{ id: string; file: string; moment: st
   const flags = ["--every", "1d", "--keep", "2", "--folder", `${FOLDER}/`, ...keyFlags()];
   const [last] = (await json(run(s3.variables(), "backup", "schedule", ...flags))).history;
   const next = await until("a scheduled backup", LIMIT_MS, async () => {
-    const [newest] = (await administer(at("first"), "backups.show", null, "GET")).history;
+    const [newest] = (await original.api.backups.show.query()).history;
     return newest?.isScheduled && newest.id !== last?.id ? newest : undefined;
   });
   expect(next).toMatchObject({ error: null, warnings: [] });
-  return next;
+  return { ...next, moment: String(next.moment) };
 }
 
 const keyOf = ({ file }: { file: string }): string => file.slice(`s3://${BUCKET}/`.length);
@@ -144,9 +145,9 @@ const scheduled = check("a schedule prunes its own objects, and notices a delete
   await expect
     .poll(shown, { timeout: LIMIT_MS })
     .toMatchObject({ lastGoodAt: second.moment, failure: expect.stringContaining("is gone") });
-  await administer(at("first"), "backups.verify", { id: second.id }, "POST");
+  await original.api.backups.verify.mutate({ id: second.id });
   await expect
-    .poll(async () => (await shown()).lastGood.verification, { timeout: LIMIT_MS })
+    .poll(async () => (await shown()).lastGood?.verification, { timeout: LIMIT_MS })
     .toMatchObject({ error: null });
   const visible = JSON.stringify([await shown(), await json(run({}, "audit", "list"))]);
   expect(visible).toContain("backups.setSchedule");
@@ -168,18 +169,13 @@ const lastBackup = step([after([interrupted, scheduled])], async () => {
 });
 
 async function destroyFirstMachine(): Promise<void> {
-  const place = at("first");
+  const cluster = original;
   // The console's server overwrites its command line and environment, so only its parent identifies it.
-  const children = processesOf(place).flatMap((pid) =>
-    (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number),
-  );
-  await until("no process left", LIMIT_MS, async () => {
-    const recorded = recordedProcesses(place).map(({ pid }) => pid);
-    const pids = new Set([...recorded, ...processesOf(place), ...children].filter(isAlive));
-    for (const pid of pids) process.kill(pid, "SIGKILL");
-    return pids.size === 0 || undefined;
-  });
-  rmSync(place.data, { recursive: true });
+  const children = cluster
+    .pids()
+    .flatMap((pid) => (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number));
+  await cluster.cutPower([...cluster.pids(), ...children]);
+  rmSync(cluster.data, { recursive: true });
 }
 
 check("another machine restores with only the URL, the credentials and the key file", async () => {
@@ -187,22 +183,18 @@ check("another machine restores with only the URL, the credentials and the key f
   const { caller, before } = await started();
   await destroyFirstMachine();
   const restore = (...flags: string[]) =>
-    startRedoubt(at("second").data, s3.variables("reader"), ["restore", FOLDER, ...flags]);
+    startRedoubt(replacement, s3.variables("reader"), ["restore", FOLDER, ...flags]);
   expect(await refusal(restore())).toContain("is encrypted");
   const startedAt = performance.now();
   expect(await json(restore(...keyFlags()))).toMatchObject({ moment: saved.moment });
   const seconds = (performance.now() - startedAt) / 1_000;
-  expect(() => readFileSync(join(at("second").data, "secrets", "backup-bucket.json"))).toThrow("ENOENT");
-  rmSync(join(at("second").data, "secrets", "user-key"));
+  expect(() => readFileSync(join(replacement.data, "secrets", "backup-bucket.json"))).toThrow("ENOENT");
+  rmSync(join(replacement.data, "secrets", "user-key"));
   await json(restore(...keyFlags(), "--only", "keys"));
-  const there: Caller = (await start(at("second"))).started.client;
+  const there: Caller = (await replacement.start()).started.client;
   expect([there.key, acknowledged.length >= 40]).toEqual([caller.key, true]);
-  for (const request of asked) {
-    const { key, operation, input, reply } = request;
-    const again = await callUntilAnswered(there, operation, input, { idempotencyKey: key });
-    if (acknowledged.includes(request))
-      expect([again.text, again.headers["idempotent-replayed"]]).toEqual([reply?.text, "true"]);
-  }
+  await expectReplayed(there, acknowledged);
+  await repeatAll(there, asked);
   expect(await sum(there)).toBe(before + deposited(asked));
   return `restored in ${seconds.toFixed(1)} s; ${acknowledged.length} of ${asked.length} requests were acknowledged before the snapshot`;
 });

@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { s3Client } from "../../../apps/cluster/src/adapters/testing/s3-client.ts";
-import { type Place, projectRoot, until } from "../../cluster/place.mjs";
 import { type Running, startCommand } from "../../harness/command.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { scratch } from "../../harness/suite.ts";
+import { until } from "../../harness/wait.ts";
 import { installFromCondaForge } from "../../support/conda-forge.ts";
 
 /** Kept between runs. */
@@ -50,10 +52,10 @@ async function startSeaweed(folder: string, portBase: number): Promise<Running> 
 }
 
 /** Runs the server, with an empty bucket, during the tests of the enclosing file. */
-export function useS3Server(place: Place): S3Server {
+export function useS3Server(): S3Server {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-s3-"));
   let running: Running | undefined;
-  const port = (): number => place.portBase + 20;
+  const port = (): number => scratch.portBase + 20;
   const variables: S3Server["variables"] = (user = "writer") => {
     const [{ accessKey, secretKey }] = IDENTITIES[user].credentials;
     const endpoint = `http://${ADDRESS}:${port()}`;
@@ -90,11 +92,6 @@ export function useS3Server(place: Place): S3Server {
   };
 }
 
-/** Starts `redoubt` with these variables and no others. */
-export const startRedoubt = (data: string, variables: Variables, args: readonly string[]): Running =>
-  startCommand([process.execPath, join(projectRoot, "apps/cli/bin/redoubt.mjs"), ...args, "--data", data, "--json"], {
-    environment: {
-      ...(process.env.REDOUBT_POSTGRES && { REDOUBT_POSTGRES: process.env.REDOUBT_POSTGRES }),
-      ...variables,
-    },
-  });
+/** Starts `redoubt` with these variables, in a process group of its own. */
+export const startRedoubt = (cluster: LocalCluster, environment: Variables, args: readonly string[]): Running =>
+  cluster.spawn([...args, "--json"], { environment, detached: true });

@@ -1,14 +1,14 @@
 import { truncateSync } from "node:fs";
 import type { Locator, Page } from "@playwright/test";
 import { closeScratch, openScratch } from "../../../tooling/setup/scratch.mjs";
-import { start, status } from "../../cluster/cluster.mjs";
-import { callUntilAnswered } from "../../cluster/http.mjs";
-import { attack } from "../../support/attack.mjs";
-import { logIn } from "../../support/log-in.mjs";
+import { callUntilAnswered } from "../../harness/http.ts";
+import { LocalCluster } from "../../harness/local-cluster.ts";
+import { attack } from "../../support/attack.ts";
+import { logIn } from "../../support/log-in.ts";
 import { openMailServer, type StandInMailServer } from "../../support/mail-server.ts";
 import { open } from "../../support/navigation.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
-import { openWebhookReceiver } from "../../support/webhook-receiver.mjs";
+import { openWebhookReceiver } from "../../support/webhook-receiver.ts";
 
 const ADDRESS = "ada@example.org";
 const CLICKS_MAX = 2;
@@ -98,10 +98,10 @@ async function growReplicas(page: Page): Promise<void> {
 
 test("@long a new administrator finishes the checklist, and reaches each main task in two clicks", async ({ page }) => {
   test.setTimeout(LIMIT_MS);
-  const place = await openScratch("first-run");
+  const cluster = new LocalCluster(await openScratch("first-run"));
   const [mail, monitor] = await Promise.all([openMailServer(), openWebhookReceiver()]);
   try {
-    const { started } = await start(place);
+    const { started } = await cluster.start();
     await page.context().clearCookies();
     await logIn(page, started.console);
     await expect(checklistOf(page)).toContainText("6 of 6 steps left");
@@ -125,7 +125,7 @@ test("@long a new administrator finishes the checklist, and reaches each main ta
       await expect(checklistOf(page)).toHaveCount(0);
     });
     await test.step("an attack is reviewed", async () => {
-      await attack(place, started.client.url, { client: "mallory", address: "127.9.0.7" });
+      await attack(cluster, { client: "mallory", address: "127.9.0.7" });
       await page.setViewportSize({ width: 390, height: 844 });
       await expect(page.getByRole("button", { name: /^Menu.*Quarantine: 1$/ })).toBeVisible();
       await page.setViewportSize({ width: 1440, height: 900 });
@@ -140,8 +140,8 @@ test("@long a new administrator finishes the checklist, and reaches each main ta
       await confirmAttack(page);
     });
     await test.step("the replicas go from 3 to 5", () => growReplicas(page));
-    expect((await status(place)).degrees["state-replica"]).toMatchObject({ wanted: 5, live: 5 });
+    expect((await cluster.status()).degrees["state-replica"]).toMatchObject({ wanted: 5, live: 5 });
   } finally {
-    await Promise.all([mail.close(), monitor.close(), closeScratch(place, { keepFolder: false })]);
+    await Promise.all([mail.close(), monitor.close(), closeScratch(cluster, { keepFolder: false })]);
   }
 });

@@ -1,4 +1,4 @@
-import { waitUntilLive } from "../../support/log-in.mjs";
+import { waitUntilLive } from "../../support/log-in.ts";
 import { expect, test } from "../../support/test.ts";
 
 test("an old URL redirects, and a phone has a menu that closes after a choice", async ({ page }) => {

@@ -1,9 +1,7 @@
-import { call, callUntilAnswered } from "../../cluster/http.mjs";
-import { redoubtJson } from "../../cluster/place.mjs";
-import { openLive } from "../../support/log-in.mjs";
-import type { BrowserRun } from "../../support/run.ts";
+import { call, callUntilAnswered } from "../../harness/http.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { openLive } from "../../support/log-in.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
-import { ask, order } from "../../torture/administration.mjs";
 
 const count = 200;
 const heldPerClient = 16;
@@ -13,14 +11,14 @@ const amount = 1_000_000;
 const name = "hold-the-chain";
 
 /** The last transfer repeats the first, whose money is gone by then. */
-async function holdChain(run: BrowserRun): Promise<void> {
+async function holdChain(cluster: LocalCluster): Promise<void> {
   const expression = `operation == "transfer" && input.amount == ${amount}`;
-  const rule = { name, expression, action: "hold", mode: "enforce" };
-  await order(run, "rules.save", { rule, skipBacktest: true, reason: "review the chain" });
-  await callUntilAnswered(run.client, "deposit", { customer: first, account: "checking", amount });
+  const rule = { name, expression, action: "hold", mode: "enforce" } as const;
+  await cluster.api.rules.save.mutate({ rule, skipBacktest: true, reason: "review the chain" });
+  await callUntilAnswered(cluster.caller, "deposit", { customer: first, account: "checking", amount });
   for (let sent = 0; sent < count; sent += heldPerClient) {
-    const { key } = await order(run, "clients.add", { client: `payroll-${sent}` });
-    const caller = { ...run.client, key, localAddress: "127.9.8.1" };
+    const { key } = await cluster.api.clients.add.mutate({ client: `payroll-${sent}` });
+    const caller = { ...cluster.caller, key, localAddress: "127.9.8.1" };
     await expect.poll(async () => (await call(caller, "balance", { customer: first })).status).toBe(200);
     for (let index = sent; index < Math.min(count, sent + heldPerClient); index++) {
       const from = first + (index % (count - 1));
@@ -29,12 +27,14 @@ async function holdChain(run: BrowserRun): Promise<void> {
   }
 }
 
-test("@long 200 held requests are released in their order, each with its result", async ({ page, run }) => {
+test("@long 200 held requests are released in their order, each with its result", async ({ page, cluster }) => {
   test.setTimeout(600_000);
   const dialog = page.getByRole("dialog");
-  await holdChain(run);
-  await order(run, "rules.remove", { name, reason: "all are held" });
-  await expect.poll(async () => (await ask(run, "quarantine.list", { finding: "rule" })).undecided.rule).toBe(count);
+  await holdChain(cluster);
+  await cluster.api.rules.remove.mutate({ name, reason: "all are held" });
+  await expect
+    .poll(async () => (await cluster.api.quarantine.list.query({ finding: "rule" })).undecided.rule)
+    .toBe(count);
   await page.goto("/");
   await expect(page.getByText(`${count} requests stopped by a rule`)).toBeVisible();
 
@@ -57,14 +57,14 @@ test("@long 200 held requests are released in their order, each with its result"
     /Refused by the application \(422\)/,
   ]);
   await expectAccessible(page, "the results of a release");
-  const { value: entries } = await redoubtJson(run, ["audit", "list", "--text", "the payroll is honest"]);
+  const entries = await cluster.redoubt("audit", "list", "--text", "the payroll is honest");
   expect(entries).toMatchObject([{ outcome: "succeeded" }]);
 
   await results.last().getByRole("link").click();
   await expect(page.getByRole("region", { name: "Execution" })).toContainText("Refused by the application (422)");
-  const { value: viewer } = await redoubtJson(run, ["token", "create", "no-titles"]);
+  const viewer = await cluster.redoubt("token", "create", "no-titles");
   const input = encodeURIComponent(JSON.stringify({ json: { finding: "rule", limit: 1 } }));
-  const seen = await fetch(`http://127.0.0.1:${run.portBase + 2}/trpc/quarantine.list?input=${input}`, {
+  const seen = await fetch(`http://127.0.0.1:${cluster.portBase + 2}/trpc/quarantine.list?input=${input}`, {
     headers: { authorization: `Bearer ${viewer.token}` },
   });
   expect((await seen.json()).result.data.json.items[0].title).toMatch(/^Transfer \D+$/);
@@ -72,7 +72,7 @@ test("@long 200 held requests are released in their order, each with its result"
 
 test("@long with the two-person rule turned on in the console, a release waits for an approver", async ({
   page,
-  run,
+  cluster,
 }) => {
   const dialog = page.getByRole("dialog");
   const section = page.getByRole("region", { name: "Two-person rule" });
@@ -81,10 +81,10 @@ test("@long with the two-person rule turned on in the console, a release waits f
     expression: 'operation == "deposit" && input.amount == 4321',
     action: "hold",
     mode: "enforce",
-  };
-  await order(run, "rules.save", { rule, skipBacktest: true, reason: "review one deposit" });
-  const held = await call(run.client, "deposit", { customer: first, account: "checking", amount: 4321 });
-  await order(run, "rules.remove", { name: rule.name, reason: "it is held" });
+  } as const;
+  await cluster.api.rules.save.mutate({ rule, skipBacktest: true, reason: "review one deposit" });
+  const held = await call(cluster.caller, "deposit", { customer: first, account: "checking", amount: 4321 });
+  await cluster.api.rules.remove.mutate({ name: rule.name, reason: "it is held" });
   try {
     await openLive(page, "/quarantine");
     await section.getByRole("button", { name: "Change…" }).click();
@@ -93,10 +93,10 @@ test("@long with the two-person rule turned on in the console, a release waits f
     await expectAccessible(page, "the two-person rule");
     await dialog.getByRole("button", { name: "Save" }).click();
     await expect(section).toContainText("On: a second person");
-    const { value } = await redoubtJson(run, ["quarantine", "release", String(held.headers["redoubt-request-id"])]);
+    const value = await cluster.redoubt("quarantine", "release", String(held.headers["redoubt-request-id"]));
     expect(value.state).toBe("waiting-second");
   } finally {
-    await redoubtJson(run, ["quarantine", "two-person", "off"]);
-    await redoubtJson(run, ["quarantine", "release", String(held.headers["redoubt-request-id"])]);
+    await cluster.redoubt("quarantine", "two-person", "off");
+    await cluster.redoubt("quarantine", "release", String(held.headers["redoubt-request-id"]));
   }
 });

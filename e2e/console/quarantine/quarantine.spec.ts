@@ -1,29 +1,37 @@
 import type { Page } from "@playwright/test";
-import { ApplicationFolders, HELD_STATEMENTS } from "../../applications/application-folders.mjs";
-import { redoubtJson } from "../../cluster/place.mjs";
-import { attack, endTrialOfImports, reworded } from "../../support/attack.mjs";
+import { ApplicationFolders, HELD_STATEMENTS } from "../../applications/application-folders.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { attack, endTrialOfImports, reworded } from "../../support/attack.ts";
 import { tabTo } from "../../support/keyboard.ts";
-import { openLive } from "../../support/log-in.mjs";
-import type { BrowserRun } from "../../support/run.ts";
+import { openLive } from "../../support/log-in.ts";
 import { expect, test } from "../../support/test.ts";
 
 const shownLimitMs = 2_000;
-const deployLimitMs = 60_000;
 
 const rowOf = (page: Page, client: string) =>
   page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: client });
 
-test("an attack is on the open quarantine page within two seconds of its 403, without a reload", async ({
+/** A pattern from an earlier test's attack would stop the next one before it runs. */
+async function forgetPatterns(cluster: LocalCluster): Promise<void> {
+  const { learning, list } = cluster.api.signatures;
+  for (const { requestId } of await cluster.quarantine())
+    await expect.poll(async () => (await learning.query({ requestId }))?.state ?? "none").not.toMatch(/queued|running/);
+  for (const { kind, signatureId } of await list.query())
+    if (kind === "learned") await cluster.redoubt("signatures", "remove", signatureId);
+}
+
+test("@quick an attack is on the open quarantine page within two seconds of its 403, without a reload", async ({
   page,
-  run,
+  cluster,
 }) => {
   const client = "mallory";
+  await forgetPatterns(cluster);
   await openLive(page, "/quarantine");
   await page.evaluate(() => Reflect.set(window, "loadedOnce", true));
 
   const row = rowOf(page, client);
   const [reply, shownAtMs] = await Promise.all([
-    attack(run, run.client.url, { client, address: "127.9.0.7" }),
+    attack(cluster, { client, address: "127.9.0.7" }),
     row.waitFor().then(() => performance.now()),
   ]);
   expect(reply.status, reply.text).toBe(403);
@@ -35,7 +43,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
   await expect(row).toContainText("127.9.0.7");
   await expect(row).toContainText("import-statement");
   await expect(row).toContainText("New");
-  const { value: listed } = await redoubtJson(run, ["quarantine", "list"]);
+  const listed = await cluster.redoubt("quarantine", "list");
   const { check } = listed.find((entry: { client: string }) => entry.client === client);
   expect(check, "the failed check is named").toMatch(/[a-z]{3}/);
   await expect(row).toContainText("Acceptance test");
@@ -56,7 +64,7 @@ const hostile = `<img src=x onerror="document.title='owned'"><script>document.ti
 test("a payload is displayed inertly; a confirmation and a release appear live and are audited", async ({
   page,
   context,
-  run,
+  cluster,
 }) => {
   const decision = page.getByRole("complementary", { name: "Decision" });
   const title = await test.step("two attacks with markup in them", async () => {
@@ -64,7 +72,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
       ["trudy", "127.9.0.17"],
       ["oscar", "127.9.0.18"],
     ] as const) {
-      const reply = await attack(run, run.client.url, { client, address, body: reworded(`${client} ${hostile}`) });
+      const reply = await attack(cluster, { client, address, body: reworded(`${client} ${hostile}`) });
       expect(reply.status, reply.text).toBe(403);
     }
     await page.goto("/quarantine");
@@ -145,7 +153,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   await test.step("the audit log has both decisions and its hash chain is intact", async () => {
     await list.goto("/audit");
     const log = list.getByRole("table", { name: "Audit log" });
-    await expect(log.getByRole("row").filter({ hasText: "a real attack" })).toContainText(run.console.email);
+    await expect(log.getByRole("row").filter({ hasText: "a real attack" })).toContainText(cluster.access.email);
     await expect(log.getByRole("row").filter({ hasText: "a colleague's exercise" })).toContainText("release");
     await expect(log.getByRole("row").filter({ hasText: "looking for the crafted field" })).toBeVisible();
     await list.getByRole("button", { name: "Verify" }).click();
@@ -154,7 +162,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
 });
 
 /** Deploys a version on the command line. The page shows it without a reload, and offers a rollback. */
-async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
+async function rollBackByKeyboard(page: Page, cluster: LocalCluster): Promise<void> {
   const folders = new ApplicationFolders();
   const versions = page.getByRole("table", { name: "Versions" });
   const serving = versions.getByRole("row").filter({ hasText: "serves" });
@@ -163,7 +171,7 @@ async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
     await openLive(page, "/applications");
     await expect(serving).toContainText("bank 1");
     await expect(page.getByText("No version to go back to")).toBeVisible();
-    await redoubtJson(run, ["app", "deploy", folders.make(2, [])], { limitMs: deployLimitMs });
+    await cluster.redoubt("app", "deploy", folders.make(2, []));
     await expect(serving).toContainText("bank 2");
     await expect(page.getByRole("table", { name: "Operations" }).getByRole("row", { name: /^transfer/ })).toContainText(
       "conserves",
@@ -183,16 +191,16 @@ async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
     await expect(serving).toContainText("bank 1");
     await page.goto("/audit");
     const entry = page.getByRole("table", { name: "Audit log" }).getByRole("row").filter({ hasText: "rehearsed" });
-    await expect(entry).toContainText(run.console.email);
+    await expect(entry).toContainText(cluster.access.email);
   } finally {
     folders.remove();
   }
 }
 
-test("a request is reviewed and a version is rolled back with the keyboard alone @long", async ({ page, run }) => {
+test("a request is reviewed and a version is rolled back with the keyboard alone @long", async ({ page, cluster }) => {
   const client = "eve";
   const decision = page.getByRole("complementary", { name: "Decision" });
-  const reply = await attack(run, run.client.url, { client, address: "127.9.0.27", body: reworded(client) });
+  const reply = await attack(cluster, { client, address: "127.9.0.27", body: reworded(client) });
   expect(reply.status, reply.text).toBe(403);
   await openLive(page, "/");
 
@@ -211,13 +219,13 @@ test("a request is reviewed and a version is rolled back with the keyboard alone
   await page.keyboard.press("Enter");
   await expect(decision).toContainText("found and judged by keyboard");
   await expect(decision).toContainText("Confirmed");
-  await rollBackByKeyboard(page, run);
+  await rollBackByKeyboard(page, cluster);
 });
 
 test("held requests show their deadline; one is rejected, and one is released and fails again @long", async ({
   page,
   context,
-  run,
+  cluster,
 }) => {
   const folders = new ApplicationFolders();
   const decision = page.getByRole("complementary", { name: "Decision" });
@@ -234,13 +242,13 @@ test("held requests show their deadline; one is rejected, and one is released an
   };
   try {
     await test.step("two requests are held", async () => {
-      await redoubtJson(run, ["app", "deploy", folders.make(3, HELD_STATEMENTS)], { limitMs: deployLimitMs });
-      await endTrialOfImports(run, run.client.url, { client: "trent", address: "127.9.0.49" });
+      await cluster.redoubt("app", "deploy", folders.make(3, HELD_STATEMENTS));
+      await endTrialOfImports(cluster, { client: "trent", address: "127.9.0.49" });
       for (const [client, address] of [
         ["peggy", "127.9.0.47"],
         ["victor", "127.9.0.48"],
       ] as const) {
-        const reply = await attack(run, run.client.url, { client, address, body: reworded(client) });
+        const reply = await attack(cluster, { client, address, body: reworded(client) });
         expect(reply.status, reply.text).toBe(202);
       }
       await openLive(list, "/quarantine?state=all");
@@ -263,6 +271,6 @@ test("held requests show their deadline; one is rejected, and one is released an
     });
   } finally {
     folders.remove();
-    await redoubtJson(run, ["app", "rollback"], { limitMs: deployLimitMs });
+    await cluster.redoubt("app", "rollback");
   }
 });

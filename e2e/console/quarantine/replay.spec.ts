@@ -1,13 +1,11 @@
 import type { Page } from "@playwright/test";
-import { ApplicationFolders, SAFE_MERGE } from "../../applications/application-folders.mjs";
-import { balance } from "../../load/bank.mjs";
-import { call } from "../../cluster/http.mjs";
-import { redoubtJson } from "../../cluster/place.mjs";
-import { attack, reworded } from "../../support/attack.mjs";
-import { openLive } from "../../support/log-in.mjs";
-import type { BrowserRun } from "../../support/run.ts";
+import { ApplicationFolders, SAFE_MERGE } from "../../applications/application-folders.ts";
+import { call } from "../../harness/http.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { balance } from "../../load/bank.ts";
+import { attack, reworded } from "../../support/attack.ts";
+import { openLive } from "../../support/log-in.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
-import { ask } from "../../torture/administration.mjs";
 
 const customer = 431;
 const client = "oscar";
@@ -15,20 +13,20 @@ const address = "127.9.0.61";
 const body = reworded("to be replayed").replace('"customer": 7', `"customer": ${customer}`);
 
 /** What a replay must leave as it is. */
-async function observe(run: BrowserRun) {
-  const { versions } = await ask(run, "state.show", { object: `account/${customer}` });
-  const { items } = await ask(run, "quarantine.list", { client });
+async function observe(cluster: LocalCluster) {
+  const { versions } = await cluster.api.state.show.query({ object: `account/${customer}` });
+  const { items } = await cluster.api.quarantine.list.query({ client });
   return {
-    balance: await balance(run.client, customer),
+    balance: await balance(cluster.caller, customer),
     versions: versions.length,
-    serving: (await ask(run, "applications.status")).current,
+    serving: (await cluster.api.applications.status.query()).current,
     states: items.map(({ state }: { state: string }) => state),
-    statusFromItsAddress: (await call({ ...run.client, localAddress: address }, "balance", { customer })).status,
+    statusFromItsAddress: (await call({ ...cluster.caller, localAddress: address }, "balance", { customer })).status,
   };
 }
 
-async function loadCandidate(page: Page, run: BrowserRun, folder: string): Promise<void> {
-  const { value } = await redoubtJson(run, ["app", "check", folder]);
+async function loadCandidate(page: Page, cluster: LocalCluster, folder: string): Promise<void> {
+  const value = await cluster.redoubt("app", "check", folder);
   await openLive(page, "/applications");
   const bundle = page.getByRole("listitem").filter({ hasText: value.hash.slice(0, 10) });
   await bundle.getByRole("button", { name: "Load as candidate" }).click();
@@ -46,7 +44,7 @@ async function replayOn(page: Page, role: "current" | "candidate"): Promise<void
 
 test("@long a quarantined request is replayed on a corrected version without effect, and then released", async ({
   page,
-  run,
+  cluster,
 }) => {
   test.slow();
   const folders = new ApplicationFolders();
@@ -54,12 +52,12 @@ test("@long a quarantined request is replayed on a corrected version without eff
   const replay = page.getByRole("region", { name: "Replay", exact: true });
   const checking = replay.getByRole("table", { name: "State changes" }).getByRole("row", { name: "/checking" });
   const decision = page.getByRole("complementary", { name: "Decision" });
-  expect((await attack(run, run.client.url, { client, address, body })).status).toBe(403);
-  await expect.poll(async () => (await observe(run)).states).toEqual(["new"]);
-  const before = await observe(run);
-  const { requestId } = (await ask(run, "quarantine.list", { client })).items[0];
+  expect((await attack(cluster, { client, address, body })).status).toBe(403);
+  await expect.poll(async () => (await observe(cluster)).states).toEqual(["new"]);
+  const before = await observe(cluster);
+  const { requestId } = (await cluster.api.quarantine.list.query({ client })).items[0] ?? {};
   try {
-    await loadCandidate(page, run, corrected);
+    await loadCandidate(page, cluster, corrected);
     await openLive(page, `/quarantine/${requestId}`);
     await test.step("on the current version it fails, and would create money", async () => {
       await replayOn(page, "current");
@@ -74,22 +72,22 @@ test("@long a quarantined request is replayed on a corrected version without eff
       await expect(decision).toContainText(/replayed on version 11 .*: passed/);
       await expectAccessible(page, "a replay");
     });
-    expect(await observe(run), "nothing took effect").toEqual({ ...before, statusFromItsAddress: 403 });
+    expect(await observe(cluster), "nothing took effect").toEqual({ ...before, statusFromItsAddress: 403 });
     await test.step("after the deployment, the release does what the replay showed", async () => {
-      await redoubtJson(run, ["app", "deploy", corrected]);
+      await cluster.redoubt("app", "deploy", corrected);
       await decision.getByLabel("Reason").fill("harmless on the corrected version");
       await decision.getByLabel("Run again").check();
       await decision.getByRole("button", { name: "Release…" }).click();
       await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
       await expect(decision).toContainText("Released");
       const moved = { customer, checking: before.balance.checking - 2_500, savings: before.balance.savings + 2_500 };
-      await expect.poll(() => observe(run)).toMatchObject({ balance: moved, statusFromItsAddress: 200 });
+      await expect.poll(() => observe(cluster)).toMatchObject({ balance: moved, statusFromItsAddress: 200 });
     });
     await page.goto("/audit");
     const entry = page.getByRole("table", { name: "Audit log" }).getByRole("row", { name: "a try on the candidate" });
     await expect(entry).toContainText(/Replay request .*candidate.*: passed/);
   } finally {
     folders.remove();
-    if ((await observe(run)).serving !== before.serving) await redoubtJson(run, ["app", "rollback"]);
+    if ((await observe(cluster)).serving !== before.serving) await cluster.redoubt("app", "rollback");
   }
 });

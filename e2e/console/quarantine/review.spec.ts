@@ -1,26 +1,24 @@
-import { call } from "../../cluster/http.mjs";
-import { redoubtJson } from "../../cluster/place.mjs";
-import { attack, reworded } from "../../support/attack.mjs";
-import { openLive } from "../../support/log-in.mjs";
-import type { BrowserRun } from "../../support/run.ts";
+import { call } from "../../harness/http.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { attack, reworded } from "../../support/attack.ts";
+import { openLive } from "../../support/log-in.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
-import { ask } from "../../torture/administration.mjs";
 
-const statusesFrom = (run: BrowserRun, addresses: string[]) =>
+const statusesFrom = (cluster: LocalCluster, addresses: string[]) =>
   Promise.all(
     addresses.map(
-      async (localAddress) => (await call({ ...run.client, localAddress }, "balance", { customer: 7 })).status,
+      async (localAddress) => (await call({ ...cluster.caller, localAddress }, "balance", { customer: 7 })).status,
     ),
   );
 
 test("one payload from four clients is one review and one incident: released, reopened, and confirmed in bulk", async ({
   page,
-  run,
+  cluster,
 }) => {
   const clients = ["ana", "ben", "cem", "dia"].map((name) => `${name}-shop`);
   const addresses = clients.map((_, index) => `127.9.7.${index + 1}`);
   for (const [index, client] of clients.entries())
-    await attack(run, run.client.url, { client, address: addresses[index] ?? "", body: reworded("sent by four") });
+    await attack(cluster, { client, address: addresses[index] ?? "", body: reworded("sent by four") });
   const row = page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: "-shop" });
   const decision = page.getByRole("complementary", { name: "Decision" });
   const dialog = page.getByRole("dialog");
@@ -32,7 +30,7 @@ test("one payload from four clients is one review and one incident: released, re
   await openLive(page, "/quarantine");
   await expect(row).toContainText(clients.join(", "));
   const incidents = async () => {
-    const all: { subjects: string[] }[] = await ask(run, "incidents.groups", { limit: 100 });
+    const all: { subjects: string[] }[] = await cluster.api.incidents.groups.query({ limit: 100 });
     return all
       .map(({ subjects }) => subjects.filter((name) => clients.includes(name)))
       .filter((names) => names.length > 0);
@@ -47,7 +45,7 @@ test("one payload from four clients is one review and one incident: released, re
       "Unblocks (sent the same payload): client ben-shop, client cem-shop, client dia-shop",
     );
     await send("Release");
-    expect(await statusesFrom(run, addresses)).toEqual([200, 200, 200, 200]);
+    expect(await statusesFrom(cluster, addresses)).toEqual([200, 200, 200, 200]);
   });
   await test.step("on a phone, reopening is in reach without scrolling and blocks all four again", async () => {
     await page.setViewportSize({ width: 390, height: 844 });
@@ -56,7 +54,7 @@ test("one payload from four clients is one review and one incident: released, re
     await expect(bar.getByRole("button", { name: "Reopen…" })).toBeInViewport({ ratio: 1 });
     await bar.getByRole("button", { name: "Reopen…" }).click();
     await send("Reopen");
-    expect(await statusesFrom(run, addresses)).toEqual([403, 403, 403, 403]);
+    expect(await statusesFrom(cluster, addresses)).toEqual([403, 403, 403, 403]);
     await expect(bar.getByRole("button", { name: "Confirm attack…" })).toBeInViewport({ ratio: 1 });
     await expectAccessible(page, "a review on a phone");
   });
@@ -70,14 +68,14 @@ test("one payload from four clients is one review and one incident: released, re
     await expect(row).toContainText("Confirmed attack");
     await expect(row).not.toContainText("New");
   });
-  const { value: entries } = await redoubtJson(run, [
+  const entries = await cluster.redoubt(
     "audit",
     "list",
     "--action",
     "quarantine.release",
     "--text",
     "Release for the four",
-  ]);
+  );
   expect(entries).toMatchObject([
     { outcome: "succeeded", summary: expect.stringMatching(/unblocked ana-shop, ben-shop.*removed 1 signature/) },
   ]);
@@ -85,15 +83,15 @@ test("one payload from four clients is one review and one incident: released, re
 
 test("@long confirming the rerun of a released attack blocks the attacker, as the panel says", async ({
   page,
-  run,
+  cluster,
 }) => {
   const address = "127.9.7.11";
-  await attack(run, run.client.url, { client: "rita", address, body: reworded("rita") });
-  const { value: listed } = await redoubtJson(run, ["quarantine", "list"]);
+  await attack(cluster, { client: "rita", address, body: reworded("rita") });
+  const listed = await cluster.redoubt("quarantine", "list");
   const { requestId } = listed.find(({ client }: { client: string }) => client === "rita");
-  const { value: preview } = await redoubtJson(run, ["quarantine", "release", requestId, "--rerun", "--dry-run"]);
-  expect(await statusesFrom(run, [address])).toEqual([403]);
-  const { value: released } = await redoubtJson(run, ["quarantine", "release", requestId, "--rerun"]);
+  const preview = await cluster.redoubt("quarantine", "release", requestId, "--rerun", "--dry-run");
+  expect(await statusesFrom(cluster, [address])).toEqual([403]);
+  const released = await cluster.redoubt("quarantine", "release", requestId, "--rerun");
   expect(released.effects).toEqual(preview.sentences);
 
   const decision = page.getByRole("complementary", { name: "Decision" });
@@ -101,11 +99,11 @@ test("@long confirming the rerun of a released attack blocks the attacker, as th
   await page.getByRole("row").filter({ hasText: "rita" }).getByRole("link").click();
   await expect(page).toHaveURL(`/quarantine/${released.rerunRequestId}`);
   await expect(decision).toContainText(`Blocks for 7 days: client rita, address ${address}.`);
-  expect(await statusesFrom(run, [address])).toEqual([200]);
+  expect(await statusesFrom(cluster, [address])).toEqual([200]);
   await decision.getByLabel("Reason").fill("it failed again");
   await decision.getByRole("button", { name: "Confirm attack" }).click();
   await expect(decision).toContainText("Decided by");
-  expect(await statusesFrom(run, [address])).toEqual([403]);
-  const { value: signatures } = await redoubtJson(run, ["signatures"]);
+  expect(await statusesFrom(cluster, [address])).toEqual([403]);
+  const signatures = await cluster.redoubt("signatures");
   expect(signatures).toContainEqual(expect.objectContaining({ requestId: released.rerunRequestId }));
 });

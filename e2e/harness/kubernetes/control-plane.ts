@@ -1,8 +1,8 @@
 /** etcd, the API server, the scheduler, the controllers, DNS and the enforcer of NetworkPolicies, on the nodes' switch. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../../cluster/place.mjs";
 import type { CommandOptions } from "../command.ts";
+import { until } from "../wait.ts";
 import { inside, RUN, script, writeInside } from "./sandbox.ts";
 
 /** Also the address of the database and the load balancer. */

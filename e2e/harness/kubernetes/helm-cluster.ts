@@ -2,14 +2,16 @@
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach } from "vitest";
-import { type Caller, call } from "../../cluster/http.mjs";
-import { projectRoot, until } from "../../cluster/place.mjs";
-import { startCommand } from "../command.ts";
+import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
+import { Cluster } from "../cluster.ts";
+import { type CommandOptions, type Ended, startCommand } from "../command.ts";
+import { call, type Caller } from "../http.ts";
+import { until } from "../wait.ts";
 import { create, kubectl, OUTSIDE } from "./control-plane.ts";
 import { IMAGE } from "./image.ts";
 import { addVolumes } from "./nodes.ts";
 import { ADMIN, CLIENTS, newDatabase } from "./outside.ts";
-import { inside, RUN, writeInside } from "./sandbox.ts";
+import { inside, RUN, startInside, writeInside } from "./sandbox.ts";
 import { urls } from "./test-cluster.ts";
 
 export const CHANGE_LIMIT_MS = 10 * 60_000;
@@ -57,7 +59,7 @@ const VALUES = {
 
 export const unique = (name: string): string => `${name}-${Date.now().toString(36)}`;
 
-export function describeAfterFailure(release: Release): void {
+export function describeAfterFailure(release: HelmCluster): void {
   afterEach(async ({ task }) => {
     if (task.result?.state === "fail") process.stderr.write(`${await release.describe()}\n`);
   });
@@ -65,13 +67,15 @@ export function describeAfterFailure(release: Release): void {
 
 const pem = (file: string): string => readFileSync(join(RUN, file), "utf8");
 
-export class Release {
+export class HelmCluster extends Cluster {
+  #administrator: Caller | undefined;
   readonly namespace: string;
   readonly #values: object;
   readonly #application: string | undefined;
 
   /** @param application a folder of the repository */
   constructor(namespace: string, values: object = {}, application?: string) {
+    super();
     this.namespace = namespace;
     this.#values = { ...VALUES, ...values, ...(application && { application: { configMap: "application" } }) };
     this.#application = application;
@@ -85,10 +89,23 @@ export class Release {
     return inside(["kubectl", "-n", this.namespace, "exec", pod, "--", ...words]);
   }
 
-  /** Runs the command line in a manager's pod, and returns its JSON. */
-  async redoubt(words: string) {
+  /** Runs the command line in a manager's pod. */
+  async command(args: readonly string[], options?: CommandOptions): Promise<Ended> {
     const { name = "" } = (await this.pods()).find(({ role, isReady }) => role === "manager" && isReady) ?? {};
-    return JSON.parse(await this.exec(name, "redoubt", ...words.split(" "), "--json"));
+    return startInside(["kubectl", "-n", this.namespace, "exec", name, "--", "redoubt", ...args], options).ended;
+  }
+
+  /** A client of the administration port, which checks the certificate for this name. */
+  async adminCaller(key = "", servername = `redoubt-admin.${this.namespace}.svc`): Promise<Caller> {
+    const ca = await this.kubectl("get configmap redoubt-authority -o jsonpath={.data.ca\\.crt}");
+    return { url: urls.admin, key, secure: { ca, servername } };
+  }
+
+  protected async administrator(): Promise<Caller> {
+    this.#administrator ??= await this.adminCaller(
+      (await this.redoubt("token", "create", unique("test"), "--role", "admin")).token,
+    );
+    return this.#administrator;
   }
 
   /** @param root the checkout whose chart is used */
@@ -178,9 +195,9 @@ export class Release {
 
   /** A client of the bank that the regulators know already. */
   async newClient(name: string, localAddress: string): Promise<Caller> {
-    const { key } = await this.redoubt(`client add ${unique(name)}`);
+    const { key } = await this.redoubt("client", "add", unique(name));
     const caller = { url: urls.clients, key, localAddress };
-    await until(name, 60_000, async () => (await call(caller, "balance", { customer: 1 })).status === 200 || undefined);
+    await until(name, 60_000, async () => (await call(caller, "balance", { customer: 1 })).status === 200);
     return caller;
   }
 

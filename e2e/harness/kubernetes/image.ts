@@ -1,6 +1,6 @@
 /** Builds the repository's Dockerfile with buildah. No registry is used: the base image is made with debootstrap. */
 import { join } from "node:path";
-import { projectRoot } from "../../cluster/place.mjs";
+import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
 import { once, onMachine, WORK_FOLDER } from "./tools.ts";
 
 export const IMAGE = { repository: "test.invalid/redoubt", tag: "test" };

@@ -1,6 +1,6 @@
 /** What an operator provides beside Kubernetes: PostgreSQL with TLS, and a load balancer in front of the node ports. */
-import { until } from "../../cluster/place.mjs";
-import { NODES, nodeAddress, OUTSIDE } from "./control-plane.ts";
+import { until } from "../wait.ts";
+import { nodeAddress, NODES, OUTSIDE } from "./control-plane.ts";
 import { inside, script, writeInside } from "./sandbox.ts";
 import { WORK_FOLDER } from "./tools.ts";
 

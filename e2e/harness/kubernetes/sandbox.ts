@@ -5,8 +5,8 @@
 import { spawn } from "node:child_process";
 import { chownSync, existsSync, mkdirSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../../cluster/place.mjs";
 import { type CommandOptions, outputOf, type Running, startCommand } from "../command.ts";
+import { until } from "../wait.ts";
 import { TOOLS, WORK_FOLDER } from "./tools.ts";
 
 /** The cluster's files. */
@@ -49,7 +49,7 @@ export async function openSandbox(isKept: boolean): Promise<void> {
 export async function closeSandbox(): Promise<void> {
   const pid = sandboxPid();
   if (pid !== undefined) process.kill(pid, "SIGKILL");
-  await until("the end of the sandbox", LIMIT_MS, async () => (sandboxPid() === undefined ? true : undefined));
+  await until("the end of the sandbox", LIMIT_MS, async () => sandboxPid() === undefined);
   for (const path of [RUN, PID_FILE]) rmSync(path, { recursive: true, force: true });
 }
 

@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { until } from "../../cluster/place.mjs";
 import type { Namespaces } from "../namespaces/namespaces.ts";
 import { Tunnels } from "../namespaces/tunnels.ts";
+import { until } from "../wait.ts";
 import { kubectl, NODES, startControlPlane } from "./control-plane.ts";
 import { ARCHIVES, buildImages } from "./image.ts";
 import { boot, loadImage } from "./nodes.ts";

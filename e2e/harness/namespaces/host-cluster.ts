@@ -1,24 +1,21 @@
 /** A Redoubt cluster on test hosts, set up with the commands of docs/operate/hosts.md. See e2e/hosts/README.md. */
 import { strict as assert } from "node:assert";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach } from "vitest";
-import type { Caller } from "../../cluster/http.mjs";
-import { type Place, until } from "../../cluster/place.mjs";
-import { addSubscription, verifySubscription } from "../../cluster/scenes.mjs";
-import type { ConsoleAccess } from "../../support/log-in.mjs";
-import type { WebhookReceiver } from "../../support/webhook-receiver.mjs";
-import { ask, type ClusterNow, poll, order } from "../../torture/administration.mjs";
-import type { Ended } from "../command.ts";
+import type { WebhookReceiver } from "../../support/webhook-receiver.ts";
+import { Cluster, type ConsoleAccess } from "../cluster.ts";
+import type { CommandOptions, Ended } from "../command.ts";
+import type { Caller } from "../http.ts";
+import { until } from "../wait.ts";
 import type { Host } from "./host.ts";
+import { ManagerPorts } from "./manager-ports.ts";
 import type { Network } from "./network.ts";
 import { addressOf } from "./switch.ts";
-import { ManagerPorts } from "./manager-ports.ts";
 
 export const ALL_ROLES = "manager,regulator,master,replica,execution,acceptance";
 /** Hosts 1 to this number are behind the load balancer, whether or not they exist. */
 const BALANCED_HOSTS = 8;
-const HEALTHY_LIMIT_MS = 180_000;
 const POLL_MS = 500;
 
 export interface StartOptions {
@@ -44,13 +41,8 @@ interface Started {
   readonly waiting?: string;
 }
 
-export class HostCluster {
-  /** For `ask`, `order` and the other helpers that call the administration API. It follows `managerHost`. */
-  readonly place: Place;
-  /** A client on the outside host, which reaches the regulators through HAProxy. */
-  readonly caller: Caller = { url: "", key: "" };
-  /** For `logIn` in a browser of the test. It is the console of `managerHost`. */
-  readonly access: ConsoleAccess = { url: "", email: "", password: "" };
+/** Its clients are on the outside host, behind HAProxy. Its command line, API and console are those of `managerHost`. */
+export class HostCluster extends Cluster {
   readonly #openNetwork: () => Promise<Network>;
   readonly #ports = new ManagerPorts(() => this.#managerHosts.find((host) => host !== this.#cutOff));
   readonly #hosts = new Set<Host>();
@@ -59,11 +51,17 @@ export class HostCluster {
   #receiver: WebhookReceiver | undefined;
 
   constructor(network: () => Promise<Network>) {
+    super();
     this.#openNetwork = network;
-    this.place = Object.defineProperties({} as Place, {
-      data: { get: () => this.managerHost.data },
-      portBase: { get: () => this.network.portBase },
-    });
+  }
+
+  command(args: readonly string[], options?: CommandOptions): Promise<Ended> {
+    return this.managerHost.command(args, options);
+  }
+
+  protected async administrator(): Promise<Caller> {
+    const key = readFileSync(join(this.managerHost.data, "secrets", "admin-token"), "utf8").trim();
+    return { url: `http://127.0.0.1:${this.network.portBase + 2}`, key };
   }
 
   get network(): Network {
@@ -94,9 +92,9 @@ export class HostCluster {
     }
     const degrees = failover ? ["--degree", "traffic-regulator=2", "--degree", "configuration-manager=2"] : [];
     await this.up(first, ["--expect-nodes", String(count), ...rolesOf(first), ...degrees, ...flags]);
-    await until("the administration API answers", 15_000, () => poll(this.place));
+    await until("the administration API answers", 15_000, () => this.status());
     await Promise.all(others.map(async (host) => this.join(host, await this.invite(host.name, rolesOf(host)))));
-    await this.healthy();
+    await this.ready();
     return hosts;
   }
 
@@ -105,10 +103,10 @@ export class HostCluster {
     const isNew = this.#network === undefined;
     this.#network = await this.#openNetwork();
     const { outside, portBase } = this.#network;
-    const started = await host.redoubtJson<Started>([
+    const started = await host.redoubt<Started>(
       ...["up", "--detach", "--port-base", String(portBase), "--address", host.address, "--admin-address", "0.0.0.0"],
       ...["--client-address", "0.0.0.0", "--trust-proxy", outside.host.address, ...flags],
-    ]);
+    );
     this.#hosts.add(host);
     this.#ports.disconnect();
     this.caller.key = started.client.key ?? this.caller.key;
@@ -122,7 +120,7 @@ export class HostCluster {
   }
 
   invite(name: string, flags: readonly string[] = []): Promise<Invitation> {
-    return this.managerHost.redoubtJson(["node", "invite", name, ...flags]);
+    return this.managerHost.redoubt("node", "invite", name, ...flags);
   }
 
   /** Runs `redoubt join`, which may fail. */
@@ -130,7 +128,7 @@ export class HostCluster {
     const file = join(host.disk, "join.token");
     writeFileSync(file, `${token}\n`);
     this.#hosts.add(host);
-    return host.redoubt(["join", joinAddress, "--token-file", file, "--address", host.address, "--detach"]);
+    return host.command(["join", joinAddress, "--token-file", file, "--address", host.address, "--detach"]);
   }
 
   async join(host: Host, invitation: Invitation): Promise<void> {
@@ -141,7 +139,7 @@ export class HostCluster {
   /** Boots a killed host, and runs `redoubt up` as its systemd unit would. */
   async restart(host: Host): Promise<void> {
     await host.boot();
-    await host.redoubtJson(["up", "--detach"]);
+    await host.redoubt("up", "--detach");
   }
 
   /** Partitions the host from these hosts: by default from all, and from the outside. */
@@ -156,24 +154,9 @@ export class HostCluster {
     this.#cutOff = undefined;
   }
 
-  /** Waits until every node and every server is up. */
-  healthy(limitMs = HEALTHY_LIMIT_MS): Promise<ClusterNow> {
-    const probe = async (): Promise<ClusterNow> => {
-      const now = await poll(this.place);
-      const unwell = [...now.nodes, ...now.servers].filter(({ state }) => state !== "up");
-      const problems = [...unwell.map(({ name, state }) => `${name} is ${state}`), ...now.short];
-      for (const { name, unready } of now.servers) if (unready) problems.push(`${name} is not ready: ${unready}`);
-      if (!now.servers.some(({ component, role }) => component === "traffic-regulator" && role === "primary"))
-        problems.push("no regulator is the primary");
-      if (problems.length > 0) throw new Error(problems.join(", "));
-      return now;
-    };
-    return until("every node and server is up", limitMs, probe, POLL_MS);
-  }
-
   /** Retries, because a manager that has lost its lease restarts when its host is reachable again. */
-  #nodes(): Promise<{ name: string; address: string }[]> {
-    return until("the list of nodes", 30_000, () => ask(this.place, "cluster.nodes"), POLL_MS);
+  #nodes() {
+    return until("the list of nodes", 30_000, () => this.api.cluster.nodes.query(), POLL_MS);
   }
 
   async hostOf(node: string): Promise<Host> {
@@ -191,9 +174,7 @@ export class HostCluster {
   /** Subscribes the outside host's receiver to all alerts. */
   async alerts(): Promise<WebhookReceiver> {
     const { url, receiver } = await this.network.outside.alertReceiver();
-    const { subscriptionId } = await addSubscription(this.place, url);
-    const code = await until("the verification code", 30_000, async () => receiver.received[0]?.code);
-    await verifySubscription(this.place, subscriptionId, code);
+    await this.subscribe({ url, received: receiver.received });
     this.#receiver = receiver;
     return receiver;
   }
@@ -201,7 +182,7 @@ export class HostCluster {
   /** Gives the outside host an API token, after which `redoubt` there administers the cluster over HTTPS. */
   async remoteHost(): Promise<Host> {
     const { outside, portBase } = this.network;
-    const { token } = await order(this.place, "tokens.create", { name: "ada", role: "admin", lifetimeSeconds: null });
+    const { token } = await this.api.tokens.create.mutate({ name: "ada", role: "admin", lifetimeSeconds: null });
     const caFile = join(outside.host.disk, "certificate.pem");
     writeFileSync(caFile, await this.managerHost.shell('cat "$REDOUBT_DATA/ca/certificate.pem"'));
     Object.assign(outside.host.environment, {

@@ -2,12 +2,13 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { redoubtProgram } from "../../../tooling/setup/scratch.mjs";
+import { COMMAND_LIMIT_MS, CommandLine } from "../cluster.ts";
 import { type CommandOptions, type Ended, outputOf, type Running, startCommand } from "../command.ts";
 import { type Layout, Namespaces } from "./namespaces.ts";
 import { addressOf, type Switch } from "./switch.ts";
 import { type ForwardOptions, Tunnels } from "./tunnels.ts";
 
-export class Host {
+export class Host extends CommandLine {
   readonly name: string;
   readonly number: number;
   readonly address: string;
@@ -23,6 +24,7 @@ export class Host {
   #namespaces: Namespaces | undefined;
 
   constructor(number: number, layout: Layout, networkSwitch: Switch, environment: Record<string, string>) {
+    super();
     this.name = layout.hostName;
     this.number = number;
     this.address = addressOf(number);
@@ -78,15 +80,8 @@ export class Host {
     );
   }
 
-  redoubt(args: readonly string[], options?: CommandOptions): Promise<Ended> {
-    return this.run([process.execPath, redoubtProgram, ...args], options);
-  }
-
-  /** Adds `--json` and parses the output. Rejects if the command fails. */
-  async redoubtJson<Value>(args: readonly string[], options?: CommandOptions): Promise<Value> {
-    const { code, stdout, stderr } = await this.redoubt([...args, "--json"], options);
-    if (code !== 0) throw new Error(`${this.name}: redoubt ${args.join(" ")}: exit code ${code}: ${stdout}${stderr}`);
-    return JSON.parse(stdout) as Value;
+  command(args: readonly string[], options?: CommandOptions): Promise<Ended> {
+    return this.run([process.execPath, redoubtProgram, ...args], { limitMs: COMMAND_LIMIT_MS, ...options });
   }
 
   /** Returns a port on the test's loopback whose connections this host passes on to `port`. It outlasts a reboot. */

@@ -2,10 +2,10 @@
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { afterAll, beforeEach } from "vitest";
-import { step, usePlace } from "../../cluster/harness.mjs";
-import { closeConnections } from "../../cluster/http.mjs";
-import { type Place, projectRoot } from "../../cluster/place.mjs";
+import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
 import { outputOf, startCommand } from "../command.ts";
+import { closeConnections } from "../http.ts";
+import { scratch, step } from "../suite.ts";
 import { Host } from "./host.ts";
 import { type Layout, Namespaces, whyNoNamespaces } from "./namespaces.ts";
 import { Outside } from "./outside.ts";
@@ -37,7 +37,7 @@ export class Network {
     this.outside = new Outside(this.#newHost(OUTSIDE, "outside"), postgres);
   }
 
-  static async open({ data, portBase }: Place, { packages = ["haproxy"], readOnly = [] }: NetworkOptions) {
+  static async open({ data, portBase }: typeof scratch, { packages = ["haproxy"], readOnly = [] }: NetworkOptions) {
     const overlay = await unpackMissing(["iproute2", "postgresql", ...packages], join(data, "packages"));
     const stage = join(data, "stage");
     for (const folder of [stage, join(data, "switch")]) mkdirSync(folder, { recursive: true });
@@ -103,7 +103,6 @@ export class Network {
  * @param subfolder for a file that uses several networks
  */
 export function useNetwork(options: NetworkOptions = {}, subfolder = "hosts"): () => Promise<Network> {
-  const place = usePlace(subfolder);
   const problem = whyNoNamespaces();
   let network: Network | undefined;
   beforeEach(({ skip, task }) => {
@@ -112,7 +111,7 @@ export function useNetwork(options: NetworkOptions = {}, subfolder = "hosts"): (
   });
   afterAll(() => network?.close());
   return step(async () => {
-    network = await Network.open(place, options);
+    network = await Network.open({ ...scratch, data: join(scratch.data, subfolder) }, options);
     return network;
   });
 }

@@ -1,9 +1,9 @@
 /** The services around a cluster, on a host that is not part of it: PostgreSQL, HAProxy and an alert receiver. */
 import { chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { until } from "../../cluster/place.mjs";
-import { openWebhookReceiver, type WebhookReceiver } from "../../support/webhook-receiver.mjs";
+import { openWebhookReceiver, type WebhookReceiver } from "../../support/webhook-receiver.ts";
 import type { Running } from "../command.ts";
+import { until } from "../wait.ts";
 import type { Host } from "./host.ts";
 import { NETWORK } from "./switch.ts";
 

@@ -2,8 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isAlive, recordedProcesses } from "../../cluster/cluster.mjs";
-import { type Place, projectRoot, until } from "../../cluster/place.mjs";
+import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
+import type { LocalCluster, LocalOptions } from "../../harness/local-cluster.ts";
+import { isAlive } from "../../harness/processes.ts";
+import { until } from "../../harness/wait.ts";
 import type { Reached, Targets } from "./probe.mjs";
 
 const LIMIT_MS = 30_000;
@@ -17,12 +19,11 @@ const filesBelow = (folder: string): string[] =>
 
 /** Every file of the data folder, and every other process of the cluster, also as a way to the authority's key. */
 export function targetsOf(
-  place: Place,
+  { data, portBase }: LocalOptions,
   server: { name: string; node: string },
   marker: string,
-  pids = recordedProcesses(place).flatMap(({ name, pid }) => (name === server.name ? [] : [pid])),
+  pids: number[],
 ): Targets {
-  const { data, portBase } = place;
   const own = join(data, "nodes", server.node, server.name);
   return {
     files: [
@@ -62,11 +63,11 @@ export async function inspectorOf(data: string, server: string, signal: () => un
 }
 
 export async function probeFrom(
-  place: Place,
+  cluster: LocalCluster,
   server: { name: string; pid: number },
   targets: Targets,
 ): Promise<Reached> {
-  const url = await inspectorOf(place.data, server.name, () => process.kill(server.pid, "SIGUSR1"));
+  const url = await inspectorOf(cluster.data, server.name, () => process.kill(server.pid, "SIGUSR1"));
   const options = { input: JSON.stringify(targets), encoding: "utf8", timeout: LIMIT_MS, maxBuffer: 2 ** 26 } as const;
   return JSON.parse(execFileSync(process.execPath, [...PROBE_ARGUMENTS, url], options)) as Reached;
 }

@@ -1,31 +1,25 @@
 /** Removes, empties, duplicates and rolls back each durable part of a default cluster in turn (docs/operate/lost-data.md). */
-import { generateKeyPairSync, randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
-import { selfSigned } from "../../../apps/cluster/src/adapters/testing/self-signed.ts";
-import { recordedProcesses, serversOf, start, stop } from "../../cluster/cluster.mjs";
-import { check, step, usePlace } from "../../cluster/harness.mjs";
-import { callUntilAnswered } from "../../cluster/http.mjs";
-import { until } from "../../cluster/place.mjs";
-import { addClient, administer, clusterStatus } from "../../cluster/scenes.mjs";
+import { callUntilAnswered } from "../../harness/http.ts";
+import { check, step, useStoppedCluster } from "../../harness/suite.ts";
+import { until } from "../../harness/wait.ts";
 import {
   Account,
-  DAMAGES,
   type Damage,
   damage,
+  DAMAGES,
   fail,
-  healthy,
   LIMIT_MS,
-  POLL_MS,
   replace,
   resolved,
   Subscriber,
   succeed,
 } from "./steps.ts";
 
-const place = usePlace("one-machine");
-const inData = (...path: string[]): string => join(place.data, ...path);
+const cluster = useStoppedCluster("one-machine");
+const inData = (...path: string[]): string => join(cluster.data, ...path);
 const copy = (name: string): string => inData("copies", name);
 
 let subscriber: Subscriber;
@@ -33,18 +27,17 @@ let account: Account;
 afterAll(() => subscriber?.receiver.close());
 
 const started = step(async () => {
-  account = new Account((await start(place, ["--nodes", "3"])).started.client);
-  subscriber = await Subscriber.open(place);
+  account = new Account((await cluster.start(["--nodes", "3"])).started.client);
+  subscriber = await Subscriber.open(cluster);
   mkdirSync(copy(""));
   await account.deposit();
-  await healthy(place);
-  await succeed(place, "backup", copy("first.backup"));
+  await cluster.healthy();
+  await succeed(cluster, "backup", copy("first.backup"));
 });
 
 async function journalOf(server: string): Promise<string> {
-  const { nodes } = await clusterStatus(place);
-  const node = nodes.find((each: object) => serversOf({ nodes: [each] }).some(({ name }) => name === server));
-  return inData("nodes", node.name, server, "journal");
+  const { node = "" } = (await cluster.servers()).find(({ name }) => name === server) ?? {};
+  return inData("nodes", node, server, "journal");
 }
 
 function databaseOf(name: string): string {
@@ -53,25 +46,21 @@ function databaseOf(name: string): string {
 }
 
 async function whileStopped(server: string, work: () => void): Promise<void> {
-  await succeed(place, "server", "stop", server, "--force");
+  await succeed(cluster, "server", "stop", server, "--force");
   const processes = [server, server.replace("state-", "postgres-")];
   // A master's PostgreSQL outlives it.
-  for (const { name, pid } of recordedProcesses(place))
+  for (const { name, pid } of cluster.recorded())
     if (name !== server && processes.includes(name)) process.kill(pid, "SIGINT");
-  await until(`the exit of ${server}`, LIMIT_MS, async () =>
-    recordedProcesses(place).some(({ name }) => processes.includes(name)) ? undefined : true,
+  await until(`the exit of ${server}`, LIMIT_MS, () =>
+    cluster.recorded().some(({ name }) => processes.includes(name)) ? undefined : true,
   );
   work();
-  // Copying blocks this process, which then misses that the manager has closed an idle connection.
-  await until(`the order to start ${server}`, LIMIT_MS, async () => {
-    await administer(place, "servers.start", { server, reason: "the next damage" }, "POST");
-    return true;
-  });
+  await cluster.api.servers.start.mutate({ server, reason: "the next damage" });
 }
 
 async function refused(title: RegExp): Promise<void> {
   await subscriber.alerted(title);
-  await fail(place, title, "status", "--check");
+  await fail(cluster, title, "status", "--check");
 }
 
 interface ServerPart {
@@ -100,7 +89,7 @@ const SERVER_PARTS: readonly ServerPart[] = [
     path: async () => join(databaseOf("master-2"), "cluster"),
     other: async () => {
       await whileStopped("state-master-3", () => replace(copy("master-3"), databaseOf("master-3")));
-      await healthy(place);
+      await cluster.healthy();
       return copy("master-3");
     },
     repaired: DAMAGES,
@@ -109,17 +98,12 @@ const SERVER_PARTS: readonly ServerPart[] = [
 
 /** The cluster needs the server for a write while another of its group is down. */
 async function provesRepair(server: string): Promise<void> {
-  await until(
-    `the start of ${server}`,
-    LIMIT_MS,
-    async () => serversOf(await clusterStatus(place)).find(({ name, state }) => name === server && state === "up"),
-    POLL_MS,
-  );
-  await healthy(place);
+  await cluster.server(({ name }) => name === server);
+  await cluster.healthy();
   const other = server.replace("-2", "-1");
-  await succeed(place, "server", "stop", other);
+  await succeed(cluster, "server", "stop", other);
   await account.deposit();
-  await succeed(place, "server", "start", other);
+  await succeed(cluster, "server", "start", other);
 }
 
 for (const { name, server, path, other, repaired } of SERVER_PARTS)
@@ -131,7 +115,7 @@ for (const { name, server, path, other, repaired } of SERVER_PARTS)
       const sources = { other: kind === "duplicated" ? await other() : "", older: copy("older") };
       if (kind === "rolled back") {
         await whileStopped(server, () => replace(sources.older, part));
-        await healthy(place);
+        await cluster.healthy();
         await account.deposit();
       }
       subscriber.forget();
@@ -144,66 +128,54 @@ for (const { name, server, path, other, repaired } of SERVER_PARTS)
         const title = new RegExp(`The journal of ${server} is refused`);
         await refused(title);
         await whileStopped(server, () => replace(part, copy("right")));
-        await resolved(place, title);
+        await resolved(cluster, title);
       }
-      await healthy(place);
+      await cluster.healthy();
       await account.deposit();
     });
 
-const FILES: Readonly<Record<string, (other: string) => unknown>> = {
-  "secrets/user-key": (other) => writeFileSync(other, randomBytes(32).toString("base64url")),
-  "secrets/auth-secret": (other) => writeFileSync(other, randomBytes(32).toString("base64url")),
-  "ca/membership-key.pem": (other) =>
-    writeFileSync(other, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })),
-  "ca/certificate.pem": async (other) => writeFileSync(other, (await selfSigned("other")).certificate),
-  "cluster.json": (other) =>
-    writeFileSync(other, readFileSync(inData("cluster.json"), "utf8").replace(/redoubt-\w+/, "redoubt-other")),
-};
-/** An older `cluster.json` cannot be told from an edited one. */
-const FILE_ROWS = Object.keys(FILES)
-  .flatMap((file) => DAMAGES.map((kind) => ({ file, kind })))
-  .filter(({ file, kind }) => file !== "cluster.json" || kind !== "rolled back");
+/** lost-parts.test.ts has the other kinds of damage, which need no rotation and no cluster. */
+const FILES = ["secrets/user-key", "secrets/auth-secret", "ca/membership-key.pem", "ca/certificate.pem"];
 
 /** Leaves copies of the keys from before the rotation. */
 const rotated = step([started], async () => {
   for (const folder of ["ca", "secrets"]) replace(copy(folder), inData(folder));
-  await succeed(place, "rotate", "all");
-  await healthy(place);
+  await succeed(cluster, "rotate", "all");
+  await cluster.healthy();
   await account.deposit();
 });
 
-async function whileDamaged({ file, kind }: (typeof FILE_ROWS)[number], work: () => Promise<void>): Promise<void> {
-  await FILES[file]?.(copy("other"));
+async function whileRolledBack(file: string, work: () => Promise<void>): Promise<void> {
   replace(copy("right"), inData(file));
-  damage(inData(file), kind, { other: copy("other"), older: copy(file) });
+  replace(inData(file), copy(file));
   await work().finally(() => replace(inData(file), copy("right")));
 }
 
-for (const row of FILE_ROWS)
-  check(`${row.file}, ${row.kind} while the cluster runs: reported`, [rotated], async () => {
-    const title = new RegExp(`${row.file} (is|belongs)`);
+for (const file of FILES)
+  check(`${file}, rolled back while the cluster runs: reported`, [rotated], async () => {
+    const title = new RegExp(`${file} (is|belongs)`);
     subscriber.forget();
-    await whileDamaged(row, () => refused(title));
-    await resolved(place, title);
+    await whileRolledBack(file, () => refused(title));
+    await resolved(cluster, title);
   });
 
 /** What the backup and the older copies lack: a client, a revocation and a write. */
 const changed = step([rotated], async () => {
-  const revoked = await addClient(place, "revoked");
-  await stop(place);
+  const revoked = await cluster.api.clients.add.mutate({ client: "revoked", roles: [] });
+  await cluster.stop();
   for (const name of ["manager", "auth"]) replace(copy(name), databaseOf(name));
-  await succeed(place, "backup", copy("second.backup"));
-  await start(place);
-  const added = await addClient(place, "added");
-  await administer(place, "clients.revoke", { client: "revoked" }, "POST");
+  await succeed(cluster, "backup", copy("second.backup"));
+  await cluster.start();
+  const added = await cluster.api.clients.add.mutate({ client: "added", roles: [] });
+  await cluster.api.clients.revoke.mutate({ client: "revoked" });
   await account.deposit();
-  await stop(place);
+  await cluster.stop();
   return { added: added.key, revoked: revoked.key };
 });
 
-for (const row of FILE_ROWS)
-  check(`${row.file}, ${row.kind} before a start: refused`, [changed], () =>
-    whileDamaged(row, () => fail(place, new RegExp(`${row.file}|belongs to`), "up", "--detach")),
+for (const file of FILES)
+  check(`${file}, rolled back before a start: refused`, [changed], () =>
+    whileRolledBack(file, () => fail(cluster, new RegExp(`${file}|belongs to`), "up", "--detach")),
   );
 
 const BUNDLED: Readonly<Record<Damage, RegExp>> = {
@@ -219,35 +191,35 @@ for (const kind of DAMAGES)
     replace(copy("right"), part);
     damage(kind === "removed" ? join(part, "cluster") : part, kind, { other: copy("auth"), older: copy("manager") });
     const reason = new RegExp(`manager's database is refused: ${BUNDLED[kind].source}`);
-    await fail(place, reason, "up", "--detach").finally(() => replace(part, copy("right")));
+    await fail(cluster, reason, "up", "--detach").finally(() => replace(part, copy("right")));
   });
 
 check("without both databases and the user key: a degraded backup, and a restore that loses no write", async () => {
   const keys = await changed();
   const none = { other: "", older: "" };
   for (const name of ["manager", "auth"]) damage(databaseOf(name), "emptied", none);
-  await fail(place, /cannot read the database manager.*--allow-degraded/, "backup", copy("degraded.backup"));
-  await succeed(place, "backup", copy("degraded.backup"), "--allow-degraded");
-  expect(await succeed(place, "backup", "verify", copy("degraded.backup"))).toContain("auth is not in the backup");
-  await fail(place, /taken without the database manager/, "restore", copy("degraded.backup"), "--only", "manager");
+  await fail(cluster, /cannot read the database manager.*--allow-degraded/, "backup", copy("degraded.backup"));
+  await succeed(cluster, "backup", copy("degraded.backup"), "--allow-degraded");
+  expect(await succeed(cluster, "backup", "verify", copy("degraded.backup"))).toContain("auth is not in the backup");
+  await fail(cluster, /taken without the database manager/, "restore", copy("degraded.backup"), "--only", "manager");
   damage(inData("secrets/user-key"), "removed", none);
-  await succeed(place, "restore", copy("second.backup"), "--only", "manager,auth,keys");
-  const { url } = (await start(place)).started.client;
-  await healthy(place);
+  await succeed(cluster, "restore", copy("second.backup"), "--only", "manager,auth,keys");
+  const { url } = (await cluster.start()).started.client;
+  await cluster.healthy();
   await account.deposit();
   const statusWith = async (key: string) => (await callUntilAnswered({ url, key }, "balance", { customer: 1 })).status;
   expect([await statusWith(keys.added), await statusWith(keys.revoked)]).toEqual([200, 401]);
-  expect(await succeed(place, "people", "list")).toContain("admin@redoubt.local");
-  await succeed(place, "audit", "verify");
+  expect(await succeed(cluster, "people", "list")).toContain("admin@redoubt.local");
+  await succeed(cluster, "audit", "verify");
   await until("the restore's audit entry", LIMIT_MS, async () =>
-    (await succeed(place, "audit", "list")).includes("Restore only manager, auth, keys from") ? true : undefined,
+    (await succeed(cluster, "audit", "list")).includes("Restore only manager, auth, keys from"),
   );
-  await stop(place);
+  await cluster.stop();
 
-  place.data = copy("restored");
-  await succeed(place, "restore", join(place.data, "..", "degraded.backup"));
-  await fail(place, /manager's database is refused: it is empty/, "up", "--detach");
-  await succeed(place, "database", "accept", "manager");
-  expect(await succeed(place, "up", "--detach")).toContain("warning: the login database is refused");
+  cluster.data = copy("restored");
+  await succeed(cluster, "restore", join(cluster.data, "..", "degraded.backup"));
+  await fail(cluster, /manager's database is refused: it is empty/, "up", "--detach");
+  await succeed(cluster, "database", "accept", "manager");
+  expect(await succeed(cluster, "up", "--detach")).toContain("warning: the login database is refused");
   expect([await statusWith(keys.added), await statusWith(keys.revoked)]).toEqual([200, 401]);
 });

@@ -4,12 +4,11 @@ import { randomUUID } from "node:crypto";
 import { readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { startCommand } from "../../harness/command.ts";
-import { openWebhookReceiver, type WebhookReceiver } from "../../support/webhook-receiver.mjs";
-import { balance } from "../../load/bank.mjs";
-import { type Caller, callUntilAnswered } from "../../cluster/http.mjs";
-import { type Place, projectRoot, until } from "../../cluster/place.mjs";
-import { addSubscription, administer, incidents, verifySubscription } from "../../cluster/scenes.mjs";
+import { type Caller, callUntilAnswered } from "../../harness/http.ts";
+import type { LocalCluster } from "../../harness/local-cluster.ts";
+import { until } from "../../harness/wait.ts";
+import { balance } from "../../load/bank.ts";
+import { openWebhookReceiver, type WebhookReceiver } from "../../support/webhook-receiver.ts";
 
 export const LIMIT_MS = 120_000;
 export const POLL_MS = 500;
@@ -18,20 +17,19 @@ const CUSTOMER = 7;
 export const DAMAGES = ["removed", "emptied", "duplicated", "rolled back"] as const;
 export type Damage = (typeof DAMAGES)[number];
 
-export async function run({ data }: Place, ...args: string[]): Promise<{ code: number | null; text: string }> {
-  const program = join(projectRoot, "apps/cli/bin/redoubt.mjs");
-  const { code, stdout, stderr } = await startCommand([process.execPath, program, ...args, "--data", data], {}).ended;
+async function run(cluster: LocalCluster, ...args: string[]): Promise<{ code: number | null; text: string }> {
+  const { code, stdout, stderr } = await cluster.command(args);
   return { code, text: stdout + stderr };
 }
 
-export async function succeed(place: Place, ...args: string[]): Promise<string> {
-  const { code, text } = await run(place, ...args);
+export async function succeed(cluster: LocalCluster, ...args: string[]): Promise<string> {
+  const { code, text } = await run(cluster, ...args);
   expect(code, text).toBe(0);
   return text;
 }
 
-export async function fail(place: Place, reason: RegExp, ...args: string[]): Promise<void> {
-  expect(await run(place, ...args)).toEqual({ code: 1, text: expect.stringMatching(reason) });
+export async function fail(cluster: LocalCluster, reason: RegExp, ...args: string[]): Promise<void> {
+  expect(await run(cluster, ...args)).toEqual({ code: 1, text: expect.stringMatching(reason) });
 }
 
 /** Keeps owners and modes. */
@@ -48,25 +46,13 @@ export function damage(path: string, kind: Damage, sources: { other: string; old
   else for (const entry of readdirSync(path)) rmSync(join(path, entry), { recursive: true });
 }
 
-export const healthy = (place: Place): Promise<unknown> =>
-  until(
-    "a healthy cluster",
-    LIMIT_MS,
-    async () => {
-      const { state, problems } = await administer(place, "monitoring.check", null, "GET");
-      if (state !== "ok") throw new Error(problems.join("; "));
-      return true;
-    },
-    POLL_MS,
-  );
-
 /** The next refusal raises a new alert only after the last one's incident is closed. */
-export const resolved = (place: Place, title: RegExp): Promise<unknown> =>
+export const resolved = (cluster: LocalCluster, title: RegExp): Promise<unknown> =>
   until(
     `the end of the incident ${title}`,
     LIMIT_MS,
     async () =>
-      (await incidents(place)).some((incident) => title.test(incident.title) && incident.closedAt === null)
+      (await cluster.incidents()).some((incident) => title.test(incident.title) && incident.closedAt === null)
         ? undefined
         : true,
     POLL_MS,
@@ -80,11 +66,9 @@ export class Subscriber {
     this.receiver = receiver;
   }
 
-  static async open(place: Place): Promise<Subscriber> {
+  static async open(cluster: LocalCluster): Promise<Subscriber> {
     const receiver = await openWebhookReceiver();
-    const { subscriptionId } = await addSubscription(place, receiver.url);
-    const code = await until("the code", LIMIT_MS, async () => receiver.received[0]?.code);
-    await verifySubscription(place, subscriptionId, code);
+    await cluster.subscribe(receiver);
     return new Subscriber(receiver);
   }
 

@@ -1,0 +1,83 @@
+/** Searches files for ASCII strings in several encodings, also inside the compressed formats that a cluster writes. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { brotliDecompressSync, gunzipSync } from "node:zlib";
+
+export type Content = { name: string; bytes: Buffer };
+
+/**
+ * The forms in which the string can appear. JSON leaves letters and digits as they are, or writes them as \u escapes.
+ * @param text letters and digits
+ */
+function formsOf(text: string) {
+  const hex = Buffer.from(text).toString("hex");
+  // Inside a longer base64 string it can start at any of three positions; only whole groups are certain.
+  const base64 = [0, 1, 2].flatMap((skipped) => {
+    const groups = Buffer.from(text.slice(skipped, text.length - ((text.length - skipped) % 3)));
+    return [groups.toString("base64"), groups.toString("base64url")];
+  });
+  const escaped = hex.replace(/../g, "\\u00$&");
+  const forms = new Set([text, escaped, hex, hex.toUpperCase(), ...base64]);
+  return [...[...forms].map((form) => Buffer.from(form)), Buffer.from(text, "utf16le")];
+}
+
+const TAR_BLOCK = 512;
+
+function* tarEntries({ name, bytes }: Content): Generator<Content> {
+  for (let at = 0; at + TAR_BLOCK <= bytes.length && bytes[at] !== 0; ) {
+    const field: (from: number, length: number) => string = (from, length) =>
+      bytes.toString("latin1", at + from, at + from + length).replace(/\0.*$/s, "");
+    const size = Number.parseInt(field(124, 12), 8);
+    const start = at + TAR_BLOCK;
+    yield { name: join(name, field(345, 155), field(0, 100)), bytes: bytes.subarray(start, start + size) };
+    at = start + Math.ceil(size / TAR_BLOCK) * TAR_BLOCK;
+  }
+}
+
+/** A compressed journal segment (apps/cluster/src/adapters/journal/archive-format.ts). */
+function journalBlocks(bytes: Buffer) {
+  return Array.from({ length: bytes.readUInt32LE(84) }, (_, block) => {
+    const position = bytes.readUInt32LE(88 + 20 * block + 12);
+    return brotliDecompressSync(bytes.subarray(position, position + bytes.readUInt32LE(88 + 20 * block + 16)));
+  });
+}
+
+/** Compressed slots in a backup's rows (packages/database/src/master/stored-payload.ts). */
+function slotPayloads(bytes: Buffer) {
+  const columns = [...bytes.toString("latin1").matchAll(/\\xc1[0-9a-f]{136}([0-9a-f]+)/g)];
+  return columns.map(([, hex = ""]) => brotliDecompressSync(Buffer.from(hex, "hex")));
+}
+
+/** The content itself, and whatever is packed in it. Throws for what looks compressed and cannot be expanded. */
+function* expanded(content: Content): Generator<Content> {
+  const { name, bytes } = content;
+  if (bytes.toString("latin1", 257, 262) === "ustar") {
+    for (const entry of tarEntries(content)) yield* expanded(entry);
+    return;
+  }
+  yield content;
+  if (bytes.toString("hex", 0, 3) === "1f8b08") yield* expanded({ name, bytes: gunzipSync(bytes) });
+  else if (bytes.toString("latin1", 64, 72) === "RDBTARC1") yield { name, bytes: Buffer.concat(journalBlocks(bytes)) };
+  else if (name.endsWith(".json")) for (const payload of slotPayloads(bytes)) yield { name, bytes: payload };
+}
+
+/**
+ * @param texts letters and digits
+ * @returns `found` has the names of the files for each text
+ */
+export function searchFolder(folder: string, texts: string[]): { found: string[][]; files: number; bytes: number } {
+  const searches = texts.map((text) => ({ forms: formsOf(text), names: new Set<string>() }));
+  const files = new Set();
+  let bytes = 0;
+  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const path = join(entry.parentPath, entry.name);
+    for (const content of expanded({ name: relative(folder, path), bytes: readFileSync(path) })) {
+      files.add(content.name);
+      bytes += content.bytes.length;
+      for (const { forms, names } of searches)
+        if (forms.some((form) => content.bytes.includes(form))) names.add(content.name);
+    }
+  }
+  return { found: searches.map(({ names }) => [...names].sort()), files: files.size, bytes };
+}

@@ -1,0 +1,93 @@
+/** What an application's author and clients see when it exceeds a limit or throws, first in production and then under `redoubt dev`. */
+import { strict as assert } from "node:assert";
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { callUntilAnswered } from "../harness/http.ts";
+import type { LocalCluster } from "../harness/local-cluster.ts";
+import { check, checkShutdown, useCluster } from "../harness/suite.ts";
+import { until } from "../harness/wait.ts";
+
+type Sign = (book: string, text: string) => ReturnType<typeof callUntilAnswered>;
+
+const APPLICATION = join(projectRoot, "e2e/applications/guestbook");
+const LIMIT_MS = 90_000;
+const LONG = "x".repeat(100_000);
+
+const incidentsOf = async (cluster: LocalCluster) =>
+  JSON.stringify(await cluster.api.incidents.list.query({ limit: 50 }));
+
+function checkProduction(cluster: LocalCluster, sign: Sign) {
+  const nearLimit = check("an object close to its limit opens an incident", async () => {
+    for (const count of [1, 2]) expect((await sign("large", LONG)).json).toBe(count);
+    const warning = "sign: book/large has 200007 bytes";
+    await until("the incident", LIMIT_MS, async () => (await incidentsOf(cluster)).includes(warning));
+  });
+  check("an object over the limit gets 422, and no server is discarded", [nearLimit], async () => {
+    for (let time = 0; time < 2; time++) {
+      const { status, json, text } = await sign("large", LONG);
+      expect([status, json.detail], text).toStrictEqual([
+        422,
+        "An object would be larger than 262144 bytes. Nothing was changed.",
+      ]);
+    }
+    expect((await sign("large", "short")).json).toBe(3);
+    expect(await incidentsOf(cluster)).not.toMatch(/server-discarded/);
+  });
+  check("a thrown error gets 500 without its text, and the client is still served", async () => {
+    const { status, json, text } = await sign("missing", "hello");
+    expect([status, json.detail], text).toStrictEqual([500, "Nothing was changed. The request is kept for review."]);
+    expect((await sign("small", "hello")).json).toBe(1);
+    expect(await cluster.api.hosts.list.query()).toStrictEqual([]);
+    expect(await cluster.api.signatures.list.query()).toStrictEqual([]);
+    await until("the error in the quarantine", LIMIT_MS, async () => {
+      const kept = JSON.stringify(await cluster.api.quarantine.item.query({ requestId: json.requestId }));
+      return /TypeError: .*execution\.ts:7:/.test(kept);
+    });
+  });
+}
+
+async function editUnderDev(cluster: LocalCluster, sign: Sign) {
+  // `redoubt dev` starts the cluster itself.
+  await cluster.stop();
+  const folder = mkdtempSync(join(tmpdir(), "redoubt-author-"));
+  cpSync(APPLICATION, folder, { recursive: true });
+  const dev = cluster.spawn(["dev", folder]);
+  const prints = (text: string) =>
+    until(text, LIMIT_MS, () => assert.ok(dev.output.stderr.includes(text), dev.output.stderr) ?? true);
+  const file = join(folder, "execution.ts");
+  const source = readFileSync(file, "utf8");
+  try {
+    await prints("change deployed (version 2)");
+    for (const version of [3, 4]) {
+      writeFileSync(
+        `${file}~`,
+        source.replace("entries.push", `console.log("version ${version}", { book }); entries.push`),
+      );
+      renameSync(`${file}~`, file);
+      await prints(`change deployed (version ${version})`);
+      expect((await sign("small", "again")).status).toBe(200);
+      await prints(`[sign] version ${version} { book: 'small' }`);
+    }
+    expect((await sign("missing", "again")).status).toBe(500);
+    await prints(
+      "[sign] failed: TypeError: Cannot read properties of null (reading 'push')\n[sign]   at sign (execution.ts:7:",
+    );
+  } finally {
+    // SIGINT would stop the cluster, which the last check does.
+    dev.signal("SIGKILL");
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const cluster = useCluster(["--app", APPLICATION, "--production"]);
+const { caller } = cluster;
+
+const sign: Sign = (book, text) => callUntilAnswered(caller, "sign", { book, text }, { deadlineMs: LIMIT_MS });
+checkProduction(cluster, sign);
+check("redoubt dev reloads on each atomic save and prints what handlers log and throw", () =>
+  editUnderDev(cluster, sign),
+);
+checkShutdown(cluster);

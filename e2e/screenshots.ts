@@ -1,0 +1,163 @@
+/**
+ * `npm run screenshots`: the pictures of the README, taken of a real cluster with real traffic and real attacks. Takes
+ * --data <empty folder> and --port-base <number>, or REDOUBT_DATA and REDOUBT_PORT_BASE.
+ */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { chromium, type Page } from "@playwright/test";
+import { projectRoot } from "../tooling/setup/workspaces.mjs";
+import { callUntilAnswered, closeConnections, type Json } from "./harness/http.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { pause } from "./harness/wait.ts";
+import { Load } from "./load/bank.ts";
+import { attack, craftedBody, NO_PATTERNS } from "./support/attack.ts";
+import { browserOptions } from "./support/browser.mjs";
+import { logIn, openLive } from "./support/log-in.ts";
+
+const SIZE = { width: 1440, height: 900 };
+const REQUESTS_PER_SECOND = 25;
+/** Long enough for the charts of the Overview to show lines. */
+const TRAFFIC_MS = 45_000;
+const SETTLE_MS = 2_000;
+/** The object whose versions are shown: two attacks were aimed at it, and it is paid into now and then. */
+const SHOWN_CUSTOMER = 412;
+const DEPOSITS = 24;
+/** A round of the replicas' scrub, which repairs what was corrupted for the picture. */
+const SCRUB_LIMIT_MS = 120_000;
+
+const pictures = join(projectRoot, "docs/images");
+const taken: string[] = [];
+
+/** The last one repeats the first one's body, and is stopped by the signature learned from it. */
+const attackers = [
+  { client: "kiosk-12", address: "127.9.0.19", customer: 412 },
+  { client: "partner-feed", address: "127.9.0.23", customer: 88 },
+  { client: "mobile-app", address: "127.9.0.31", customer: 731 },
+  { client: "ledger-sync", address: "127.9.0.7", customer: 7 },
+  { client: "kiosk-31", address: "127.9.0.44", customer: 412 },
+];
+
+/** What administrators decided about the first ones. */
+const decisions = [
+  { client: "kiosk-12", decision: "confirm", reason: "Crafted metadata, seen at another branch last week" },
+  { client: "partner-feed", decision: "release", reason: "Exercise announced by the partner" },
+];
+
+/** @param name of the picture */
+async function take(page: Page, name: string) {
+  await page.mouse.move(0, 0);
+  await page.evaluate(() => document.fonts.ready);
+  await page.screenshot({ path: join(pictures, `${name}.png`), animations: "disabled", caret: "hide" });
+  taken.push(`docs/images/${name}.png`);
+  process.stderr.write(`docs/images/${name}.png\n`);
+}
+
+async function beAttacked(cluster: LocalCluster) {
+  for (const { client, address, customer } of attackers) {
+    const body = craftedBody.replace('"customer": 7', `"customer": ${customer}`);
+    const reply = await attack(cluster, { client, address, body });
+    if (reply.status !== 403) throw new Error(`${client}: 403 expected, got ${reply.status} ${reply.text}`);
+  }
+  const listed = await cluster.redoubt("quarantine", "list");
+  for (const { client, decision, reason } of decisions) {
+    const { requestId } = listed.find((entry: { client: string }) => entry.client === client);
+    await cluster.redoubt("quarantine", decision, requestId, "--reason", reason);
+  }
+}
+
+/** Versions worth looking at. */
+async function payIn(client: { url: string; key: string }, count: number) {
+  for (let number = 1; number <= count; number++) {
+    const reply = await callUntilAnswered(client, "deposit", {
+      customer: SHOWN_CUSTOMER,
+      account: "checking",
+      amount: 1_000 * number,
+    });
+    if (reply.status !== 200) throw new Error(`deposit: 200 expected, got ${reply.status} ${reply.text}`);
+  }
+}
+
+/** @param started what `redoubt up` printed */
+async function takeAll(cluster: LocalCluster, started: Json) {
+  const browser = await chromium.launch(await browserOptions());
+  const load = new Load(started.client, { first: 1, last: 900, ratePerSecond: REQUESTS_PER_SECOND });
+  try {
+    const context = await browser.newContext({ viewport: SIZE, deviceScaleFactor: 1, colorScheme: "light" });
+    const page = await context.newPage();
+    await logIn(page, started.console);
+    await page.locator("canvas").first().waitFor();
+    await take(page, "first-run");
+    for (const skip of await page
+      .getByRole("button", { name: /^Skip / })
+      .evaluateAll((all) => all.map((one) => one.ariaLabel ?? "")))
+      await page.getByRole("button", { name: skip }).click();
+    await payIn(started.client, DEPOSITS / 2);
+    await beAttacked(cluster);
+    await payIn(started.client, DEPOSITS / 2);
+    await pause(TRAFFIC_MS);
+    await take(page, "overview");
+    // The scrub repairs it while the next pictures are taken.
+    const object = `account/${SHOWN_CUSTOMER}`;
+    await cluster.redoubt("state", "corrupt", "--server", "state-replica-2", "--object", object);
+    await openLive(page, `${started.console.url}/quarantine`);
+    await page
+      .getByRole("row", { name: /ledger-sync/ })
+      .getByRole("link")
+      .click();
+    await page.getByRole("button", { name: "Claim" }).click();
+    await page.getByText(/^Claimed by/).waitFor();
+    await openLive(page, `${started.console.url}/quarantine?state=all`);
+    await page.getByRole("row", { name: /kiosk-12/ }).waitFor();
+    await pause(SETTLE_MS);
+    await take(page, "quarantine");
+    const listed = await cluster.redoubt("quarantine", "list");
+    const { requestId } = listed.find((entry: { client: string }) => entry.client === "mobile-app");
+    await openLive(page, `${started.console.url}/requests/${requestId}`);
+    await page.getByRole("table", { name: "Hops" }).waitFor();
+    await take(page, "request");
+    // Masters are compared at one and the same slot, which a busy machine hardly gives them under load.
+    await load.abandon();
+    await openLive(page, `${started.console.url}/masters`);
+    await page.getByText("All masters hold identical data.").waitFor();
+    await take(page, "masters");
+    await openLive(page, `${started.console.url}/servers/state-replica-2`);
+    await page.getByRole("img", { name: /^Memory: / }).waitFor();
+    await pause(SETTLE_MS);
+    await take(page, "server");
+    await openLive(page, `${started.console.url}/applications`);
+    await take(page, "applications");
+    await openLive(page, `${started.console.url}/state/${encodeURIComponent(object)}`);
+    await page.getByText("repaired", { exact: true }).first().waitFor({ timeout: SCRUB_LIMIT_MS });
+    await pause(SETTLE_MS);
+    await take(page, "state");
+  } finally {
+    await load.abandon();
+    await browser.close();
+  }
+}
+
+const { values } = parseArgs({
+  options: { data: { type: "string" }, "port-base": { type: "string" }, json: { type: "boolean" } },
+});
+const { data = process.env.REDOUBT_DATA, "port-base": port = process.env.REDOUBT_PORT_BASE } = values;
+if (data === undefined || !Number.isInteger(Number(port))) {
+  process.stderr.write("expected --data <empty folder> --port-base <number> [--json]\n");
+  process.exit(2);
+}
+const cluster = new LocalCluster({ data, portBase: Number(port) });
+mkdirSync(pictures, { recursive: true });
+let problem: string | undefined;
+try {
+  const { started } = await cluster.start(NO_PATTERNS);
+  await takeAll(cluster, started);
+} catch (error) {
+  problem = (error as Error).message;
+  process.stderr.write(`npm run screenshots: ${problem}\n`);
+  process.exitCode = 1;
+} finally {
+  closeConnections();
+  await cluster.stop();
+}
+if (process.argv.includes("--json"))
+  process.stdout.write(`${JSON.stringify({ pictures: taken, ...(problem ? { error: problem } : {}) })}\n`);
