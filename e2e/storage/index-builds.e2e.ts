@@ -236,9 +236,9 @@ check(
 );
 
 check("indexes agree with the objects while clients write", [seeded, after([measured])], async () => {
-  if ((await command("versions")).value.versions.length === 1) await command("deploy", second);
+  if ((await command("versions")).versions.length === 1) await command("deploy", second);
   const { stop } = startLoad();
-  const { value } = await redoubtJson(place, ["data", "verify"], { limitMs: LIMIT_MS });
+  const { indexes } = await cluster.redoubt("data", "verify");
   await stop();
-  expect(value.indexes).toMatchObject(["index", "unique"].map((kind) => ({ kind, differences: [] })));
+  expect(indexes).toMatchObject(["index", "unique"].map((kind) => ({ kind, differences: [] })));
 });
