@@ -5,17 +5,15 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { chromium, type Page } from "@playwright/test";
+import type { Page } from "@playwright/test";
 import { projectRoot } from "../tooling/setup/workspaces.mjs";
 import { callUntilAnswered, closeConnections, type Json } from "./harness/http.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { pause } from "./harness/wait.ts";
 import { Load } from "./load/bank.ts";
 import { attack, craftedBody, NO_PATTERNS } from "./support/attack.ts";
-import { browserOptions } from "./support/browser.mjs";
-import { logIn, openLive } from "./support/log-in.ts";
+import { inBrowser, logIn, openLive } from "./support/log-in.ts";
 
-const SIZE = { width: 1440, height: 900 };
 const REQUESTS_PER_SECOND = 25;
 /** Long enough for the charts of the Overview to show lines. */
 const TRAFFIC_MS = 45_000;
@@ -79,12 +77,9 @@ async function payIn(client: { url: string; key: string }, count: number) {
 }
 
 /** @param started what `redoubt up` printed */
-async function takeAll(cluster: LocalCluster, started: Json) {
-  const browser = await chromium.launch(await browserOptions());
+async function takeAll(page: Page, cluster: LocalCluster, started: Json) {
   const load = new Load(started.client, { first: 1, last: 900, ratePerSecond: REQUESTS_PER_SECOND });
   try {
-    const context = await browser.newContext({ viewport: SIZE, deviceScaleFactor: 1, colorScheme: "light" });
-    const page = await context.newPage();
     await logIn(page, started.console);
     await page.locator("canvas").first().waitFor();
     await take(page, "first-run");
@@ -133,7 +128,6 @@ async function takeAll(cluster: LocalCluster, started: Json) {
     await take(page, "state");
   } finally {
     await load.abandon();
-    await browser.close();
   }
 }
 
@@ -150,7 +144,7 @@ mkdirSync(pictures, { recursive: true });
 let problem: string | undefined;
 try {
   const { started } = await cluster.start(NO_PATTERNS);
-  await takeAll(cluster, started);
+  await inBrowser((page) => takeAll(page, cluster, started));
 } catch (error) {
   problem = (error as Error).message;
   process.stderr.write(`npm run screenshots: ${problem}\n`);

@@ -70,8 +70,7 @@ describe("a replica that forges replies", () => {
     "is rebuilt under load, although the manager crashes meanwhile",
     [survived, loadStarted],
     async () => {
-      const value = await cluster.redoubt("convictions", "automatic", "on");
-      expect(value).toEqual({ automatic: true });
+      expect(await cluster.redoubt("convictions", "automatic", "on")).toEqual({ automatic: true });
       await awaitConviction(cluster, "the isolation", ({ archiveId }) => archiveId !== null);
       process.kill(cluster.pidOf("configuration-manager-1"), "SIGKILL");
       const { server, archiveId, detail } = await awaitConviction(
@@ -101,15 +100,8 @@ describe("a replica that forges replies", () => {
 });
 
 describe("an acceptance test server that fails correct results", () => {
-  const flags = [
-    "--profile",
-    "basic",
-    "--degree",
-    "acceptance-test-server=3",
-    "--setting",
-    "acceptanceFaultsTolerated=1",
-  ];
-  const cluster = useCluster(flags, "basic");
+  const tolerant = ["--degree", "acceptance-test-server=3", "--setting", "acceptanceFaultsTolerated=1"];
+  const cluster = useCluster(["--profile", "basic", ...tolerant], "basic");
 
   check("is archived and replaced, and no client notices", async () => {
     const { value } = await cluster.attempt("drill", "B2");

@@ -4,13 +4,13 @@
  * back and deployed again.
  */
 import { randomUUID } from "node:crypto";
-import { beforeAll, expect } from "vitest";
+import { afterAll, expect } from "vitest";
 import { ApplicationFolders, WITH_UPGRADE, WRONG_TEST } from "../applications/application-folders.ts";
 import { call, type Caller, callUntilAnswered } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { after, check, checkShutdown, type Need, step, useCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
-import { assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
+import { assertAnswered, deposited, Load, sumOfBalances, repeatedCount } from "../load/bank.ts";
 
 const NAMES = ["ann", "ben", "cat", "dan"];
 const LOADED = { first: 801, last: 840 };
@@ -132,8 +132,8 @@ function checkWrongTest(cluster: LocalCluster, caller: Caller, folder: () => str
     assertAnswered(asked);
     const sum = await sumOfBalances(caller, LOADED.first, LOADED.last);
     expect(sum - before).toBe(deposited(asked));
-    const repeated = asked.filter(({ reply }) => (reply?.attempts ?? 1) > 1).length;
-    return `${asked.length} deposits, ${repeated} answered when they were repeated`;
+
+    return `${asked.length} deposits, ${repeatedCount(asked)} answered when they were repeated`;
   });
 }
 
@@ -185,11 +185,8 @@ function checkUpgrade(cluster: LocalCluster, caller: Caller, makeFolder: () => s
   });
 }
 
-let folders: ApplicationFolders;
-beforeAll(() => {
-  folders = new ApplicationFolders();
-  return () => folders.remove();
-});
+const folders = new ApplicationFolders();
+afterAll(() => folders.remove());
 const cluster = useCluster();
 const { caller } = cluster;
 

@@ -109,6 +109,11 @@ export abstract class Cluster extends CommandLine {
     });
   }
 
+  /** Waits until every component has as many live servers as configured. */
+  async complete(limitMs: number): Promise<void> {
+    await until("every server is live", limitMs, async () => (await this.status()).short.length === 0, POLL_MS);
+  }
+
   /** Waits until every node and server is up and ready. */
   ready(limitMs = HEALTHY_LIMIT_MS): Promise<Status> {
     const probe = async (): Promise<Status> => {

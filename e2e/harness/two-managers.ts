@@ -22,11 +22,8 @@ export async function useTwoManagers(addresses: { first: string; second: string 
       .start(["--address", addresses.first, "--expect-nodes", "2", ...degrees, ...flags]);
     await second.redoubt(...(await first.invite("second", "--roles", secondRoles)), "--address", addresses.second);
     await first.healthy(180_000);
-    await until(
-      "a backup manager",
-      60_000,
-      async () => (await first.status()).degrees["configuration-manager"].faultsToleratedNow === 1,
-    );
+    const hasBackup = async () => (await first.status()).degrees["configuration-manager"].faultsToleratedNow === 1;
+    await until("a backup manager", 60_000, hasBackup);
   };
   return { first, second, postgres, startBoth };
 }

@@ -26,23 +26,16 @@ async function joinHost(name: Host): Promise<void> {
 }
 
 async function nodesOf(kind: string): Promise<string[]> {
-  const { servers } = await cluster.status();
-  return servers.flatMap(({ component, node }) => (component === kind ? [node] : [])).sort();
+  return (await cluster.servers()).flatMap(({ component, node }) => (component === kind ? [node] : [])).sort();
 }
 
 type Job = { id: string; kind: string; state: string; moves: readonly { state: string }[] };
 const isRecovered = ({ kind, state }: Job): boolean => kind === "recover" && state !== "running";
 
-const jobThat = (what: string, isIt: (job: Job) => boolean) =>
-  until(
-    what,
-    LIMIT_MS,
-    async () => {
-      const job = await cluster.api.nodes.moves.query();
-      return job && isIt(job) ? job : undefined;
-    },
-    POLL_MS,
-  );
+function jobThat(what: string, isIt: (job: Job) => boolean) {
+  const probe = () => cluster.api.nodes.moves.query().then((job) => job !== null && isIt(job) && job);
+  return until(what, LIMIT_MS, probe, POLL_MS);
+}
 
 const spread = check("a rebalancing spreads every group, although the manager is killed meanwhile", async () => {
   // The host that joins first gets the backup regulator.

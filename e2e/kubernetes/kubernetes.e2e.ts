@@ -44,9 +44,6 @@ describe("bank", () => {
   describeAfterFailure(release);
   const PODS = 13;
 
-  const isWhole = (): Promise<unknown> =>
-    until("all servers", CHANGE_LIMIT_MS, async () => (await release.status()).short.length === 0, 3_000);
-
   const installed = step(() => install(release));
   const client = step([installed], () => release.newClient("load", "127.0.0.2"));
 
@@ -180,7 +177,7 @@ describe("bank", () => {
         await kubectl(`uncordon ${node}`);
       }
       await release.allReady(PODS);
-      await isWhole();
+      await release.complete(CHANGE_LIMIT_MS);
     }),
   );
 
@@ -199,7 +196,7 @@ describe("bank", () => {
       }
       const hasRestarted = (pod: PodState) => before.every((old) => old.uid !== pod.uid || old.restarts < pod.restarts);
       await release.allReady(PODS, (pod) => pod.node !== node || hasRestarted(pod));
-      await isWhole();
+      await release.complete(CHANGE_LIMIT_MS);
     }),
   );
 
@@ -210,7 +207,7 @@ describe("bank", () => {
       await release.kubectl(`delete persistentvolumeclaim --wait=false ${lost.map((pod) => `data-${pod}`).join(" ")}`);
       await release.kubectl(`delete pod ${lost.join(" ")}`);
       await release.allReady(PODS, ({ name, uid }) => !lost.includes(name) || before.every((old) => old.uid !== uid));
-      await isWhole();
+      await release.complete(CHANGE_LIMIT_MS);
     }),
   );
 });

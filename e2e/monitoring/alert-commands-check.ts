@@ -50,14 +50,8 @@ export function checkAlertCommands(cluster: LocalCluster): void {
 
   check("commands save a secret without showing it, and start and end a silence", async () => {
     const body = ["--body-file", fileWith("body", "To={to}&Body={text}")];
-    await cluster.redoubt(
-      "channel",
-      "sms",
-      "http://127.0.0.1/sms",
-      ...body,
-      "--header-file",
-      fileWith("header", "X-Key: s3cret"),
-    );
+    const header = ["--header-file", fileWith("header", "X-Key: s3cret")];
+    await cluster.redoubt("channel", "sms", "http://127.0.0.1/sms", ...body, ...header);
     const channels = await cluster.redoubt("channel", "list");
     expect([channels.sms.header, JSON.stringify(channels).includes("s3cret")]).toEqual(["X-Key", false]);
     await cluster.redoubt("channel", "remove", "sms");

@@ -124,12 +124,8 @@ test("without a terminal, up names the files of the key and the password instead
   const [shell = "", ...words] = [...(mounts?.prefix ?? []), "sh", "-c", `${example} -o /dev/null -w '%{http_code}'`];
   expect(execFileSync(shell, words, { encoding: "utf8" })).toBe("200");
   const url = `http://127.0.0.1:${cluster.portBase + 1}`;
-  const logIn = await postLogin({
-    url,
-    email: "admin@redoubt.local",
-    password: cluster.secret("initial-admin-password"),
-  });
-  expect(logIn.status).toBe(200);
+  const password = cluster.secret("initial-admin-password");
+  expect((await postLogin({ url, email: "admin@redoubt.local", password })).status).toBe(200);
 });
 
 test("a healthy cluster has no findings and fires no rule", async () => {

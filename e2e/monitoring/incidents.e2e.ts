@@ -30,10 +30,7 @@ beforeAll(async () => {
   await cluster.subscribe(receiver);
   await cluster.subscribe(stoodBy, { afterMinutes: 1 });
 });
-afterAll(async () => {
-  await receiver.close();
-  await stoodBy.close();
-});
+afterAll(() => Promise.all([receiver.close(), stoodBy.close()]));
 
 const attacked = check("an attack sends one alert within 5 s, and one when it is decided", async () => {
   const { status } = await attack(cluster, { client: "mallory", address: "127.9.0.7" });

@@ -23,9 +23,6 @@ async function pidsOf(cluster: LocalCluster, component: string): Promise<Record<
   return Object.fromEntries(servers.filter((each) => each.component === component).map(({ name, pid }) => [name, pid]));
 }
 
-const allBack = (cluster: LocalCluster) =>
-  until("live = wanted", SERVED_LIMIT_MS, async () => (await cluster.status()).short.length === 0);
-
 function checkGrowth({ cluster, load }: Run, component: string) {
   const grown = check(`${component}: growing from 3 to 5 keeps the first three processes`, async () => {
     const before = await pidsOf(cluster, component);
@@ -58,7 +55,7 @@ function checkGrowth({ cluster, load }: Run, component: string) {
         );
       }
       for (const name of away) await cluster.redoubt("server", "start", name);
-      await allBack(cluster);
+      await cluster.complete(SERVED_LIMIT_MS);
       return `without ${away.join(", ")}; no write answered for at most ${Math.round(load.longestGapMs)} ms`;
     },
   );

@@ -15,8 +15,11 @@ const grown = COMPONENTS.map((component) =>
   check(`a single ${component} grows to three`, async () => {
     await load.answers(ANSWERS, LIMIT_MS);
     load.startGap();
-    const value = await cluster.redoubt("degree", "apply", component, "--count", "3");
-    expect(value).toEqual({ component, wanted: 3, live: 3 });
+    expect(await cluster.redoubt("degree", "apply", component, "--count", "3")).toEqual({
+      component,
+      wanted: 3,
+      live: 3,
+    });
     await load.answers(ANSWERS, LIMIT_MS);
     return `writes paused for at most ${Math.round(load.longestGapMs)} ms`;
   }),

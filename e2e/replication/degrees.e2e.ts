@@ -9,7 +9,6 @@ import { describe, expect } from "vitest";
 import { call, type Caller } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { after, check, type Need, useCluster } from "../harness/suite.ts";
-import { until } from "../harness/wait.ts";
 import type { Load } from "../load/closed-loop.ts";
 import { useRecordedLoad } from "../load/recorded-load.ts";
 
@@ -98,7 +97,7 @@ function checkTolerance(run: Run) {
   }));
   const allBack = check("all servers come back", [killed, after([replicasBack])], async () => {
     await startAgain(cluster, masters.slice(0, faults));
-    await until("live = wanted", IN_SYNC_TIMEOUT_MS, async () => (await cluster.status()).short.length === 0);
+    await cluster.complete(IN_SYNC_TIMEOUT_MS);
   });
   return [masterBack, allBack];
 }

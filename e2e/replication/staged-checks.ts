@@ -42,7 +42,7 @@ async function removePrimaryRegulator(cluster: LocalCluster, caller: Caller) {
   await cluster.redoubt("server", "stop", "traffic-regulator-1", "--kill", "--force");
   await cluster.server(({ name, role }) => name === "traffic-regulator-2" && role === "primary", LIMIT_MS);
   await cluster.redoubt("server", "start", "traffic-regulator-1");
-  await until("the backup is up", LIMIT_MS, async () => (await cluster.status()).short.length === 0);
+  await cluster.complete(LIMIT_MS);
   await callUntilAnswered(caller, "deposit", deposit(500));
   const outcomes = await outcomesDuring(caller, () => change(cluster, "traffic-regulator", 1));
   expect(outcomes.filter((outcome) => outcome !== 200)).toStrictEqual([]);

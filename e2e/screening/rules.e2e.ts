@@ -69,7 +69,7 @@ const failover = check("the backup regulator enforces the rules, and hits are co
   expect(await rule("show", "large")).toMatchObject({ hits: 2, problem: null });
   expect((await rule("backtest", "large")).verified.matched, "the backup has the inputs too").toBe(1);
   await cluster.redoubt("server", "start", primary.name);
-  await until("every server is up", LIMIT_MS, async () => (await cluster.status()).short.length === 0);
+  await cluster.complete(LIMIT_MS);
 });
 
 check("a restored cluster has the rules with their hits and history", [failover], async () => {

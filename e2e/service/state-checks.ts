@@ -1,8 +1,9 @@
 /** What the `redoubt` command shows of the cluster: status, metrics, versions and the masters' metadata. */
 import { strict as assert } from "node:assert";
-import { spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
+import { checkMetrics, NO_PROMTOOL } from "../../tooling/test/promtool.ts";
 import type { Status } from "../harness/cluster.ts";
 import type { Json } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
@@ -23,7 +24,7 @@ const assertKeys = (value: object, keys: string[]) => expect(Object.keys(value).
 
 export function checkStatus(cluster: LocalCluster, profile: "optimized" | "basic", transferred: Need) {
   check("status shows every component and one process per server", async () => {
-    await until("live = wanted everywhere", 10_000, async () => (await cluster.status()).short.length === 0);
+    await cluster.complete(10_000);
     const state: Omit<Status, "servers" | "short"> = await cluster.redoubt("status");
     expect(Object.keys(state).sort().join()).toBe(
       "cluster,dataFormat,degrees,domains,health,logs,nodes,postgres,processes,version",
@@ -61,22 +62,11 @@ export function checkStatus(cluster: LocalCluster, profile: "optimized" | "basic
     const names = (await cluster.servers()).filter(({ state }) => state === "up");
     expect(up.length).toBe(names.length);
     expect(text).toMatch(/^redoubt_requests_total\{outcome="released"\} [1-9]/m);
-    const judged =
-      promtool("metrics", { input: text }) && promtool("rules", { file: "deploy/prometheus/redoubt.rules.yml" });
-    return `${up.length} servers, ${judged ? "accepted by promtool" : "promtool is not installed"}`;
+    if (NO_PROMTOOL !== null) return `${up.length} servers; ${NO_PROMTOOL}`;
+    checkMetrics(text);
+    execFileSync("promtool", ["check", "rules", "deploy/prometheus/redoubt.rules.yml"], { cwd: projectRoot });
+    return `${up.length} servers, accepted by promtool`;
   });
-}
-
-/**
- * Runs promtool, which is in Debian's `prometheus` package.
- * @returns false if promtool is not installed
- */
-function promtool(what: "metrics" | "rules", { input = "", file }: { input?: string; file?: string }): boolean {
-  const args = ["check", what, ...(file ? [file] : [])];
-  const { error, status, stdout, stderr } = spawnSync("promtool", args, { cwd: projectRoot, input, encoding: "utf8" });
-  if (error) return false;
-  expect(status, `promtool ${args.join(" ")}: ${stdout}${stderr}`).toBe(0);
-  return true;
 }
 
 /** @param transferId gives the request ID of a transfer from customer 1 */

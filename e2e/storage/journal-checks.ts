@@ -2,7 +2,6 @@
  * Disk faults under load. Corrupt bytes on a replica are found and repaired before they are served. Then a replica loses its journal
  * while a master loses its journal and database; both are rebuilt from their peers and rejoin.
  */
-import { strict as assert } from "node:assert";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
@@ -32,10 +31,7 @@ function checkCorruption(cluster: LocalCluster, loaded: Need) {
       return states.includes("found") && states.includes("repaired") ? own : undefined;
     });
     const ms = Math.round(performance.now() - startedAtMs);
-    assert.ok(
-      seen.every((event) => event.server === server),
-      JSON.stringify(seen),
-    );
+    expect(seen.filter((event) => event.server !== server)).toEqual([]);
     return `record ${value.record} of ${server}, ${value.bytes} bytes, after ${ms} ms`;
   });
   return check("every replica then has the same C1 for every version", [repaired], async () => {

@@ -3,6 +3,7 @@
  * reports that it is ready for requests, the manager when it responds, any other server when its ready report has
  * reached the manager, a node agent when it reports, and a database when a new process runs.
  */
+import { strict as assert } from "node:assert";
 import type { Status } from "../harness/cluster.ts";
 import { send } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
@@ -60,22 +61,18 @@ export async function killAndMeasure(cluster: LocalCluster, chosen: readonly Vic
   const restarts: Restart[] = [];
   let missing = "";
   const say = () => `${[...waiting.keys()].join(", ") || "nothing"} to come back; ${missing}`;
-  try {
-    await until("the cluster whole again", IN_SYNC_TIMEOUT_MS, async () => {
-      const now = await cluster.status();
-      for (const victim of [...waiting.values()]) {
-        if (!(await isServing(cluster, victim, now))) continue;
-        waiting.delete(victim.name);
-        restarts.push({ role: victim.role, name: victim.name, ms: Math.round(performance.now() - killedAtMs) });
-      }
-      const nodesDown = now.nodes.filter(({ pid, state }) => state !== "up" || pid === null || !isAlive(pid));
-      missing = `short of ${[...now.short, ...nodesDown.map(({ name }) => name)].join(", ") || "nothing"}`;
-      if (waiting.size > 0 || now.short.length > 0 || nodesDown.length > 0) return undefined;
-      return (await answersWell(`http://127.0.0.1:${cluster.portBase}/readyz`)) ? true : undefined;
-    });
-  } catch (error) {
-    throw new Error(`${(error as Error).message} (${say()})`);
-  }
+  await until("the cluster whole again", IN_SYNC_TIMEOUT_MS, async () => {
+    const now = await cluster.status();
+    for (const victim of [...waiting.values()]) {
+      if (!(await isServing(cluster, victim, now))) continue;
+      waiting.delete(victim.name);
+      restarts.push({ role: victim.role, name: victim.name, ms: Math.round(performance.now() - killedAtMs) });
+    }
+    const nodesDown = now.nodes.filter(({ pid, state }) => state !== "up" || pid === null || !isAlive(pid));
+    missing = `short of ${[...now.short, ...nodesDown.map(({ name }) => name)].join(", ") || "nothing"}`;
+    if (waiting.size > 0 || now.short.length > 0 || nodesDown.length > 0) return undefined;
+    return (await answersWell(`http://127.0.0.1:${cluster.portBase}/readyz`)) ? true : undefined;
+  }).catch((error) => assert.fail(`${error.message} (${say()})`));
   return restarts;
 }
 

@@ -43,21 +43,8 @@ function readFlags() {
   try {
     const text = { type: "string" as const };
     const flag = { type: "boolean" as const, default: false };
-    const { values } = parseArgs({
-      options: {
-        cycles: text,
-        minutes: text,
-        seed: text,
-        rate: text,
-        callers: text,
-        profile: text,
-        data: text,
-        "port-base": text,
-        json: flag,
-        help: flag,
-      },
-    });
-    return values;
+    const load = { cycles: text, minutes: text, seed: text, rate: text, callers: text, profile: text };
+    return parseArgs({ options: { ...load, data: text, "port-base": text, json: flag, help: flag } }).values;
   } catch (error) {
     return refuse((error as Error).message);
   }

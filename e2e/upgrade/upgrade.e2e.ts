@@ -19,8 +19,6 @@ import { checkMasters } from "../service/state-checks.ts";
 import { craftedBody } from "../support/attack.ts";
 import { postLogin } from "../support/log-in.ts";
 
-type Started = { client: Caller; console: { url: string; email: string; password: string } };
-
 /** This release had no backup command. */
 const FIRST_RELEASE = "47233a7";
 
@@ -81,12 +79,11 @@ async function checkKept(caller: Caller, asked: Asked[], before: number) {
   return `${asked.length} changes, ${after} cents`;
 }
 
-/** @param started by the release */
-async function checkRecords(cluster: LocalCluster, started: Started, records: object) {
+async function checkRecords(cluster: LocalCluster, records: object) {
   expect(await recordsOf(cluster)).toStrictEqual(records);
   const { degrees } = await cluster.status();
   expect(degrees["execution-server"].live).toBe(EXECUTION_SERVERS);
-  const login = await postLogin(started.console);
+  const login = await postLogin(cluster.access);
   const answer = await login.text();
   expect(login.status, answer).toBe(200);
   expect(typeof JSON.parse(answer).token, `a password is enough, as before: ${answer}`).toBe("string");
@@ -134,8 +131,8 @@ function checkUpgrade(
     return checkKept(started.client, asked, before);
   });
   check("the quarantine, clients, blocks, degrees and administrator are kept", [upgraded], async () => {
-    const { started, records } = await prepared();
-    await checkRecords(cluster, started, records);
+    const { records } = await prepared();
+    await checkRecords(cluster, records);
   });
   checkMasters(cluster, "after the upgrade", [upgraded]);
   check("replicas can be added", [upgraded], async () => {

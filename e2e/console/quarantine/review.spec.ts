@@ -68,14 +68,8 @@ test("one payload from four clients is one review and one incident: released, re
     await expect(row).toContainText("Confirmed attack");
     await expect(row).not.toContainText("New");
   });
-  const entries = await cluster.redoubt(
-    "audit",
-    "list",
-    "--action",
-    "quarantine.release",
-    "--text",
-    "Release for the four",
-  );
+  const filters = ["--action", "quarantine.release", "--text", "Release for the four"];
+  const entries = await cluster.redoubt("audit", "list", ...filters);
   expect(entries).toMatchObject([
     { outcome: "succeeded", summary: expect.stringMatching(/unblocked ana-shop, ben-shop.*removed 1 signature/) },
   ]);

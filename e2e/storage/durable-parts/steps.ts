@@ -47,16 +47,10 @@ export function damage(path: string, kind: Damage, sources: { other: string; old
 }
 
 /** The next refusal raises a new alert only after the last one's incident is closed. */
-export const resolved = (cluster: LocalCluster, title: RegExp): Promise<unknown> =>
-  until(
-    `the end of the incident ${title}`,
-    LIMIT_MS,
-    async () =>
-      (await cluster.incidents()).some((incident) => title.test(incident.title) && incident.closedAt === null)
-        ? undefined
-        : true,
-    POLL_MS,
-  );
+export function resolved(cluster: LocalCluster, title: RegExp): Promise<unknown> {
+  const isOver = async () => (await cluster.incidents()).every((each) => each.closedAt || !title.test(each.title));
+  return until(`the end of the incident ${title}`, LIMIT_MS, isOver, POLL_MS);
+}
 
 export class Subscriber {
   readonly receiver: WebhookReceiver;

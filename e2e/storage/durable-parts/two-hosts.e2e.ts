@@ -49,21 +49,14 @@ const started = step(async () => {
   await succeed(first, "backup", join(scratch.data, "first.backup"));
   for (const name of ["manager", "auth"]) await copyDatabase(name, `older_${name}`);
   await first.healthy();
-  const { key } = await until(
-    "a new client",
-    LIMIT_MS,
-    () => first.api.clients.add.mutate({ client: "added", roles: [] }),
-    POLL_MS,
-  );
+  const add = () => first.api.clients.add.mutate({ client: "added", roles: [] });
+  const { key } = await until("a new client", LIMIT_MS, add, POLL_MS);
   // Managers on one machine share its lock, and only its holder keeps records. So each holds it once.
   for (const host of [first, second]) {
     for (const name of ["manager", "auth"]) {
       const [older] = await postgres.query('SELECT revision FROM "ClusterStamp"', `older_${name}`);
-      await until(
-        `the record of ${name} on ${host.data}`,
-        LIMIT_MS,
-        () => revisionOn(host, name) > Number(older?.revision),
-      );
+      const isNewer = () => revisionOn(host, name) > Number(older?.revision);
+      await until(`the record of ${name} on ${host.data}`, LIMIT_MS, isNewer);
     }
     for (const { name, pid } of host.recorded())
       if (name.startsWith("configuration-manager")) process.kill(pid, "SIGKILL");
