@@ -14,7 +14,7 @@ const killManager = (cluster: LocalCluster) =>
     REPLACED_LIMIT_MS,
   );
 /** The ID by which a mail server recognises a duplicate. */
-const messageId = (mail: string): string => /^Message-ID: <(.+)@redoubt>$/im.exec(mail)?.[1] ?? "none";
+const messageId = (mail: string): string => /^Message-ID: <(.+)@example\.org>$/im.exec(mail)?.[1] ?? "none";
 
 test("@long messages survive a manager crash before and during delivery, and keep their IDs", async ({ cluster }) => {
   test.setTimeout(TEST_LIMIT_MS);

@@ -38,16 +38,18 @@ test("@long an AIDE finding raises an alert and puts its node under suspicion un
   const stages = () => receiver.received.flatMap(({ incident }) => incident?.stage ?? []);
   try {
     const subscriptionId = await cluster.subscribe(receiver);
-    await openLive(page, "/nodes");
+    const nodes = await page.context().newPage();
+    await openLive(nodes, "/nodes");
+    await openLive(page, "/isolation");
     await follow(page, "node-2", file);
     const followed = page.getByRole("table", { name: "Followed files" }).getByRole("row").filter({ hasText: file });
     await expect(followed).toContainText("the file does not exist yet");
 
     const before = await processesOf(cluster);
     changeAndCheck();
-    const node = page.getByRole("table", { name: "Nodes" }).getByRole("row", { name: /^node-2\b/ });
+    const node = nodes.getByRole("table", { name: "Nodes" }).getByRole("row", { name: /^node-2\b/ });
     await expect(node).toContainText("under suspicion");
-    await expect(page.getByText("under suspicion"), "of no other node").toHaveCount(1);
+    await expect(nodes.getByText("under suspicion"), "of no other node").toHaveCount(1);
     await expect(followed).toContainText("Followed");
     const title = `AIDE on node-2: new file ${added}, and 1 more`;
     await expect(page.getByRole("table", { name: "Suspicions" })).toContainText(title);

@@ -4,8 +4,8 @@ import { expect, test } from "../support/test.ts";
 
 const SERVER = "execution-server-2";
 
-test("a server is isolated from the Nodes page, and its complete archive can be downloaded @long", async ({ page }) => {
-  await openLive(page, "/nodes");
+test("a server is isolated from the console, and its complete archive can be downloaded @long", async ({ page }) => {
+  await openLive(page, "/isolation");
   await page.getByRole("button", { name: "Isolate a server…" }).click();
   const dialog = page.getByRole("dialog", { name: "Isolate a server" });
   await dialog.getByLabel("Server").selectOption(SERVER);
@@ -22,9 +22,11 @@ test("a server is isolated from the Nodes page, and its complete archive can be 
     .split("\n");
   expect(names.at(0)).toBe("about.json");
   expect(names.at(-1)).toBe("SHA256SUMS");
+  await openLive(page, "/servers");
   const row = page.getByRole("table", { name: "Servers", exact: true }).getByRole("row", { name: SERVER });
   await expect(row.getByRole("cell").first()).toHaveText("up");
 
+  await openLive(page, "/isolation");
   await page.getByRole("button", { name: "Isolate faulty servers" }).click();
   await expect(page.getByText("Faulty servers are isolated")).toBeVisible();
   await page.getByRole("button", { name: "Shut down faulty servers" }).click();

@@ -15,7 +15,7 @@ test("a killed replica and master show as down and then as up, without a reload"
     throw new Error(`${victim}: pid ${server?.pid} not recorded`);
   const { pid } = recorded;
 
-  await openLive(page, "/nodes");
+  await openLive(page, "/servers");
   const row = page.getByRole("table", { name: "Servers" }).getByRole("row", { name: new RegExp(`^${victim}\\b`) });
   const state = row.getByRole("cell").first();
   await expect(state).toHaveText("up");

@@ -61,7 +61,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   await expect(page.getByText("This data is stale: the manager is not responding.")).toBeVisible();
   const tolerance = page.getByRole("table", { name: "Fault tolerance" });
   await expect(tolerance.getByText("stale")).toHaveCount(Object.keys(groups).length);
-  await expect(page.getByRole("table", { name: "Nodes" }).getByText("up", { exact: true })).toHaveCount(0);
+  await expect(page.getByRole("table", { name: "Nodes" }).getByText(/^up\b/)).toHaveCount(0);
 
   await context.setOffline(false);
   await expect(whole).toBeVisible();

@@ -63,10 +63,7 @@ class Operator {
 
   /** The incident about this client's attack. */
   incident(client: string): Locator {
-    return this.page
-      .getByRole("listitem")
-      .filter({ hasText: `from ${client}` })
-      .first();
+    return this.row("Incidents", `from ${client}`).first();
   }
 }
 
@@ -83,15 +80,16 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
   async "acknowledge an incident"(operator) {
     await operator.open("Incidents");
     await operator.press("Acknowledge", operator.incident("tessa"));
-    await expect(operator.incident("tessa")).toContainText("Acknowledged by");
+    await expect(operator.incident("tessa")).toContainText(operator.cluster.access.email);
   },
   async "silence a noisy alert for two hours"(operator) {
     await operator.open("Incidents");
-    await operator.press("Silence…", operator.incident("tessa"));
+    await operator.click(operator.incident("tessa").getByRole("link"));
+    await operator.press("Silence…");
     await operator.typeAtOnce("Reason", "we know of it");
     await operator.choose("Duration", "2 hours");
     await operator.pressInDialog("Silence");
-    await expect(operator.incident("tessa")).toContainText("Silenced until");
+    await expect(operator.page.getByRole("main")).toContainText("Silenced until");
   },
   async "find out why a request was quarantined, and release it"(operator) {
     await operator.open("Quarantine");
@@ -152,7 +150,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await expect(operator.row("People", "tilda@example.org")).toContainText("invited until");
   },
   async "renew a server"(operator) {
-    await operator.open("Cluster");
+    await operator.open("Cluster", "Servers");
     const renewed = operator.row("Rejuvenation", "execution-server-1").locator("time").first();
     const before = (await renewed.getAttribute("datetime")) ?? "";
     await operator.press("Rejuvenate execution-server-1");

@@ -48,7 +48,7 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   const state = page.getByRole("combobox", { name: "State" });
   await expect(state).toHaveValue("open");
 
-  const incidents = page.getByRole("main").getByRole("heading", { level: 2 });
+  const incidents = page.getByRole("table", { name: "Incidents" }).getByRole("rowheader");
   await page.getByLabel("Server, node or client").fill("trudy");
   await expect(page).toHaveURL("/incidents?state=open&subject=trudy");
   await expect(incidents).toHaveCount(1);
@@ -59,7 +59,7 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   await expect(page.getByText("No matching incidents")).toBeVisible();
   await state.selectOption("Open, acknowledged");
   await page.reload();
-  await expect(page.getByText(`Acknowledged by ${cluster.access.email}`)).toBeVisible();
+  await expect(page.getByRole("cell", { name: cluster.access.email })).toBeVisible();
   await page.getByLabel("Title contains").fill("no such title");
   await expect(page.getByText("No matching incidents")).toBeVisible();
   await page.getByRole("button", { name: "Clear filters" }).click();

@@ -94,7 +94,9 @@ const replaced = check("the console invites a replacement, and moves every serve
 
   const table = page.getByRole("table", { name: "Nodes" });
   expect((await table.getByRole("rowheader").allInnerTexts()).sort()).toEqual(["host-2", "host-3", "host-4"]);
-  expect(await textOf(table.getByRole("row", { name: /^host-4/ }))).toMatch(/10\.77\.0\.4\s+all\s+rack-4/);
+  expect(await textOf(table.getByRole("row", { name: /^host-4/ }))).toMatch(
+    /regulator, manager\s+10\.77\.0\.4\s+rack-4/,
+  );
   expect(await page.content()).not.toContain(token);
   await cluster.ready();
   expect((await placed())["host-4"]).toEqual(servers);

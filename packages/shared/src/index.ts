@@ -12,6 +12,7 @@ export * from "./events/attempts.ts";
 export * from "./events/attribution.ts";
 export * from "./events/detectors.ts";
 export * from "./events/diagnosis.ts";
+export * from "./events/event-page.ts";
 export * from "./events/feed.ts";
 export * from "./events/misbehaviour.ts";
 export * from "./events/request-trace.ts";

@@ -1,6 +1,5 @@
 /** The node agent starts the servers in its signed membership, restarts those that exit, and reports on them to the manager. */
 
-import { freemem, loadavg, totalmem } from "node:os";
 import type {
   AskProcessorMessage,
   ControlMessage,
@@ -356,7 +355,7 @@ class NodeAgent {
         membershipVersion: this.#appliedVersion,
         servers: reported,
         processes,
-        host: { load: loadavg()[0] ?? 0, memoryFreeBytes: freemem(), memoryTotalBytes: totalmem() },
+        host: this.#figures.host(performance.now()),
         figures,
         detectors: this.#detectors.reports,
       });

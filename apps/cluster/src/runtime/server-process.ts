@@ -55,6 +55,7 @@ export interface HealthPart {
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   readonly confinement?: Confinement;
   readonly operations?: OperationsReport;
+  readonly refusedWebhooks?: ServerHealthMessage["refusedWebhooks"];
   /** Reported once; the provider does not keep them. */
   readonly attempts?: readonly AttemptReport[];
   readonly limitWarnings?: readonly LimitWarning[];

@@ -3,6 +3,7 @@ import { LATENCY_BINS, latencyBinOf, latencyQuantile } from "@redoubt/protocol";
 import { OPERATIONS_REPORTED_MAX, type OperationFigures, type OperationsReport } from "@redoubt/shared";
 import type { Answer } from "./http/index.ts";
 import { outcomeOf } from "./response-counts.ts";
+import { SlowdownDetector } from "./slowdown-detector.ts";
 
 const MINUTE_MS = 60_000;
 const MINUTES_KEPT = 15;
@@ -35,6 +36,7 @@ export class OperationCounts {
   readonly #waiting = new Map<string, { readonly operation: string; readonly at: number }>();
   /** By the number of minutes since the start. */
   readonly #minutes = new Map<number, Map<string, Counts>>();
+  readonly #slowdowns = new Map<string, SlowdownDetector>();
 
   constructor(now: number) {
     this.#startedAt = now;
@@ -62,6 +64,8 @@ export class OperationCounts {
     if (outcome === "succeeded") {
       const bin = latencyBinOf(now - begun.at);
       counts.latencies[bin] = (counts.latencies[bin] ?? 0) + 1;
+      if (!this.#slowdowns.has(begun.operation)) this.#slowdowns.set(begun.operation, new SlowdownDetector());
+      this.#slowdowns.get(begun.operation)?.observe(now - begun.at, now);
     } else if (outcome !== undefined) counts[outcome] += 1;
   }
 
@@ -80,7 +84,10 @@ export class OperationCounts {
     }
     const seconds = (now - this.#startedAt - first * MINUTE_MS) / 1_000;
     const operations = [...sums]
-      .map(([operation, counts]) => figuresOf(operation, counts, seconds))
+      .map(([operation, counts]) => {
+        const slow = this.#slowdowns.get(operation)?.slow;
+        return { ...figuresOf(operation, counts, seconds), ...(slow && { slow }) };
+      })
       .sort((one, other) => other.requests - one.requests)
       .slice(0, OPERATIONS_REPORTED_MAX);
     return { seconds, operations };

@@ -130,7 +130,8 @@ function healthOf(
     ...tracing?.counters,
     ...(versions.hasWebhooks && { webhookSecrets: webhooks.secretsVersion }),
   };
-  return { ...health, counters, applications: versions.hashes, processes: [] };
+  const refused = versions.hasWebhooks && { refusedWebhooks: webhooks.refusals.report(Date.now()) };
+  return { ...health, ...refused, counters, applications: versions.hashes, processes: [] };
 }
 
 function linkHandlers(

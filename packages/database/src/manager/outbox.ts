@@ -151,6 +151,16 @@ export class OutboxRepository {
        ORDER BY ${stage}, "createdAt", "eventNumber"`;
   }
 
+  /** The messages about an incident to all subscribers, oldest first. */
+  aboutIncident(incidentId: bigint, limit: number): Promise<ClaimedDelivery[]> {
+    return this.#client.alertDelivery.findMany({
+      where: { incidentId },
+      include: { subscription: true },
+      orderBy: [{ createdAt: "asc" }, { id: "asc" }],
+      take: limit,
+    });
+  }
+
   /** The last finished message of each open incident; none for an incident of which a message is being sent. */
   ofOpenIncidents(subscriptionId: string): Promise<AlertDelivery[]> {
     return this.#client.$queryRaw<AlertDelivery[]>`

@@ -12,7 +12,7 @@ import type { LimitWarning } from "../output-limits.ts";
 import type { Separation } from "../separation.ts";
 import type { EffectsMessage } from "./effects.ts";
 import type { FailoverMessage } from "./failover.ts";
-import type { OperationsReport } from "./operations-report.ts";
+import type { OperationsReport, RefusedWebhooks } from "./operations-report.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -177,7 +177,13 @@ export type HealthReportMessage = {
   readonly membershipVersion: number;
   readonly servers: readonly ServerReport[];
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
-  readonly host: { readonly load: number; readonly memoryFreeBytes: number; readonly memoryTotalBytes: number };
+  readonly host: {
+    /** The busy share of all CPUs in the last few seconds, from 0 to 1. Earlier releases do not report it. */
+    readonly cpu?: number;
+    readonly load: number;
+    readonly memoryFreeBytes: number;
+    readonly memoryTotalBytes: number;
+  };
   readonly figures?: NodeFigures | undefined;
   /** One report per followed file. */
   readonly detectors?: readonly DetectorReport[] | undefined;
@@ -214,6 +220,7 @@ export type ServerHealthMessage = {
   readonly counters: Readonly<Record<string, number>>;
   /** From the primary regulator. */
   readonly operations?: OperationsReport | undefined;
+  readonly refusedWebhooks?: readonly RefusedWebhooks[] | undefined;
   /** Postgres and worker processes this server started. */
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   /** Protocol violations, such as messages that the sender may not send and refused links. */

@@ -13,10 +13,23 @@ export type OperationFigures = {
   /** Of successful responses; null when there was none. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
+  /** Its recent and its usual median latency, while it is much slower than usual. */
+  readonly slow?: { readonly p50Ms: number; readonly usualMs: number } | undefined;
 };
 
 export type OperationsReport = {
   /** The length of the period, which ends now. */
   readonly seconds: number;
   readonly operations: readonly OperationFigures[];
+};
+
+/** The incoming webhooks of one name that a regulator has refused since it accepted one or the secret changed. */
+export type RefusedWebhooks = {
+  readonly name: string;
+  readonly count: number;
+  /** Of the last one. The cause quotes nothing from the request. */
+  readonly status: number;
+  readonly cause: string;
+  /** These are not just a few forgeries among accepted webhooks. */
+  readonly isFailing: boolean;
 };

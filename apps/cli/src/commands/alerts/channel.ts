@@ -18,6 +18,11 @@ interface MailOptions extends CommonOptions {
   readonly port?: number;
   readonly user?: string;
   readonly passwordFile?: string;
+  readonly oauth?: "microsoft" | "google";
+  readonly tenant?: string;
+  readonly clientId?: string;
+  readonly secretFile?: string;
+  readonly tokenUrl?: string;
   readonly authorityFile?: string;
   readonly certificateName?: string;
 }
@@ -55,6 +60,18 @@ export function registerChannel(program: Command): void {
       .option("--port <n>", "port (default: 587 for starttls, 465 for tls, otherwise 25)", wholeNumber(1, 65_535))
       .option("--user <name>", "user to log in as")
       .option("--password-file <file>", secretHelp("the user's password", "REDOUBT_MAIL_PASSWORD"))
+      .addOption(
+        new Option("--oauth <provider>", "log in to the mailbox --user with OAuth 2")
+          .choices(["microsoft", "google"])
+          .conflicts("passwordFile"),
+      )
+      .option("--tenant <id>", "Microsoft's directory (tenant) ID")
+      .option("--client-id <id>", "Microsoft's application (client) ID")
+      .option(
+        "--secret-file <file>",
+        "file with Microsoft's client secret or Google's JSON credentials, or - for standard input (default: keep the stored one)",
+      )
+      .option("--token-url <url>", "OAuth token endpoint (default: the provider's)")
       .option("--authority-file <file>", "certificate of the server's private CA, in PEM form")
       .option("--certificate-name <name>", "name in the server's certificate, if it is not the host"),
   ).action(setMail);
@@ -83,7 +100,11 @@ export function registerChannel(program: Command): void {
 function show(senders: Senders, { json }: CommonOptions): void {
   const { mail, xmpp, sms } = senders;
   const rows = [
-    ["email", mail && `${mail.host}:${mail.port} (${mail.security}), from ${mail.from}`, mail?.problem],
+    [
+      "email",
+      mail && `${mail.host}:${mail.port} (${mail.security}${mail.oauth ? ", OAuth" : ""}), from ${mail.from}`,
+      mail?.problem,
+    ],
     ["xmpp", xmpp && [xmpp.account, xmpp.server].filter(Boolean).join(" at "), xmpp?.problem],
     ["sms", sms && `${sms.method} ${URL.canParse(sms.url) ? new URL(sms.url).origin : ""}`, sms?.problem],
   ] as const;
@@ -99,6 +120,20 @@ function failOn(problem: string | null | undefined): void {
   if (problem) throw new CommandFailure(`the settings are saved, but they do not work: ${problem}`);
 }
 
+function oauthOf({ oauth: provider, tenant, clientId, secretFile, tokenUrl }: MailOptions) {
+  if (provider !== "microsoft" && (tenant ?? clientId) !== undefined)
+    throw new CommandFailure("--tenant and --client-id require --oauth microsoft", 2);
+  if (provider === undefined) {
+    if ((secretFile ?? tokenUrl) === undefined) return undefined;
+    throw new CommandFailure("--secret-file and --token-url require --oauth", 2);
+  }
+  const common = { secret: readSecret("--secret-file", secretFile), tokenUrl };
+  if (provider === "google") return { provider, ...common };
+  if (tenant === undefined || clientId === undefined)
+    throw new CommandFailure("--oauth microsoft requires --tenant and --client-id", 2);
+  return { provider, tenant, clientId, ...common };
+}
+
 async function setMail(host: string, options: MailOptions): Promise<void> {
   const { from, security, port = USUAL_PORTS[security], user = null, passwordFile, authorityFile } = options;
   if (user === null && passwordFile !== undefined) throw new CommandFailure("--password-file requires --user", 2);
@@ -108,6 +143,7 @@ async function setMail(host: string, options: MailOptions): Promise<void> {
     security,
     from,
     user,
+    oauth: oauthOf(options),
     certificateName: options.certificateName,
     password: user === null ? undefined : readSecret("--password-file", passwordFile, "REDOUBT_MAIL_PASSWORD"),
     authorityPem: authorityFile === undefined ? null : readText(`--authority-file ${authorityFile}`, authorityFile),

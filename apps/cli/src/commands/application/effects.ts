@@ -71,6 +71,8 @@ async function list({ data, json }: CommonOptions): Promise<void> {
     }),
   );
   for (const { name, problem } of effects) if (problem !== null) note(`${name}: ${problem}`);
+  for (const { name, refused } of effects)
+    if (refused) note(`${name}: ${refused.count} refused in a row, the last with ${refused.status}. ${refused.cause}`);
 }
 
 async function deliveries(name: string, options: CommonOptions & { pending?: boolean; after?: string }): Promise<void> {

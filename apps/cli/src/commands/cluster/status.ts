@@ -135,6 +135,8 @@ export function registerStatus(program: Command): void {
     print(describeBackups(status.backup));
     for (const action of status.actions ?? []) print(describeAction(action));
     for (const task of tasksOf(status.actions)) print(describeTask(task));
+    if (status.development)
+      print("development mode: clients see failed checks and error texts (docs/develop/versions.md#development-mode)");
     for (const pause of status.paused ?? []) print(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);

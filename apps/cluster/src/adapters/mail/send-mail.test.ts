@@ -77,7 +77,7 @@ describe("a mail", () => {
     expect(received[0]?.text).toContain("something happened");
     expect(received[0]?.text).toContain("Auto-Submitted: auto-generated");
     const names = received.map(({ text }) => /^Message-ID: (.*)$/m.exec(text)?.[1]);
-    expect(names).toEqual(["<delivery-1@redoubt>", "<delivery-1@redoubt>"]);
+    expect(names).toEqual(["<delivery-1@example.org>", "<delivery-1@example.org>"]);
   });
 
   const retry = { kind: "retry" };

@@ -4,8 +4,9 @@ import type { ConnectionOptions } from "node:tls";
 import { createTransport, type Transporter } from "nodemailer";
 import { z } from "zod";
 import { clientNameOf } from "./client-name.ts";
-import { mailboxOf } from "./mail-address.ts";
+import { asciiDomainOf, mailboxOf } from "./mail-address.ts";
 import { type MailOutcome, outcomeOf, REPLY_MAX } from "./mail-outcome.ts";
+import { AccessTokens, LOOPBACK, oauthSchema } from "./oauth.ts";
 
 export const mailSettingsSchema = z.object({
   host: z.string().min(1, "expected the name of an SMTP server"),
@@ -23,6 +24,8 @@ export const mailSettingsSchema = z.object({
   clientName: z.hostname().optional(),
   user: z.string().optional(),
   password: z.string().optional(),
+  /** Logs in as `user` with an access token instead of a password. */
+  oauth: oauthSchema.optional(),
   /** The certificate authority for a server with a private certificate, in PEM form. */
   authorityPem: z.string().optional(),
 });
@@ -44,7 +47,6 @@ export interface MailMessage {
  */
 const LIMITS = { connectMs: 15_000, answerMs: 10 * 60_000 } as const;
 export type MailLimits = { readonly [Name in keyof typeof LIMITS]: number };
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i;
 
 function tlsOf({ host, secure, requireTls, user, authorityPem, certificateName }: MailSettings): ConnectionOptions {
   const isLocal = LOOPBACK.test(host);
@@ -60,7 +62,7 @@ function tlsOf({ host, secure, requireTls, user, authorityPem, certificateName }
   };
 }
 
-function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits): Transporter {
+function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits, accessToken?: string): Transporter {
   const { host, port, secure, requireTls, withoutTls = false, user, password } = settings;
   return createTransport({
     host,
@@ -75,44 +77,66 @@ function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits
     greetingTimeout: connectMs,
     socketTimeout: answerMs,
     ...(user === undefined ? {} : { auth: { user, pass: password ?? "" } }),
+    ...(accessToken !== undefined && { auth: { type: "OAuth2", user, accessToken }, forceAuth: true }),
     tls: tlsOf(settings),
   });
 }
 
+/** Whether nobody on the network can read what is sent to the server. */
+export const isPrivateConnection = ({ host, secure, requireTls, withoutTls }: MailSettings): boolean =>
+  secure || (requireTls && !withoutTls) || LOOPBACK.test(host);
+
+async function connected<Result>(
+  settings: MailSettings,
+  limits: MailLimits,
+  tokens: AccessTokens,
+  work: (transport: Transporter) => Promise<Result>,
+): Promise<Result> {
+  const { oauth, user } = settings;
+  const attempt = (accessToken?: string): Promise<Result> => {
+    const transport = transportOf(settings, limits, accessToken);
+    return work(transport).finally(() => transport.close());
+  };
+  if (oauth === undefined) return attempt();
+  if (user === undefined || !isPrivateConnection(settings)) throw new Error("OAuth requires a user and TLS");
+  return tokens.use(oauth, user, attempt);
+}
+
 /** Logs in and disconnects. Returns the server's or the network's error, or null on success. */
 export async function checkMailServer(settings: MailSettings): Promise<string | null> {
-  const transport = transportOf(settings, { ...LIMITS, answerMs: LIMITS.connectMs });
+  const limits = { ...LIMITS, answerMs: LIMITS.connectMs };
   try {
-    await transport.verify();
+    await connected(settings, limits, new AccessTokens(), (transport) => transport.verify());
     return null;
   } catch (error) {
     return outcomeOf(error).reply;
-  } finally {
-    transport.close();
   }
 }
 
 export async function sendMail(
   settings: MailSettings,
   message: MailMessage,
-  limits: MailLimits = LIMITS,
+  { tokens = new AccessTokens(), ...limits }: Partial<MailLimits> & { readonly tokens?: AccessTokens } = {},
 ): Promise<MailOutcome> {
-  const transport = transportOf(settings, limits);
+  const from = mailboxOf(settings.from);
+  // Spam filters count a Message-ID without a real domain against the mail.
+  const domain = asciiDomainOf(from.address);
+  const mail = {
+    from,
+    to: mailboxOf(message.to),
+    subject: oneLine(message.subject),
+    messageId: `<${message.id}@${domain}>`,
+    text: message.text,
+    headers: { "auto-submitted": "auto-generated", ...message.headers },
+    ...(message.thread === undefined ? {} : { references: `<${message.thread}@${domain}>` }),
+  };
   try {
-    const { response } = await transport.sendMail({
-      from: mailboxOf(settings.from),
-      to: mailboxOf(message.to),
-      subject: oneLine(message.subject),
-      messageId: `<${message.id}@redoubt>`,
-      text: message.text,
-      headers: { "auto-submitted": "auto-generated", ...message.headers },
-      ...(message.thread === undefined ? {} : { references: `<${message.thread}@redoubt>` }),
-    });
+    const { response } = await connected(settings, { ...LIMITS, ...limits }, tokens, (transport) =>
+      transport.sendMail(mail),
+    );
     return { kind: "sent", reply: String(response).slice(0, REPLY_MAX) };
   } catch (error) {
     return outcomeOf(error);
-  } finally {
-    transport.close();
   }
 }
 

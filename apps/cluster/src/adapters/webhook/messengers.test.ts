@@ -41,7 +41,7 @@ describe("an alert", () => {
       url: "https://matrix.example.org/_matrix/client/v3/rooms/!room%3Aexample.org/send/m.room.message/delivery-1",
       method: "PUT",
       headers: { authorization: "Bearer syt_abc" },
-      body: { msgtype: "m.text" },
+      body: { msgtype: "m.text", "m.mentions": {} },
     });
   });
 

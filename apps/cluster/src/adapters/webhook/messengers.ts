@@ -114,7 +114,8 @@ function matrixRequest(address: string, id: string, body: string): MessengerRequ
     url: `${base}/_matrix/client/v3/rooms/${encodeURIComponent(percentDecode(room))}/send/m.room.message/${encodeURIComponent(id)}`,
     method: "PUT",
     headers: { authorization: `Bearer ${token}` },
-    body: { msgtype: "m.text", body },
+    // Without `m.mentions`, a name or "@room" in the text would notify those users.
+    body: { msgtype: "m.text", body, "m.mentions": {} },
   };
 }
 

@@ -3,7 +3,7 @@
  * denied.
  */
 import type { FeedEventKind } from "@redoubt/shared";
-import { type Role, roles } from "./actor.ts";
+import { type Actor, type Role, roles } from "./actor.ts";
 
 const everybody: readonly Role[] = roles;
 const reviewers: readonly Role[] = ["reviewer", "approver", "admin"];
@@ -140,4 +140,9 @@ export const eventPermissions: Readonly<Record<FeedEventKind, Permission>> = {
 
 export function maySeeEvent(role: Role, kind: FeedEventKind): boolean {
   return Object.hasOwn(eventPermissions, kind) && isAllowed(role, eventPermissions[kind]);
+}
+
+/** Whose subscriptions this user may see; null for all. */
+export function ownerSeenBy(actor: Actor): string | null {
+  return isAllowed(actor.role, "subscription.all") ? null : actor.name;
 }

@@ -75,6 +75,7 @@ class Cluster {
     send: (request) => {
       this.#queue = this.#queue.then(() => this.#answer(request));
     },
+    refused: () => [],
     sendSecrets: () => undefined,
     versions: () => ["first"],
     contractOf: () => this.kit.contract,

@@ -3,6 +3,7 @@ import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState
 import {
   type ControlMessage,
   inert,
+  type RefusedWebhooks,
   type ServerHealthMessage,
   type ServerName,
   type SystemRequestMessage,
@@ -21,6 +22,7 @@ import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
 import { type CallDestination, Destinations } from "./destinations.ts";
 import { type AttemptResults, Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
+import { refusedWebhooksOf } from "./refused-webhooks.ts";
 import { SystemRequests } from "./system-requests.ts";
 import type { EffectDeliveries, EffectStatus } from "./types.ts";
 import { WebhookSecrets } from "./webhook-secrets.ts";
@@ -36,6 +38,7 @@ export interface EffectsParts {
   /** To the primary regulator. */
   readonly send: (message: SystemRequestMessage) => void;
   readonly sendSecrets: (regulator: ServerName, message: WebhookSecretsMessage) => void;
+  readonly refused: () => readonly RefusedWebhooks[];
   /** Content addresses of all versions that were deployed, the current one last. */
   readonly versions: () => readonly string[];
   readonly contractOf: (version: string) => ContractJson;
@@ -52,13 +55,21 @@ interface Selection {
   readonly id?: string | undefined;
 }
 
-interface ManagerParts extends BaseParts<"server" | "cluster" | "regulator"> {
+interface ManagerParts extends BaseParts<"server" | "cluster" | "regulator" | "registry"> {
   readonly incidents: Incidents;
   readonly alerts: { readonly senders: { readonly mail: MailServer } };
   readonly applications: ApplicationVersions;
 }
 
-export const effectsOf = ({ server, cluster, incidents, alerts, regulator, applications }: ManagerParts): Effects =>
+export const effectsOf = ({
+  server,
+  cluster,
+  incidents,
+  alerts,
+  regulator,
+  registry,
+  applications,
+}: ManagerParts): Effects =>
   new Effects({
     secretsFolder: server.layout.secrets,
     incidents,
@@ -75,6 +86,7 @@ export const effectsOf = ({ server, cluster, incidents, alerts, regulator, appli
     },
     send: (message) => server.send(regulator.name, message),
     sendSecrets: (to, message) => server.send(to, message),
+    refused: () => refusedWebhooksOf(registry),
     versions: () => applications.deployed,
     contractOf: (version) => applications.contractOf(version),
   });
@@ -158,6 +170,7 @@ export class Effects {
         pending: counts?.pending ?? null,
         failed: counts?.failed ?? null,
         problem,
+        ...(kind === "incoming" && { refused: this.#parts.refused().find((each) => each.name === name) ?? null }),
       }));
   }
 

@@ -1,4 +1,5 @@
 /** Plain data about the application's effects and their deliveries. Payloads and secrets are never part of it. */
+import type { RefusedWebhooks } from "@redoubt/shared";
 
 export type EffectDestination =
   | { kind: "webhook"; origin: string }
@@ -20,6 +21,8 @@ export interface EffectStatus {
   failed: number | null;
   /** Why delivery is currently blocked. */
   problem: string | null;
+  /** Only for incoming webhooks. */
+  refused?: RefusedWebhooks | null;
 }
 
 export interface EffectDelivery {

@@ -41,6 +41,15 @@ const operationFigures = z.object({
   serverErrors: z.number(),
   p50Ms: z.number().nullable(),
   p99Ms: z.number().nullable(),
+  slow: z.object({ p50Ms: z.number(), usualMs: z.number().positive() }).optional(),
+});
+
+const refusedWebhooks = z.object({
+  name: z.string().max(200),
+  count: z.int(),
+  status: z.int(),
+  cause: z.string().max(500),
+  isFailing: z.boolean(),
 });
 
 const schema = z.object({
@@ -63,6 +72,7 @@ const schema = z.object({
       operations: z.array(operationFigures).max(OPERATIONS_REPORTED_MAX),
     })
     .optional(),
+  refusedWebhooks: z.array(refusedWebhooks).max(OPERATIONS_REPORTED_MAX).optional(),
   applications: z.array(z.string().max(64)).max(APPLICATIONS_MAX).optional(),
   condition: z.enum(SERVER_CONDITIONS).optional(),
   confinement: z.object({ means: z.array(z.string().max(80)).max(12), sentence: z.string().max(500) }).optional(),

@@ -2,7 +2,7 @@
 import Link from "next/link";
 import { useState } from "react";
 import type { EffectStatus } from "@/live/types";
-import { formatCount } from "@/text/format";
+import { formatCount, plural } from "@/text/format";
 import { Button } from "@/ui/button";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -42,6 +42,14 @@ export function EffectsTable({ effects }: { effects: readonly EffectStatus[] }) 
               <Cell>{kindTitles[effect.kind]}</Cell>
               <Cell data-label="Destination" className="break-words">
                 <Destination effect={effect} />
+                {effect.refused && (
+                  <p>
+                    <Status tone={effect.refused.isFailing ? "bad" : "warn"} wrap>
+                      {plural(effect.refused.count, "webhook")} refused in a row, the last with {effect.refused.status}.{" "}
+                      {effect.refused.cause}
+                    </Status>
+                  </p>
+                )}
               </Cell>
               <Cell data-label="Pending" numeric>
                 <Count effect={effect} state="pending" />

@@ -4,10 +4,16 @@ import { useSearchParams } from "next/navigation";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { IncidentGroup } from "@/live/types";
+import { formatCount } from "@/text/format";
+import { inert } from "@/text/inert";
+import { classes } from "@/ui/classes";
+import { PlainLink } from "@/ui/link";
 import { Empty, PageHeader } from "@/ui/page";
+import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Ago } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { FilterBar } from "./filter-bar";
-import { IncidentEntry } from "./incident-entry";
+import { Owner, Severity } from "./incident-parts";
 import { incidentsInput, incidentsShown, readFilter } from "./inputs";
 
 export function IncidentsPanel() {
@@ -22,34 +28,56 @@ export function IncidentsPanel() {
   });
   return (
     <>
-      <PageHeader
-        title="Incidents"
-        sentence="Related events are grouped into one incident until it is resolved. Open incidents are listed first."
-      />
+      <PageHeader title="Incidents" sentence="Open incidents come first, the most severe at the top." />
       <FilterBar filter={filter} isFiltered={isFiltered} />
       {data === undefined ? (
         <Unavailable error={error} what="the incidents" />
       ) : data.length === 0 ? (
         <Empty title={isFiltered ? "No matching incidents" : "No incidents"} />
       ) : (
-        <ul className="divide-y divide-line border-line border-y">
-          {openFirst(data).map((incident) => (
-            <IncidentEntry key={incident.incidentId} incident={incident} />
-          ))}
-        </ul>
+        <IncidentsTable incidents={data} />
       )}
       {data?.length === incidentsShown && (
         <p className="mt-2 text-ink-soft text-xs">
-          Showing the newest {incidentsShown}. Use the filters to find older ones.
+          Showing the first {incidentsShown}. Use the filters to find others.
         </p>
       )}
     </>
   );
 }
 
-function openFirst(incidents: readonly IncidentGroup[]): IncidentGroup[] {
-  return incidents.toSorted(
-    (one, other) =>
-      Number(one.closedAt !== null) - Number(other.closedAt !== null) || other.openedAt.localeCompare(one.openedAt),
+function IncidentsTable({ incidents }: { incidents: readonly IncidentGroup[] }) {
+  return (
+    <Table label="Incidents" stacks>
+      <Head titles={["Severity", "Incident", { figures: "Count" }, "Opened", "Owner"]} />
+      <tbody>
+        {incidents.map((incident) => (
+          <Row key={incident.incidentId}>
+            <Cell>
+              <Severity incident={incident} />
+            </Cell>
+            <RowHeader className={classes("w-full", incident.closedAt !== null && "text-ink-soft")}>
+              <span className="line-clamp-2 wrap-anywhere">
+                <PlainLink href={`/incidents/${incident.incidentId}`} prefetch={false}>
+                  {inert(incident.title.replace(/\.$/, ""))}
+                </PlainLink>
+              </span>
+              {incident.closedAt === null && incident.silencedUntil !== null && (
+                <span className="font-normal text-ink-faint text-xs">Silenced</span>
+              )}
+            </RowHeader>
+            <Cell data-label="Count" numeric>
+              {formatCount(incident.count)}
+            </Cell>
+            <Cell>
+              <Ago iso={incident.openedAt} />
+            </Cell>
+            <Cell className="whitespace-nowrap">
+              <Owner incident={incident} />
+            </Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
   );
 }

@@ -37,6 +37,7 @@ export type IncidentFilter = ReturnType<typeof readFilter>;
 
 export const incidentsInput = ({ state, severity, subject, text, from }: IncidentFilter) => ({
   limit: incidentsShown,
+  order: "urgent" as const,
   ...(state === "" ? {} : { state }),
   ...(severity === "" ? {} : { severity }),
   ...(subject === "" ? {} : { subject }),

@@ -15,6 +15,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/effects", "docs/develop/effects.md#set-destinations"],
   ["/history", "docs/operate/history.md"],
   ["/incidents", "docs/operate/incidents.md"],
+  ["/isolation", "docs/security/isolation.md"],
   ["/masters", "docs/operate/storage.md"],
   ["/nodes", "docs/operate/console.md#nodes-and-servers"],
   ["/people", "docs/security/access.md#roles"],

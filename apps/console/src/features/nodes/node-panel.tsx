@@ -12,7 +12,6 @@ import { Facts } from "@/ui/facts";
 import { CommandLine } from "@/ui/hash";
 import { ParentLink } from "@/ui/link";
 import { Empty, PageHeader, Section } from "@/ui/page";
-import { Status } from "@/ui/status";
 import { Ago, Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { Health } from "../health/health";
@@ -22,10 +21,10 @@ import { EventsAbout } from "../shell/events-about";
 import { usePermission } from "../shell/use-permission";
 import { HeartbeatBar } from "./heartbeat-bar";
 import { LogTail } from "./log-tail";
-import { nodeStateTones } from "./node-tones";
 import { RenewDialog } from "./renew-dialog";
 import { ServersTable } from "./servers-table";
-import { InMaintenance, Suspected } from "./state-notes";
+import { InMaintenance, Suspected, Why } from "./state-notes";
+import { NodeState, resources, UsageBar } from "./usage";
 import { versionText } from "./versions";
 
 export function NodePanel({ name }: { name: string }) {
@@ -56,9 +55,8 @@ function Node({ node }: { node: NodeDetail }) {
   const record = useNodeList()?.nodes.find((each) => each.name === name);
   const status = (
     <>
-      <Status tone={stale ? "idle" : nodeStateTones[state]} wrap>
-        {stale ? "stale" : inert(cause === undefined ? state : `${state}: ${cause}`)}
-      </Status>
+      <NodeState state={state} usage={node.usage} stale={stale} />
+      <Why cause={stale ? undefined : cause} />
       <InMaintenance node={name} />
       <Suspected node={name} />
     </>
@@ -78,6 +76,9 @@ function Node({ node }: { node: NodeDetail }) {
               </span>,
             ],
             ["Last heartbeat", lastHeartbeatAt === null ? "never" : <Ago key="beat" iso={lastHeartbeatAt} />],
+            ...resources.map(
+              (each) => [each.title, <UsageBar key={each.name} usage={node.usage[each.name]} stale={stale} />] as const,
+            ),
             ["Address", node.address],
             ...(record
               ? ([

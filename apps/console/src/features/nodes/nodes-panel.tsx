@@ -8,15 +8,11 @@ import type { NodeDetail } from "@/live/types";
 import { Button } from "@/ui/button";
 import { CommandLine } from "@/ui/hash";
 import { NameLink } from "@/ui/link";
-import { PageHeader, Section } from "@/ui/page";
-import { Status } from "@/ui/status";
+import { PageHeader } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
-import { Ago } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
-import { Detectors } from "../detectors/detectors";
 import { Health } from "../health/health";
 import { Maintenance } from "../maintenance/maintenance";
-import { FailureDomains } from "../placement/failure-domains";
 import { Invitations } from "../placement/invitations";
 import { MoveProgress } from "../placement/move-progress";
 import {
@@ -26,20 +22,13 @@ import {
   type OpenChange,
   RevokedNodes,
 } from "../placement/node-changes";
-import { rolesText, useNodeList } from "../placement/node-list";
+import { nodeRoles, rolesText, useNodeList } from "../placement/node-list";
 import { usePermission } from "../shell/use-permission";
-import { Confinement } from "./confinement";
-import { Convictions } from "./convictions";
-import { Drills } from "./drills";
-import { HeartbeatBar } from "./heartbeat-bar";
-import { Isolation } from "./isolation";
-import { nodeStateTones } from "./node-tones";
 import { orderByTrouble, troublesOf } from "./order";
-import { Rejuvenation } from "./rejuvenation";
 import { Resources } from "./resources";
 import { SeparationBanner } from "./separation-banner";
-import { ServersTable } from "./servers-table";
 import { InMaintenance, Suspected, Why } from "./state-notes";
+import { NodeState, resources, UsageBar } from "./usage";
 import { MixedVersions, versionText } from "./versions";
 
 const neverAsked = "1970-01-01T00:00:00.000Z";
@@ -59,7 +48,7 @@ export function NodesPanel() {
     <>
       <PageHeader
         title="Nodes"
-        sentence="Each node runs an agent that starts, monitors and restarts its servers. Unhealthy nodes are listed first."
+        sentence="Unhealthy nodes are listed first. Nodes on one machine share its CPU and memory."
         actions={
           <>
             <span className="text-ink-faint text-xs">{asOf !== undefined && <AsOf iso={asOf} />}</span>
@@ -80,24 +69,11 @@ export function NodesPanel() {
           <MixedVersions nodes={data} />
           <RevokedNodes open={open} />
           <NodesTable nodes={orderByTrouble(data)} stale={stale} open={open} />
-          <Legend />
           <MoveProgress className="mt-6" />
           <Invitations className="mt-6" />
-          <FailureDomains className="mt-6" />
-          <Section id="servers" title="Servers" className="mt-6">
-            <ServersTable nodes={orderByTrouble(data)} stale={stale} />
-          </Section>
-          <Resources className="mt-6" />
           <Health className="mt-6" />
-          <Rejuvenation />
-          <Convictions className="mt-6" />
-          <Isolation className="mt-6" />
-          <Drills className="mt-6" />
-          <Detectors className="mt-6" />
+          <Resources className="mt-6" />
           <Maintenance className="mt-6" />
-          <Section id="confinement" title="Application sandbox" className="mt-6">
-            <Confinement nodes={data} />
-          </Section>
         </>
       )}
       <div className="mt-6 max-w-md">
@@ -114,22 +90,25 @@ interface Shown {
   open: OpenChange;
 }
 
+const runningRoles = ({ servers }: NodeDetail): string =>
+  nodeRoles.flatMap(({ role, word }) => (servers.some(({ component }) => component === role) ? [word] : [])).join(", ");
+
 function NodesTable({ nodes, stale, open }: Shown) {
   const records = new Map(useNodeList()?.nodes.map((record) => [record.name, record]));
+  const isMixed = new Set(nodes.map(({ version }) => version)).size > 1;
   return (
     <Table label="Nodes" stacks>
       <Head
         titles={[
           "Node",
           "State",
-          "Heartbeats",
-          "Last heartbeat",
-          "Address",
+          "CPU",
+          "Memory",
+          "Disk",
           "Roles",
+          "Address",
           "Domain",
-          "Version",
-          { figures: "Agent process" },
-          { figures: "Slots used" },
+          isMixed && "Version",
           open !== undefined && { unseen: "Actions" },
         ]}
       />
@@ -142,7 +121,7 @@ function NodesTable({ nodes, stale, open }: Shown) {
                 <NameLink href={`/nodes/${node.name}`}>{node.name}</NameLink>
               </RowHeader>
               <Cell>
-                <Status tone={stale ? "idle" : nodeStateTones[node.state]}>{stale ? "stale" : node.state}</Status>
+                <NodeState state={node.state} usage={node.usage} stale={stale} />
                 {/* Of a node that is down, the states of its servers add nothing. */}
                 {(node.state === "up" ? troublesOf([node]) : [node.cause]).map((trouble) => (
                   <Why key={trouble} cause={trouble} />
@@ -151,26 +130,20 @@ function NodesTable({ nodes, stale, open }: Shown) {
                 <InMaintenance node={node.name} />
                 <Suspected node={node.name} />
               </Cell>
-              <Cell data-label="Heartbeats">
-                <HeartbeatBar node={node.name} beats={node.heartbeats} />
-              </Cell>
-              <Cell data-label="Last heartbeat">
-                {node.lastHeartbeatAt === null ? "never" : <Ago iso={node.lastHeartbeatAt} />}
+              {resources.map(({ name, title }) => (
+                <Cell key={name} data-label={title}>
+                  <UsageBar usage={node.usage[name]} stale={stale} />
+                </Cell>
+              ))}
+              <Cell data-label="Roles">
+                {runningRoles(node) || "none"}
+                {record && rolesText(record.roles) !== "all" && <Why cause={`allowed: ${rolesText(record.roles)}`} />}
               </Cell>
               <Cell data-label="Address" className="font-mono text-xs">
                 {node.address}
               </Cell>
-              <Cell data-label="Roles">{record && rolesText(record.roles)}</Cell>
               <Cell data-label="Domain">{record?.domain}</Cell>
-              <Cell data-label="Version" className="whitespace-nowrap">
-                {versionText(node)}
-              </Cell>
-              <Cell data-label="Agent process" numeric>
-                {node.pid ?? "none"}
-              </Cell>
-              <Cell data-label="Slots used" numeric>
-                {node.slotsUsed} of {node.slots}
-              </Cell>
+              {isMixed && <Cell data-label="Version">{versionText(node)}</Cell>}
               {open && (
                 <Cell className="text-right">
                   {record?.state === "active" && (
@@ -183,17 +156,5 @@ function NodesTable({ nodes, stale, open }: Shown) {
         })}
       </tbody>
     </Table>
-  );
-}
-
-function Legend() {
-  return (
-    <p className="mt-1.5 flex flex-wrap gap-x-4 text-ink-faint text-xs">
-      <Status tone="good">all heartbeats received</Status>
-      <Status tone="warn">some missed</Status>
-      <Status tone="bad">most missed</Status>
-      <Status tone="idle">no data</Status>
-      <span>Oldest on the left; bar height is the share received.</span>
-    </p>
   );
 }

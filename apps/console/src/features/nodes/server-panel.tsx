@@ -31,7 +31,7 @@ export function ServerPanel({ name }: { name: string }) {
     <>
       <PageHeader
         title={inert(name)}
-        above={<ParentLink href="/nodes">Nodes</ParentLink>}
+        above={<ParentLink href="/servers">Servers</ParentLink>}
         actions={server && <ServerActions server={server} size="md" />}
       />
       {data === undefined ? (
@@ -109,7 +109,7 @@ function ServerStatus({ node, server }: { node: NodeDetail; server: NodeDetail["
   else if (archives.length > 0)
     facts.push([
       "Isolation",
-      <NameLink key="archives" href="/nodes#isolation">
+      <NameLink key="archives" href="/isolation#isolation">
         {plural(archives.length, "archive")}
       </NameLink>,
     ]);

@@ -31,7 +31,7 @@ export function Suspected({ node }: { node: string }) {
   const isSuspected = useDetectors().data?.suspicions.some((suspicion) => suspicion.node === node);
   if (isSuspected !== true) return null;
   return (
-    <Link href="/nodes#detectors" className="block whitespace-nowrap text-2xs text-bad underline leading-[14px]">
+    <Link href="/isolation#detectors" className="block whitespace-nowrap text-2xs text-bad underline leading-[14px]">
       under suspicion
     </Link>
   );

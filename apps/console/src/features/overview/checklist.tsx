@@ -9,7 +9,6 @@ import { useTRPC } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { Button, buttonClasses } from "@/ui/button";
-import { classes } from "@/ui/classes";
 import { Section } from "@/ui/page";
 import { ToneIcon } from "@/ui/status";
 import { usePermission } from "../shell/use-permission";
@@ -83,17 +82,17 @@ export function Checklist({ steps }: { steps: Steps }) {
       className="mb-6"
     >
       <ol className="grid gap-px overflow-hidden rounded-md border border-line bg-line md:grid-cols-2">
-        {steps.map(({ name, state }) => {
+        {left.map(({ name }) => {
           const { title, why, action, href } = texts[name];
           const look = name === left[0]?.name ? "primary" : "secondary";
           return (
-            <li key={name} className="flex items-center gap-2.5 bg-surface px-3 py-2">
-              <ToneIcon tone={state === "open" ? "warn" : state === "done" ? "good" : "idle"} />
+            <li key={name} className="flex items-center gap-2.5 bg-surface px-3 py-2 md:odd:last:col-span-2">
+              <ToneIcon tone="warn" />
               <p className="min-w-0 flex-1">
-                <span className={classes("block font-medium", state !== "open" && "text-ink-soft")}>{title}</span>
-                <span className="block text-ink-faint text-xs">{state === "open" ? why : outcomes[state]}</span>
+                <span className="block font-medium">{title}</span>
+                <span className="block text-ink-faint text-xs">{why}</span>
               </p>
-              {mayAct && state === "open" && (
+              {mayAct && (
                 <>
                   <Button
                     size="sm"
@@ -123,7 +122,25 @@ export function Checklist({ steps }: { steps: Steps }) {
           );
         })}
       </ol>
+      <Finished steps={steps} />
       {failure && <Banner tone="bad" title={problemOf(failure).sentence} urgent className="mt-2" />}
     </Section>
+  );
+}
+
+function Finished({ steps }: { steps: Steps }) {
+  const lines = steps.flatMap(({ name, state }) =>
+    state === "open" ? [] : [`${texts[name].title}: ${outcomes[state]}`],
+  );
+  if (lines.length === 0) return null;
+  return (
+    <details className="mt-2 text-ink-soft text-xs">
+      <summary className="cursor-pointer">{lines.length} finished</summary>
+      <ul className="mt-1">
+        {lines.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </ul>
+    </details>
   );
 }

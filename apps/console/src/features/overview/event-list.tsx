@@ -1,17 +1,17 @@
 "use client";
-import type { FeedEvent } from "@redoubt/shared";
+import { type FeedEvent, pageOfEvent } from "@redoubt/shared";
 import Link from "next/link";
 import { Empty } from "@/ui/page";
 import { ToneIcon } from "@/ui/status";
 import { Time } from "@/ui/time";
-import { linkOf, sentenceOf, severityTones } from "./event-text";
+import { sentenceOf, severityTones } from "./event-text";
 
 export function EventList({ events }: { events: readonly FeedEvent[] }) {
   if (events.length === 0) return <Empty title="No events yet" />;
   return (
     <ol aria-label="Recent events" className="divide-y divide-line rounded-md border border-line bg-surface">
       {events.map((event) => {
-        const href = linkOf(event);
+        const href = pageOfEvent(event);
         const sentence = sentenceOf(event);
         return (
           <li key={event.number} className="flex items-start gap-2.5 px-3 py-[7px]">

@@ -1,13 +1,16 @@
 "use client";
-/** The nodes and their utilisation, unhealthy ones first. The "Nodes" page has the same data as a sortable table. */
+/** The nodes and their utilisation, unhealthy ones first. */
+import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
-import { nodeStateTones } from "@/features/nodes/node-tones";
 import { orderByTrouble, type ShownNode } from "@/features/nodes/order";
+import { NodeState } from "@/features/nodes/usage";
+import { beatMs } from "@/live/freshness";
+import { useTRPC } from "@/live/trpc";
 import { classes } from "@/ui/classes";
-import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 
 export function NodeStrip({ nodes, stale }: { nodes: readonly ShownNode[]; stale: boolean }) {
+  const { data } = useQuery({ ...useTRPC().cluster.nodes.queryOptions(), refetchInterval: beatMs });
   return (
     <Table label="Nodes">
       <Head titles={["Node", "State", "Slots used"]} />
@@ -20,7 +23,7 @@ export function NodeStrip({ nodes, stale }: { nodes: readonly ShownNode[]; stale
               </Link>
             </RowHeader>
             <Cell>
-              <Status tone={stale ? "idle" : nodeStateTones[node.state]}>{stale ? "stale" : node.state}</Status>
+              <NodeState state={node.state} usage={data?.find(({ name }) => name === node.name)?.usage} stale={stale} />
             </Cell>
             <Cell>
               <span className="flex items-center gap-2">

@@ -6,6 +6,7 @@ import { useTRPC } from "@/live/trpc";
 import { formatCount, formatDuration, formatPercent, formatRate } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Empty, Section } from "@/ui/page";
+import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
@@ -38,7 +39,7 @@ export function Operations({ className }: { className: string }) {
         <Table label="Operations" stacks>
           <Head titles={["Operation", ...columns.map((figures) => ({ figures }))]} />
           <tbody>
-            {shown.map(({ operation, requests, requestsPerSecond, serverErrors, clientErrors, p50Ms, p99Ms }) => {
+            {shown.map(({ operation, requests, requestsPerSecond, serverErrors, clientErrors, p50Ms, p99Ms, slow }) => {
               const cells: Record<(typeof columns)[number], string> = {
                 Requests: formatCount(requests),
                 "Per second": formatRate(requestsPerSecond),
@@ -49,7 +50,14 @@ export function Operations({ className }: { className: string }) {
               };
               return (
                 <Row key={operation}>
-                  <RowHeader>{inert(operation)}</RowHeader>
+                  <RowHeader>
+                    {inert(operation)}
+                    {slow && (
+                      <Status tone="warn" className="ml-3 font-normal">
+                        now {latency(slow.p50Ms)}, usually {latency(slow.usualMs)}
+                      </Status>
+                    )}
+                  </RowHeader>
                   {columns.map((column) => (
                     <Cell
                       key={column}

@@ -39,7 +39,9 @@ export const sections = [
   {
     title: "Cluster",
     tabs: [
-      { href: "/nodes", title: "Nodes", also: "/servers" },
+      { href: "/nodes", title: "Nodes" },
+      { href: "/servers", title: "Servers" },
+      { href: "/isolation", title: "Isolation" },
       { href: "/jobs", title: "Jobs" },
       { href: "/backups", title: "Backups" },
       { href: "/retention", title: "Retention" },

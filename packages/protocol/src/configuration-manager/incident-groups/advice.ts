@@ -3,6 +3,7 @@
 export interface Advice {
   readonly did: string;
   readonly asks: string | null;
+  /** `%` stands for the subject. */
   readonly path: string;
   /** Reports of this kind about the same subject are one incident. */
   readonly isPerSubject?: boolean;
@@ -18,19 +19,22 @@ export interface Advice {
   readonly isHostSymptom?: boolean;
 }
 
+/** Stands for the page of the incident itself, whose number is not known yet. */
+export const OWN_PAGE = "/incidents";
+
 const ADVICE: Readonly<Record<string, Advice>> = {
   outage: {
     isDebounced: true,
     did: "",
     asks: "Run redoubt status --check, then start or repair what it lists.",
-    path: "/nodes",
+    path: "/servers",
   },
   "crash-loop": {
     isDowntime: true,
     isAboutServer: true,
     did: "Restarting it has not helped.",
     asks: "Check its log for the cause.",
-    path: "/nodes",
+    path: "/servers/%",
   },
   failover: {
     isHostSymptom: true,
@@ -38,12 +42,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     isDebounced: true,
     did: "",
     asks: "Check the log of the server that failed.",
-    path: "/nodes",
+    path: "/servers/%",
   },
   "move-failed": {
     did: "Servers that had not moved yet stay on their nodes.",
     asks: "Remove the cause, then start the removal or the rebalancing again.",
-    path: "/nodes",
+    path: "/nodes#moves",
   },
   "action-stuck": {
     isPerSubject: true,
@@ -55,53 +59,57 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   "disk-full": {
     did: "The server acknowledges no writes until there is free space, then resumes automatically.",
     asks: "Free disk space.",
-    path: "/nodes",
+    path: "/servers/%",
   },
-  "disk-low": { did: "", asks: "Free disk space before writes fail.", path: "/nodes" },
+  "disk-low": { did: "", asks: "Free disk space before writes fail.", path: "/nodes#resources" },
   "disk-unwritable": {
     did: "Servers on this disk acknowledge no writes until it is writable again.",
     asks: "Free disk space or repair the file system.",
-    path: "/nodes",
+    path: "/nodes#resources",
   },
   "database-down": {
     isOneCause: true,
     isDebounced: true,
     did: "",
     asks: "Check the database, its log and the load on its machine.",
-    path: "/nodes",
+    path: "/nodes#resources",
   },
   "database-refused": {
     did: "The cluster does not use it, and keeps serving clients.",
     asks: "Restore the database, or accept it as it is.",
-    path: "/nodes",
+    path: "/nodes#resources",
   },
   "journal-refused": {
     did: "The server does not start.",
     asks: "Put the right journal back, or rebuild the server.",
-    path: "/nodes",
+    path: "/servers/%",
   },
-  "file-lost": { did: "", asks: "Put the file back before any server restarts.", path: "/nodes" },
+  "file-lost": { did: "", asks: "Put the file back before any server restarts.", path: OWN_PAGE },
   "node-copied": {
     did: "The copy was refused.",
     asks: "Stop the copy. To add it as a new host, empty its data folder and invite it.",
     path: "/nodes",
   },
-  "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes" },
-  "certificate-invalid": { did: "", asks: "Install a valid certificate, or correct the clock.", path: "/nodes" },
+  "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes#resources" },
+  "certificate-invalid": {
+    did: "",
+    asks: "Install a valid certificate, or correct the clock.",
+    path: "/nodes#resources",
+  },
   "certificate-files": {
     did: "The previous certificate stays in use.",
     asks: "Install a valid certificate with its key.",
-    path: "/nodes",
+    path: "/nodes#resources",
   },
   "restart-unsafe": {
     did: "The process keeps running.",
     asks: "Fix the cause; rejuvenation then resumes.",
-    path: "/nodes",
+    path: "/servers#rejuvenation",
   },
   "nodes-needed": {
     did: "The other servers keep running.",
     asks: "Bring back the nodes that are down, or add nodes.",
-    path: "/degrees",
+    path: "/replication",
   },
   "acceptance-test-suspect": {
     did: "No client is blocked for these failures.",
@@ -112,12 +120,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     isPerSubject: true,
     did: "These requests are rejected, and nobody is sanctioned for them.",
     asks: "Fix the application, or correct the data.",
-    path: "/quarantine",
+    path: "/quarantine?state=all&operation=%",
   },
   "shared-address": {
     did: "Other callers at this address are still served.",
     asks: "If it is a proxy, start the cluster with --trust-proxy.",
-    path: "/incidents",
+    path: OWN_PAGE,
   },
   "machine-too-slow": {
     did: "Fewer requests are admitted at a time.",
@@ -127,36 +135,36 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   "near-limit": {
     did: "Requests that exceed the limit will fail with 422.",
     asks: "Change the application so that it stays below the limit.",
-    path: "/incidents",
+    path: OWN_PAGE,
   },
-  "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/state" },
+  "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/servers/%" },
   "false-history": {
     did: "The history was read from another replica.",
     asks: "Isolate the replica with redoubt isolate.",
-    path: "/incidents",
+    path: "/servers/%",
   },
   "worker-attempt": {
     did: "The sandbox denied the access.",
     asks: "Review it with redoubt attempts.",
-    path: "/incidents",
+    path: "/servers/%",
   },
   "server-convicted": {
     isPerSubject: true,
     did: "",
     asks: "Follow its replacement with redoubt convictions list, and find out how it was compromised.",
-    path: "/nodes",
+    path: "/isolation#convictions",
   },
-  "link-violation": { did: "The connection was closed.", asks: "Check the logs of both servers.", path: "/incidents" },
+  "link-violation": { did: "The connection was closed.", asks: "Check the logs of both servers.", path: OWN_PAGE },
   "alerts-undelivered": {
     did: "",
     asks: "Check the address and its server.",
-    path: "/alerts",
+    path: "/alerts/deliveries",
   },
   "effects-undelivered": {
     isPerSubject: true,
     did: "They are kept until they succeed or are discarded.",
     asks: "Check the destination, then retry the failed deliveries.",
-    path: "/effects",
+    path: "/effects?effect=%",
   },
   repair: {
     isPerSubject: true,
@@ -178,16 +186,37 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   "heartbeat-failed": {
     did: "The outside monitor may report this cluster as down.",
     asks: "Check the heartbeat URL and the network.",
-    path: "/alerts",
+    path: "/alerts/heartbeat",
   },
   "intrusion-suspected": {
     isPerSubject: true,
     did: "No server was stopped.",
     asks: "Review the findings, then clear the suspicion.",
-    path: "/nodes",
+    path: "/isolation#detectors",
   },
-  "certificates-ended": { did: "New certificates are issued automatically.", asks: null, path: "/incidents" },
+  "webhooks-refused": {
+    isPerSubject: true,
+    did: "The application has not received these events.",
+    asks: "If the provider sent them, correct the cause and have it send them again.",
+    path: "/effects",
+  },
+  "index-build-failed": {
+    did: "The previous version keeps serving.",
+    asks: "Review the failed build.",
+    path: "/applications",
+  },
+  "operation-slow": {
+    isPerSubject: true,
+    did: "",
+    asks: "Check the last deployment, the data that it reads, and the load of the nodes.",
+    path: "/#operations",
+  },
+  isolation: { did: "", asks: "Save the missing files from its node.", path: "/isolation#isolation" },
+  "certificates-ended": { did: "New certificates are issued automatically.", asks: null, path: OWN_PAGE },
 };
-const GENERAL: Advice = { did: "", asks: "Review the incident.", path: "/incidents" };
+const GENERAL: Advice = { did: "", asks: "Review the incident.", path: OWN_PAGE };
 
 export const adviceFor = (kind: string): Advice => (Object.hasOwn(ADVICE, kind) && ADVICE[kind]) || GENERAL;
+
+export const incidentPath = (kind: string, subject: string): string =>
+  adviceFor(kind).path.replace("%", () => encodeURIComponent(subject.replace(/\p{Cs}/gu, "")));

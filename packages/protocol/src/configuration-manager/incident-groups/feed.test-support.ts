@@ -10,7 +10,8 @@ export const MINUTE = 60;
 
 /** A feed with events at given seconds, and the notifications that they cause. */
 export class Reported {
-  readonly notices: { stage: string; key: string; subject: string; text: string; atSecond: number }[] = [];
+  readonly notices: { stage: string; key: string; subject: string; text: string; path: string; atSecond: number }[] =
+    [];
   readonly saved = new Map<string, string>();
   grouping: IncidentGrouping;
   #number = 0;

@@ -12,6 +12,10 @@ export interface Headline {
   readonly title: string;
   /** A shorter title for subject lines. */
   readonly summary?: string;
+  /** The cause or the figures, which follow the title. */
+  readonly detail?: string;
+  /** For several requests with one cause: the words after their number, and the page that lists them. */
+  readonly several?: { readonly title: string; readonly path: string };
   /** What the system did about it, unless the causes show it. */
   readonly did: string;
   /** What the reader should do; null: nothing. */
@@ -56,6 +60,11 @@ export interface IncidentGroup {
   subjects: string[];
   /** Absent in incidents stored by earlier releases. */
   findings?: Finding[];
+  /** Its requests, and how often the event of its headline occurred. Earlier releases stored neither. */
+  requests?: number;
+  occurrences?: number;
+  /** When each held request is rejected without a decision, by its condition in `holds`. */
+  deadlines?: Record<string, string>;
   replaced: string[];
   blocked: string[];
   causes: GroupCause[];
@@ -83,6 +92,16 @@ export interface IncidentGroup {
 
 /** When the problem ended (ms since 1970); null: it is open. */
 export const resolvedAtOf = ({ resolvedAtMs, closedAtMs }: IncidentGroup): number | null => resolvedAtMs ?? closedAtMs;
+
+export const REQUEST_THREAD = "request:";
+
+export const undecidedOf = ({ holds }: IncidentGroup): string[] =>
+  holds.flatMap((hold) => (hold.startsWith(REQUEST_THREAD) ? [hold.slice(REQUEST_THREAD.length)] : []));
+
+export const requestsOf = (group: IncidentGroup): number => group.requests ?? undecidedOf(group).length;
+
+/** The number of its requests, or else of times that it happened. */
+export const incidentCount = (group: IncidentGroup): number => requestsOf(group) || (group.occurrences ?? 1);
 
 export type NoticeStage = "opened" | "worse" | "over";
 

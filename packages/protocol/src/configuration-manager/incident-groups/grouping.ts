@@ -7,7 +7,7 @@
  */
 import type { FeedEvent } from "@redoubt/shared";
 import { addFindings, highest, mainFindings, rank, type Silence, silencedUntil, unreported } from "./findings.ts";
-import type { GroupNotice, IncidentGroup, NoticeStage } from "./group.ts";
+import { type GroupNotice, type IncidentGroup, type NoticeStage, requestsOf } from "./group.ts";
 import { SERVER_DOWN_WEIGHT, type Signal, signalOf } from "./signals.ts";
 
 const CAUSES_MAX = 50;
@@ -153,6 +153,7 @@ export class IncidentGrouping {
       holds: [],
       subjects: [],
       findings: [],
+      occurrences: 0,
       replaced: [],
       blocked: [],
       causes: [],
@@ -219,6 +220,9 @@ function takeDownServers(main: IncidentGroup, other: IncidentGroup): void {
 function absorb(main: IncidentGroup, other: IncidentGroup): void {
   takeCauses(main, other);
   addFindings(main, mainFindings(other));
+  countOccurrences(main, other.headline.weight, other.occurrences ?? 1);
+  main.requests = requestsOf(main) + requestsOf(other);
+  main.deadlines = { ...other.deadlines, ...main.deadlines };
   if (other.headline.weight > main.headline.weight) main.headline = other.headline;
   main.severity = highest([main.severity, other.severity]);
   if (main.told === null && other.tellAtMs !== null)
@@ -231,8 +235,24 @@ function absorb(main: IncidentGroup, other: IncidentGroup): void {
   main.blocked = joinNames(main.blocked, other.blocked);
 }
 
+/** To be called before the headline is replaced. */
+function countOccurrences(group: IncidentGroup, weight: number, more: number): void {
+  if (weight > group.headline.weight) group.occurrences = more;
+  else if (weight === group.headline.weight) group.occurrences = (group.occurrences ?? 1) + more;
+}
+
+function count(group: IncidentGroup, { headline, holds, ends }: Signal, event: FeedEvent): void {
+  if (headline !== undefined) countOccurrences(group, headline.weight, 1);
+  if (ends !== undefined) delete group.deadlines?.[ends];
+  if (event.kind !== "quarantine.added" || group.holds.includes(holds ?? "")) return;
+  group.requests = requestsOf(group) + 1;
+  if (holds !== undefined && event.heldUntil !== undefined)
+    group.deadlines = { ...group.deadlines, [holds]: event.heldUntil };
+}
+
 function add(group: IncidentGroup, signal: Signal, event: FeedEvent, atMs: number): void {
   const { headline, severity, text, ends, holds, end, quietMs } = signal;
+  count(group, signal, event);
   if (headline !== undefined)
     addFindings(group, [{ headline, severity: severity ?? "notice", subjects: signal.subjects ?? [] }]);
   if (headline !== undefined && headline.weight > group.headline.weight) {

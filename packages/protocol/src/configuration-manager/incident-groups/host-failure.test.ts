@@ -17,7 +17,8 @@ test("a lost host is one alert with the timeouts, failovers and silent servers t
   told.at(7, node("down")).at(8, silent("m-1"), failover("f-2")).at(35, closed("f-1", "failover"));
   told.at(100, node("up")).at(105, server("r-1", "starting", "up"), server("m-1", "starting", "up"));
   expect(subjects(told)).toEqual(ONE_ALERT);
-  expect(told.notices[1]?.text).toMatch(/e-1 discarded[\s\S]*failover f-1[\s\S]*r-1 is down[\s\S]*m-1 is down/);
+  const host = [...told.saved.values()].map((saved) => JSON.parse(saved)).find(({ partOf }) => partOf === null);
+  expect(JSON.stringify(host.causes)).toMatch(/e-1 discarded[\s\S]*failover f-1[\s\S]*r-1 is down[\s\S]*m-1 is down/);
 });
 
 test("so is the active manager's host, which its successor finds silent only later", () => {

@@ -5,8 +5,9 @@
  *
  * In: feed events in order, and time. Out: incidents to store, and when to notify subscribers.
  */
+export { incidentPath } from "./advice.ts";
 export { mainFindings, type Silence, silencedUntil } from "./findings.ts";
-export { type Finding, type GroupNotice, type IncidentGroup, resolvedAtOf } from "./group.ts";
+export { type Finding, type GroupNotice, type IncidentGroup, incidentCount, resolvedAtOf } from "./group.ts";
 export { IncidentGrouping } from "./grouping.ts";
-export { didSentence, messageOf, subjectLine } from "./messages.ts";
+export { currentHeadline, didSentence, messageOf, subjectLine } from "./messages.ts";
 export { checkFailure, isDeliberateStop, NODE_REMOVED, SERVER_REMOVED } from "./signals.ts";

@@ -1,10 +1,12 @@
 /** An incident as a mail or chat message. Many readers see only the subject. */
-import { formatDuration } from "@redoubt/shared";
-import { type GroupNotice, type IncidentGroup, resolvedAtOf } from "./group.ts";
+import { formatDuration, withReadableTimes } from "@redoubt/shared";
+import { OWN_PAGE } from "./advice.ts";
+import { type GroupNotice, type Headline, type IncidentGroup, requestsOf, resolvedAtOf, undecidedOf } from "./group.ts";
 import { plain } from "./signals.ts";
 
 export interface GroupMessage {
   readonly subject: string;
+  /** The first line says what happened, and a second one what was done and what to do. */
   readonly text: string;
   /** Page of the console. */
   readonly path: string;
@@ -36,30 +38,56 @@ export function didSentence({ headline, replaced, blocked }: IncidentGroup): str
 /** "[tag] text suffix" in under 80 characters; the text is shortened to fit. */
 export function subjectLine(tag: string, text: string, suffix = ""): string {
   const prefix = `[${tag}] `;
-  return `${prefix}${plain(text, SUBJECT_MAX - prefix.length - suffix.length)}${suffix}`;
+  return `${prefix}${plain(withReadableTimes(text), SUBJECT_MAX - prefix.length - suffix.length)}${suffix}`;
 }
 
-function opening({ stage, group }: GroupNotice): { subject: string; details: string[] } {
-  const { headline, severity, holds, end, openedAtMs, lastAtMs } = group;
-  const summary = headline.summary ?? headline.title.replace(/\.$/, "");
+const withoutStop = (sentence: string): string => sentence.replace(/\.$/, "");
+
+function titlesOf(group: IncidentGroup): { title: string; summary: string } {
+  const { title, summary = withoutStop(title), several, path } = group.headline;
+  const requests = requestsOf(group);
+  if (requests < 2 || !path.startsWith("/quarantine")) return { title, summary };
+  if (several) return { title: `${requests} ${several.title}.`, summary: `${requests} ${several.title}` };
+  const count = ` (first of ${requests} requests)`;
+  return { title: `${withoutStop(title)}${count}.`, summary: summary + count };
+}
+
+function nextStepOf(group: IncidentGroup): Pick<Headline, "asks" | "path"> {
+  const { asks, path, several } = group.headline;
+  const [first, ...others] = undecidedOf(group);
+  if (first === undefined || asks === null || !path.startsWith("/quarantine/"))
+    return { asks, path: path === OWN_PAGE ? `${OWN_PAGE}/${group.id}` : path };
+  const [deadline] = Object.values(group.deadlines ?? {}).sort();
+  const expiry = (which: string): string =>
+    deadline === undefined ? "" : ` Without a decision, ${which} is rejected on ${withReadableTimes(deadline)}.`;
+  if (others.length === 0) return { asks: asks + expiry("it"), path: `/quarantine/${first}` };
+  return {
+    asks: `Review the ${others.length + 1} undecided requests.${expiry("the first")}`,
+    path: several?.path ?? `/quarantine/${first}`,
+  };
+}
+
+/** The headline with the incident's present count, deadline and page, for both pages and messages. */
+export const currentHeadline = (group: IncidentGroup): Headline & { readonly summary: string } => ({
+  ...group.headline,
+  ...titlesOf(group),
+  ...nextStepOf(group),
+});
+
+const textOf = (...lines: string[]): string => `${withReadableTimes(lines.join("\n").trim())}\n`;
+
+export function messageOf({ stage, group }: GroupNotice): GroupMessage {
+  const { id, severity, holds, end, openedAtMs, lastAtMs } = group;
+  const { title, summary, detail, asks, path } = currentHeadline(group);
   if (stage !== "over") {
-    const escalation = stage === "worse" ? "This incident has escalated." : "";
-    const details = [escalation, headline.title, didSentence(group), headline.asks ?? ""];
-    return { subject: subjectLine(severity, summary), details };
+    const sentence = detail === undefined ? title : `${withoutStop(title)}: ${withoutStop(detail)}.`;
+    const advice = [stage === "worse" && "This incident has escalated.", didSentence(group), asks];
+    return { subject: subjectLine(severity, summary), text: textOf(sentence, advice.filter(Boolean).join(" ")), path };
   }
+  const own = { path: `${OWN_PAGE}/${id}` };
   if (holds.length > 0)
-    return { subject: subjectLine("expired", summary), details: [headline.title, `The incident ${end}.`] };
+    return { subject: subjectLine("expired", summary), text: textOf(`${summary}.`, `The incident ${end}.`), ...own };
   const duration = formatDuration(Math.max(0, (resolvedAtOf(group) ?? lastAtMs) - openedAtMs));
-  const details = [headline.title, `Resolved after ${duration}${end === "" ? "" : `: ${end}`}.`];
-  return { subject: subjectLine("resolved", summary, ` (lasted ${duration})`), details };
-}
-
-export function messageOf(notice: GroupNotice): GroupMessage {
-  const { headline, causes, moreCauses } = notice.group;
-  const { subject, details } = opening(notice);
-  // UTC, as in every log of the cluster.
-  const lines = causes.map(({ at, text }) => `${at.slice(11, 19)} ${text}`);
-  if (moreCauses > 0) lines.push(`and ${moreCauses} more`);
-  const text = [subject, "", details.filter((part) => part !== "").join(" "), "", ...lines, ""].join("\n");
-  return { subject, text, path: headline.path };
+  const text = textOf(`${summary}.`, `Resolved after ${duration}${end === "" ? "" : `: ${withoutStop(end)}`}.`);
+  return { subject: subjectLine("resolved", summary, ` (lasted ${duration})`), text, ...own };
 }

@@ -10,8 +10,8 @@ import {
 } from "@redoubt/shared";
 import { convictionWords, DEADLINE_PASSED } from "../fact-outcome.ts";
 import { OPERATION_FAULT } from "../operation-faults.ts";
-import { adviceFor } from "./advice.ts";
-import type { Headline } from "./group.ts";
+import { adviceFor, incidentPath } from "./advice.ts";
+import { type Headline, REQUEST_THREAD } from "./group.ts";
 
 export interface Signal {
   /** It joins the incident that has one of these. */
@@ -45,6 +45,8 @@ export interface Signal {
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
 const SOON_MS = 500;
+/** A rule often holds a batch of requests, which the first message should count. */
+const BATCH_WAIT_MS = 4 * SECOND_MS;
 /** A flapping server is one incident. */
 const FLAP_QUIET_MS = MINUTE_MS;
 /** A server is replaced on suspicion; the first message waits this long for the verdict. */
@@ -129,7 +131,7 @@ function decisionText(to: QuarantineState, by: string): string {
   return `${to === "waiting-second" ? "release requested" : to} by ${by}`;
 }
 
-const requestThread = (requestId: string): string => `request:${requestId}`;
+const requestThread = (requestId: string): string => REQUEST_THREAD + requestId;
 const serverThread = (server: string): string => `server:${server}`;
 
 /** Names the check instead of quoting what it demands, which would read as good news. */
@@ -152,7 +154,6 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
     };
   const isByRule = event.reason === "rule";
   const state = isByRule ? "Held for review" : "Quarantined";
-  const expiry = event.heldUntil === undefined ? "" : ` Without a decision it is rejected at ${event.heldUntil}.`;
   return {
     // Several requests of one client at once are one attack, and all that one rule holds are one review.
     threads: [
@@ -166,13 +167,19 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       title: `${state}: ${operation} from ${client} at ${host} ${failure}.`,
       summary: `${state}: ${operation} from ${client}`,
       did: "",
-      asks: `Review the request: release it or ${isByRule ? "reject it" : "confirm the attack"}.${expiry}`,
+      asks: `Review the request: release it or ${isByRule ? "reject it" : "confirm the attack"}.`,
       path: `/quarantine/${requestId}`,
+      ...(isByRule && {
+        several: {
+          title: `requests held for review by the rule "${plain(event.check, TITLE_MAX)}"`,
+          path: "/quarantine?reason=rule",
+        },
+      }),
     },
     severity,
     subjects: [client, host, operation],
     holds: thread,
-    tellInMs: SOON_MS,
+    tellInMs: isByRule ? BATCH_WAIT_MS : SOON_MS,
   };
 }
 
@@ -184,7 +191,7 @@ function discarded(event: FeedEventOf<"server.discarded">): Signal {
     const end = "the server was not at fault";
     return { threads, text: `${server} exonerated: ${cause}`, isVerdict: true, end, quietMs: 0 };
   }
-  const headline = { did: "", asks: null, path: requestId === null ? "/nodes" : `/requests/${requestId}` };
+  const headline = { did: "", asks: null, path: requestId === null ? `/servers/${server}` : `/requests/${requestId}` };
   // A lost machine gives no wrong results.
   const isTimeout = verdict === "suspected" ? cause.startsWith(DEADLINE_PASSED) : severity !== "critical";
   const symptom = isTimeout ? { symptomOf: node } : {};
@@ -239,7 +246,7 @@ function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"s
       summary,
       did: hasExited ? "Its node agent restarts it. If it keeps crashing, this incident becomes critical." : "",
       asks: hasExited ? null : "Check the process and its machine.",
-      path: "/nodes",
+      path: `/servers/${server}`,
       away: node,
       symptomOf: node,
     },
@@ -264,7 +271,7 @@ function nodeState({ node, machine, to, cause, severity }: FeedEventOf<"node.sta
       summary,
       did: "",
       asks: "Check the machine, its network and its node agent.",
-      path: "/nodes",
+      path: `/nodes/${node}`,
       away: node,
     },
     severity,
@@ -282,11 +289,13 @@ function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
   const { incidentId, subject, severity, node, detail, about = "" } = event;
   if (REPORTED_OTHERWISE.has(about)) return null;
   const advice = adviceFor(about);
-  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced, isHostSymptom, isOneCause } = advice;
+  const { did, asks, isPerSubject, isAboutServer, isDowntime, isDebounced, isHostSymptom, isOneCause } = advice;
   const weight = isOneCause && severity === "critical" ? 4 : 3;
   const thread = `incident:${incidentId}`;
   const title = plain(event.title);
   const line = detail === undefined ? title : `${title}: ${plain(detail)}`;
+  const path = incidentPath(about, subject);
+  const cause = detail === undefined ? {} : { detail: plain(detail) };
   const away = isDowntime && node !== undefined ? { away: node } : {};
   const symptom = isHostSymptom && node !== undefined ? { symptomOf: node } : {};
   return {
@@ -297,7 +306,7 @@ function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
     ],
     ...(isOneCause && { briefThreads: [about] }),
     text: line,
-    headline: { weight, title: `${title}.`, did, asks, path, ...away, ...symptom },
+    headline: { weight, title: `${title}.`, did, asks, path, ...cause, ...away, ...symptom },
     ...(isHostSymptom && { hostWaitMs: HOST_WAIT_MS }),
     severity,
     subjects: node === undefined ? [subject] : [subject, node],

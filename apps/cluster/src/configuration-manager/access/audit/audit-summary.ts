@@ -32,6 +32,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   "hosts.setPolicy": "Set the sanction policy for end users to %",
   "hosts.unblock": "Unblock %",
   "incidents.acknowledge": "Acknowledge incident %",
+  "incidents.addNote": "Add a note to incident %",
   "isolation.export": "Download isolation archive %",
   "isolation.isolate": "Isolate %",
   "isolation.setPolicy": "Set the isolation policy to %",

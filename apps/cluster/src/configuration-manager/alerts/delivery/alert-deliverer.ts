@@ -28,6 +28,8 @@ export interface AlertedIncident {
   readonly stage: "opened" | "worse" | "over";
   readonly severity: FeedSeverity;
   readonly title: string;
+  /** Of its requests or occurrences. Absent in messages that an earlier release queued. */
+  readonly count?: number;
   /** The action required of the reader, if any. */
   readonly asks: string | null;
   /** The console page. */

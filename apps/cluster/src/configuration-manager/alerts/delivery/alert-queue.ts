@@ -6,9 +6,11 @@
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, NewDelivery } from "@redoubt/database";
 import {
+  currentHeadline,
   type GroupNotice,
   type IncidentGroup,
   IncidentGrouping,
+  incidentCount,
   messageOf,
   resolvedAtOf,
   type Silence,
@@ -162,11 +164,14 @@ export class AlertQueue {
     const { url } = console;
     const { group, stage, key } = notice;
     const { subject, text, path } = messageOf(notice);
-    const { id, severity, headline, causes, event } = group;
+    const { id, severity, causes, event } = group;
+    const { title, asks, path: handledAt } = currentHeadline(group);
+    const own = `/incidents/${id}`;
     // The link opens a page with a button, because programs also follow links.
-    const takeOn = stage === "over" ? [] : [`Acknowledge: ${url}/incidents/${id}`];
-    const body = [text, `cluster: ${clusterName}`, `${url}${path}`, ...takeOn, ""].join("\n");
-    const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
+    const acknowledge = path === own ? [] : [`Acknowledge: ${url}${own}`];
+    const body = [text, `${url}${path}`, ...acknowledge, `cluster: ${clusterName}`, ""].join("\n");
+    const count = incidentCount(group);
+    const incident = { id, stage, severity, title, count, asks, path: handledAt, causes: [...causes] };
     const message = { purpose: "event", subject, text: body, event, incident } satisfies AlertContent;
     return subscriptions
       .filter((subscription) => isNotifiedOf(subscription, group))

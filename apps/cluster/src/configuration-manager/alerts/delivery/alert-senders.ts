@@ -17,6 +17,7 @@ import type { Senders } from "../senders/types.ts";
 import { XmppSender } from "../senders/xmpp-sender.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { AlertContent } from "./alert-deliverer.ts";
+import { chatText } from "./alert-text.ts";
 import { AlertmanagerSender } from "./alertmanager-sender.ts";
 import { unsubscribeHeaders, unsubscribeUrl } from "./unsubscribe.ts";
 
@@ -76,7 +77,7 @@ export class AlertSenders {
     const late = lateMinutes > 0 ? `\n(delayed by ${lateMinutes} min)\n` : "";
     const text = inert(content.text) + late;
     const messenger = MESSENGERS.find((each) => each === channel);
-    if (messenger) return sendToMessenger(messenger, to, { id, subject, text });
+    if (messenger) return sendToMessenger(messenger, to, { id, ...chatText({ subject, text }) });
     switch (channel) {
       case "webhook": {
         const key = deriveWebhookKey(this.#parts.webhookKey, subscription.id);
@@ -86,7 +87,7 @@ export class AlertSenders {
         return this.alertmanager.send(delivery);
       case "xmpp": {
         const order = incident && incident.stage !== "over" ? `\nOr reply: ack R-${incident.id}\n` : "";
-        return this.xmpp.send({ id, to, text: plainMessage({ subject, text: text + order }, XMPP_TEXT_MAX) });
+        return this.xmpp.send({ id, to, text: plainMessage(chatText({ subject, text: text + order }), XMPP_TEXT_MAX) });
       }
       case "sms": {
         // The shortest link, because an SMS has few characters.

@@ -1,6 +1,6 @@
-/** A feed event as a message: a subject and a few lines. Metadata only, like the feed itself. */
-import { checkFailure, convictionWords, subjectLine } from "@redoubt/protocol";
-import { type FeedEvent, formatDuration } from "@redoubt/shared";
+/** A feed event as a message: one sentence and a link. Metadata only, like the feed itself. */
+import { checkFailure, convictionWords, incidentPath, subjectLine } from "@redoubt/protocol";
+import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes } from "@redoubt/shared";
 
 export interface AlertText {
   readonly subject: string;
@@ -40,7 +40,7 @@ function headline(event: FeedEvent): string {
     case "host.unblocked":
       return `${event.host} was unblocked by ${event.by}`;
     case "incident.opened":
-      return `Incident: ${event.title}`;
+      return `Incident: ${event.title}${event.detail === undefined ? "" : `: ${event.detail}`}`;
     case "incident.closed":
       return `Resolved after ${formatDuration(event.durationMs)}: ${event.title}`;
     case "degree.changed":
@@ -70,13 +70,26 @@ function headline(event: FeedEvent): string {
   }
 }
 
+function deadlineOf(event: FeedEvent): string {
+  if (event.kind === "host.blocked" && event.until !== null) return ` until ${event.until}`;
+  if (event.kind !== "quarantine.added" || event.heldUntil === undefined) return "";
+  return `; without a decision, it is rejected on ${event.heldUntil}`;
+}
+
 export function alertText(event: FeedEvent, cluster: string, consoleUrl: string): AlertText {
-  const line = headline(event);
-  const { number, at, kind, severity, ...fields } = event;
-  const details = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}`);
-  const link = kind === "quarantine.added" ? `${consoleUrl}/quarantine/${event.requestId}` : consoleUrl;
+  const line = headline(event).replace(/\s+/g, " ").replace(/\.$/, "");
+  const path = event.kind === "incident.opened" ? incidentPath(event.about ?? "", event.subject) : pageOfEvent(event);
+  const sentence = withReadableTimes(`${line}${deadlineOf(event)}.`);
   return {
-    subject: subjectLine(severity, line),
-    text: [line, "", ...details, "", `cluster: ${cluster}`, `event ${number} (${kind}) at ${at}`, link, ""].join("\n"),
+    subject: subjectLine(event.severity, line),
+    text: [sentence, "", `${consoleUrl}${path ?? ""}`, `cluster: ${cluster}`, ""].join("\n"),
   };
+}
+
+/** A chat message has no subject line, so the subject's tag goes before the sentence, which says the same in full. */
+export function chatText({ subject, text }: AlertText): AlertText {
+  const [tag] = /^\[\w+\] /.exec(subject) ?? [];
+  const [sentence = "", ...rest] = text.split("\n");
+  if (tag === undefined || sentence === subject) return { subject, text };
+  return { subject: tag + sentence, text: rest.join("\n") };
 }

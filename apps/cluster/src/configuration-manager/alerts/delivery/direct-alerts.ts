@@ -6,6 +6,7 @@
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, ClaimedDelivery } from "@redoubt/database";
 import { type IncidentFact, subjectLine } from "@redoubt/protocol";
+import { withReadableTimes } from "@redoubt/shared";
 import type { Logger } from "pino";
 import type { DatabaseState } from "../../overview/resources/databases.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
@@ -118,7 +119,9 @@ export class DirectAlerts {
     const headline = facts.find(({ key }) => !recipient.received.has(key)) ?? (isRepeated ? facts[0] : undefined);
     if (headline === undefined) return;
     const lines = [
-      ...facts.map(({ title, detail }) => (detail === undefined ? `${title}.` : `${title}: ${detail}`)),
+      ...[...new Set([headline, ...facts])].map(({ title, detail }) =>
+        detail === undefined ? `${title}.` : `${title}: ${detail}`,
+      ),
       "",
       "The manager cannot write to its database, so these incidents are not recorded yet. Run redoubt status --check.",
     ];
@@ -133,8 +136,12 @@ export class DirectAlerts {
   }
 
   #resolve(id: string, now: number): void {
-    const subject = subjectLine("resolved", "The manager's database accepts writes again");
-    const lines = ["Regular alerts resume. Incidents from the meantime are reported again, with their current state."];
+    const title = "The manager's database accepts writes again";
+    const subject = subjectLine("resolved", title);
+    const lines = [
+      `${title}.`,
+      "Regular alerts resume. Incidents from the meantime are reported again, with their current state.",
+    ];
     for (const subscription of this.#subscriptions) {
       const recipient = this.#recipients.get(subscription.id);
       if (recipient?.received.size && !recipient.isHandedOver)
@@ -152,7 +159,7 @@ export class DirectAlerts {
     now: number,
   ): Promise<boolean> {
     const { senders, clusterName, log } = this.#parts;
-    const text = [...lines, "", `cluster: ${clusterName}`, ""].join("\n");
+    const text = [...lines.map(withReadableTimes), "", `cluster: ${clusterName}`, ""].join("\n");
     const message = { purpose: "event", subject, text, direct } satisfies AlertContent;
     const delivery: Partial<ClaimedDelivery> = {
       id: randomUUID(),

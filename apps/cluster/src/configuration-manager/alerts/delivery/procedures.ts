@@ -7,7 +7,7 @@ import { addressProblem, MESSENGERS, type Messenger, shownAddress } from "../../
 import { xmppAddress } from "../../../adapters/xmpp/index.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import { identifierInput, limitInput, nameInput, reasonInput } from "../../api/inputs.ts";
-import { isAllowed } from "../../api/permissions.ts";
+import { ownerSeenBy } from "../../api/permissions.ts";
 import { queryOf, type Route } from "../../api/server.ts";
 import { change, read } from "../../api/trpc.ts";
 import type { Alerts } from "./alerts.ts";
@@ -67,10 +67,6 @@ const verifyInput = oneInput.extend({
     .trim()
     .regex(/^[0-9]{6,10}$/, "expected the digits of the code that was sent"),
 });
-
-function ownerSeenBy(actor: Actor): string | null {
-  return isAllowed(actor.role, "subscription.all") ? null : actor.name;
-}
 
 /** Refuses as "not found", so that nobody learns which subscriptions others have. */
 async function requireOwn(alerts: Alerts, actor: Actor, subscriptionId: string): Promise<Subscription> {

@@ -130,3 +130,29 @@ test("a mail server's password is kept when other settings change, and is never 
   await mail.set(null);
   expect(await mail.show()).toBeNull();
 });
+
+test("an OAuth secret is never shown, and is kept only for the same mailbox and token endpoint", async () => {
+  const mail = new MailServer(manager.database, manager.folder);
+  const oauth = {
+    provider: "microsoft",
+    tenant: "t",
+    clientId: "c",
+    tokenUrl: `http://127.0.0.1:${port}/token`,
+  } as const;
+  const server = {
+    host: "127.0.0.1",
+    port,
+    security: "starttls",
+    from: "r@example.org",
+    user: "r@example.org",
+    authorityPem: null,
+    oauth,
+  } as const;
+  await mail.set({ ...server, oauth: { ...oauth, secret: "s3cret" } });
+  await mail.set(server);
+  expect(readFileSync(join(manager.folder, "smtp.json"), "utf8")).toContain("s3cret");
+  expect(await mail.show()).toEqual({ ...server, problem: expect.stringContaining("no OAuth token") });
+  for (const change of [{ user: "boss@example.org" }, { oauth: { ...oauth, tokenUrl: `${oauth.tokenUrl}2` } }])
+    await expect(mail.set({ ...server, ...change })).rejects.toThrow("needs its secret");
+  await mail.set(null);
+});

@@ -1,16 +1,19 @@
 /** The mail server that alerts are sent through, and its last response. */
 import { join } from "node:path";
 import {
+  AccessTokens,
   checkMailServer,
+  isPrivateConnection,
   type MailMessage,
   type MailOutcome,
   type MailSettings,
   mailSettingsSchema,
   sendMail,
 } from "../../../adapters/mail/index.ts";
+import { AdministrationError } from "../../api/actor.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import { SecretSettings } from "../../storage/secret-settings.ts";
-import type { MailServer as MailServerView, NewMailServer } from "./types.ts";
+import type { MailOAuth, MailServer as MailServerView, NewMailServer } from "./types.ts";
 
 const FILE = "smtp.json";
 /** Settings without a password may also be stored under this database key. */
@@ -19,6 +22,7 @@ const SETTING = "alerts.smtp";
 export class MailServer {
   readonly #database: ManagerDatabase;
   readonly #file: SecretSettings<MailSettings>;
+  readonly #tokens = new AccessTokens();
   /** Why the last mail was not sent; null if it was. */
   #problem: string | null = null;
 
@@ -33,7 +37,7 @@ export class MailServer {
     if (settings === undefined) return { kind: "retry", reply: "no mail server is set up" };
     if (typeof settings === "string")
       return { kind: "retry", reply: `the mail server's settings are wrong: ${settings}` };
-    const outcome = await sendMail({ ...settings, from: from ?? settings.from }, message);
+    const outcome = await sendMail({ ...settings, from: from ?? settings.from }, message, { tokens: this.#tokens });
     this.#problem = outcome.kind === "retry" ? outcome.reply : null;
     return outcome;
   }
@@ -55,17 +59,18 @@ export class MailServer {
       certificateName,
     } = settings;
     const security = secure ? "tls" : requireTls ? "starttls" : withoutTls ? "none" : "offered";
-    return { host, port, security, from, user, authorityPem, certificateName, problem: this.#problem };
+    const oauth = settings.oauth && { oauth: withoutSecret(settings.oauth) };
+    return { host, port, security, from, user, ...oauth, authorityPem, certificateName, problem: this.#problem };
   }
 
-  /** Saves the settings even if the test login fails, and reports its result. An omitted password is kept. */
+  /** Saves the settings even if the test login fails, and reports its result. An omitted secret is kept. */
   async set(given: NewMailServer | null): Promise<void> {
     const before = await this.#settings();
     if (given === null) this.#file.write(undefined);
     else {
       const { host, port, security, from, user, authorityPem, certificateName } = given;
       const known = typeof before === "object" && before.host === host && before.user === user ? before : undefined;
-      const password = given.password ?? known?.password;
+      const password = given.oauth ? undefined : (given.password ?? known?.password);
       const settings: MailSettings = {
         host,
         port,
@@ -78,6 +83,7 @@ export class MailServer {
         ...(user !== null && { user, ...(password !== undefined && { password }) }),
         ...(authorityPem !== null && { authorityPem }),
       };
+      if (given.oauth) settings.oauth = completed(given.oauth, settings, known?.oauth);
       this.#file.write(settings);
       this.#problem = await checkMailServer(settings);
     }
@@ -89,6 +95,28 @@ export class MailServer {
     const stored = await this.#database.persistently((store) => store.settings.get(SETTING));
     return stored === undefined ? undefined : this.#file.check(stored);
   }
+}
+
+function withoutSecret({ secret: _, ...account }: NonNullable<NewMailServer["oauth"]>): MailOAuth {
+  return account;
+}
+
+const accountOf = (oauth: MailOAuth): string => JSON.stringify(oauth, ["provider", "tenant", "clientId", "tokenUrl"]);
+
+/** A stored secret is kept only for the same account and endpoint, so that nobody can have it sent elsewhere. */
+function completed(
+  given: NonNullable<NewMailServer["oauth"]>,
+  settings: MailSettings,
+  known: MailSettings["oauth"],
+): MailSettings["oauth"] {
+  if (settings.user === undefined)
+    throw new AdministrationError("invalid", "OAuth needs the address of the mailbox as the user.", "user");
+  if (!isPrivateConnection(settings))
+    throw new AdministrationError("invalid", "OAuth needs STARTTLS or implicit TLS.", "security");
+  const secret = given.secret ?? (known && accountOf(known) === accountOf(given) ? known.secret : undefined);
+  if (secret === undefined)
+    throw new AdministrationError("invalid", "A new server, mailbox or OAuth client needs its secret.", "oauth.secret");
+  return { ...given, secret };
 }
 
 const NOTHING = { host: "", port: 587, security: "starttls", from: "", user: null, authorityPem: null } as const;

@@ -1,7 +1,7 @@
 /** Settings for outgoing messages, and the console address that their links use. */
 import { isIPv6 } from "node:net";
 import { z } from "zod";
-import { mailboxSchema } from "../../../adapters/mail/index.ts";
+import { mailboxSchema, oauthChangeSchema } from "../../../adapters/mail/index.ts";
 import { smsSettingsSchema } from "../../../adapters/sms/index.ts";
 import { xmppAddress, xmppSettingsSchema } from "../../../adapters/xmpp/index.ts";
 import { queryOf, type Route } from "../../api/server.ts";
@@ -47,6 +47,7 @@ const mailInput = z.object({
   authorityPem: z.string().trim().max(50_000).regex(PEM, "expected a certificate in PEM").nullable(),
   certificateName: hostInput.optional(),
   password: passwordInput,
+  oauth: oauthChangeSchema.optional(),
 });
 const xmppInput = z.object({
   account: xmppAddress,

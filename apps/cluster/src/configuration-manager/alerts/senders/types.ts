@@ -14,6 +14,11 @@ export interface ConsoleReach {
 export const mailSecurities = ["starttls", "tls", "offered", "none"] as const;
 export type MailSecurity = (typeof mailSecurities)[number];
 
+/** `tokenUrl` replaces the provider's token endpoint. */
+export type MailOAuth = ({ provider: "microsoft"; tenant: string; clientId: string } | { provider: "google" }) & {
+  tokenUrl?: string | undefined;
+};
+
 export interface MailServer {
   host: string;
   port: number;
@@ -21,6 +26,8 @@ export interface MailServer {
   /** The sender address. */
   from: string;
   user: string | null;
+  /** Set if `user` logs in with OAuth 2. */
+  oauth?: MailOAuth | undefined;
   /** The CA certificate for a server that uses a private CA. */
   authorityPem: string | null;
   /** The name in the server's certificate, if it is not `host`. */
@@ -29,8 +36,11 @@ export interface MailServer {
   problem: string | null;
 }
 
-/** An undefined `password` keeps the stored one. */
-export type NewMailServer = Omit<MailServer, "problem"> & { password?: string | undefined };
+/** An undefined `password` or `secret` keeps the stored one. */
+export type NewMailServer = Omit<MailServer, "problem" | "oauth"> & {
+  password?: string | undefined;
+  oauth?: (MailOAuth & { secret?: string | undefined }) | undefined;
+};
 
 export interface XmppSender {
   account: string;

@@ -27,7 +27,7 @@ export const incidentKey = (id: number): string => `repair:${id}`;
 
 function reportRepair({ incidents }: WritingParts, id: number, title: string, text: string): void {
   const about = { key: incidentKey(id), kind: "repair", subject: `repair ${id}`, evidence: {} };
-  void incidents.report({ ...about, severity: "critical", title, text });
+  void incidents.report({ ...about, severity: "critical", title, detail: text, text });
 }
 
 /** Sends one part until it has an outcome, or `goesOn` is false. Returns why it was refused, if it was. */

@@ -134,6 +134,10 @@ export class ApplicationVersions {
     return (this.#status?.order ?? 0) < this.#chosenOrder ? [deploymentOf(this.#parts, this.current, true)] : [];
   }
 
+  get failedBuild(): IndexBuild | undefined {
+    return this.#builds.failed;
+  }
+
   contractOf(hash: string): ContractJson {
     return this.#bundles.contractOf(hash);
   }

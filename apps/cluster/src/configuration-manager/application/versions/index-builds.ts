@@ -120,6 +120,12 @@ export class IndexBuilds {
     return build?.end ? undefined : build;
   }
 
+  /** The last build, if it failed and no version has been chosen since. */
+  get failed(): IndexBuild | undefined {
+    const { build } = this.#state;
+    return build?.end?.state === "failed" && build.choice.order > this.#host.order() ? this.describe() : undefined;
+  }
+
   /** `ready`: those that need workers now. */
   get bundles(): { readonly known: readonly string[]; readonly ready: readonly string[] } {
     const { running } = this;

@@ -64,7 +64,12 @@ const report = z.object({
   membershipVersion: time.int(),
   servers: z.array(serverReport).max(SERVERS_MAX),
   processes: z.array(z.object({ name, pid })).max(SERVERS_MAX),
-  host: z.object({ load: amount, memoryFreeBytes: amount, memoryTotalBytes: amount }),
+  host: z.object({
+    cpu: z.number().min(0).max(1).optional(),
+    load: amount,
+    memoryFreeBytes: amount,
+    memoryTotalBytes: amount,
+  }),
   figures: z
     .object({
       busyMs: amount,

@@ -20,7 +20,7 @@ export const EFFECTS: Readonly<Record<SecretGroup, string>> = {
 
 /** By file in `secrets/`. */
 const OF_OTHER_SERVICES: Readonly<Record<string, string>> = {
-  "smtp.json": "the mail server's password",
+  "smtp.json": "the mail server's password or OAuth secret",
   "sms.json": "the SMS provider's credentials",
   "xmpp.json": "the XMPP password",
   "heartbeat.json": "the heartbeat URL",

@@ -1,20 +1,33 @@
 /** Incidents: single reports, the groups that subscribers are notified of, and their acknowledgement. */
-import type { GroupFilter, Incident as IncidentRow, IncidentGroupRow } from "@redoubt/database";
+import type { ClaimedDelivery, GroupFilter, Incident as IncidentRow, IncidentGroupRow } from "@redoubt/database";
 import {
+  currentHeadline,
   didSentence,
   type IncidentGroup as GroupState,
+  incidentCount,
   mainFindings,
   type Silence,
   silencedUntil,
 } from "@redoubt/protocol";
-import { feedSeveritySchema } from "@redoubt/shared";
+import { feedSeverities, feedSeveritySchema } from "@redoubt/shared";
+import { shownAddress } from "../../../adapters/webhook/index.ts";
+import { serialQueue } from "../../../runtime/async/promises.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
-import type { Incident, IncidentGroup } from "./types.ts";
+import type { Incident, IncidentActivity, IncidentGroup, IncidentNote, IncidentNotification } from "./types.ts";
+
+/** Notes on one incident. @limit Administration */
+const NOTES_MAX = 100;
+const NOTIFICATIONS_MAX = 500;
+
+const notesDocument = (incidentId: string): string => `incident-notes:${BigInt(incidentId)}`;
+const urgency = ({ closedAt, severity }: IncidentGroup): number =>
+  closedAt === null ? feedSeverities.indexOf(severity) : -1;
 
 export class IncidentRecords {
   readonly #database: ManagerDatabase;
   readonly #silence: Silence;
+  readonly #inOrder = serialQueue();
 
   constructor(database: ManagerDatabase, silence: Silence) {
     this.#database = database;
@@ -31,6 +44,45 @@ export class IncidentRecords {
   async groups(filter: GroupFilter): Promise<IncidentGroup[]> {
     const rows = await this.#database.answering((store) => store.incidentGroups.list(filter));
     return rows.map((row) => toGroup(row, this.#silence));
+  }
+
+  /** Open incidents by severity, then resolved ones. Newer incidents never push an open critical one past the limit. */
+  async byUrgency(filter: GroupFilter): Promise<IncidentGroup[]> {
+    const open = { ...filter, openOnly: true };
+    const found = new Map<string, IncidentGroup>();
+    for (const narrower of [filter, open, { ...open, severity: filter.severity ?? "critical" }]) {
+      const groups = await this.groups(narrower);
+      for (const group of groups) found.set(group.incidentId, group);
+      if (groups.length < filter.limit) break;
+    }
+    return [...found.values()].sort((one, other) => urgency(other) - urgency(one)).slice(0, filter.limit);
+  }
+
+  /** @param reader whose addresses are shown; null for everybody's */
+  async activity(incidentId: string, reader: string | null): Promise<IncidentActivity> {
+    const rows = await this.#database.answering((store) =>
+      store.outbox.aboutIncident(BigInt(incidentId), NOTIFICATIONS_MAX),
+    );
+    return { notes: await this.#notes(incidentId), notifications: rows.map((row) => toNotification(row, reader)) };
+  }
+
+  addNote(incidentId: string, text: string, { name: by }: Actor): Promise<IncidentNote> {
+    return this.#inOrder(async () => {
+      await this.group(incidentId);
+      const notes = await this.#notes(incidentId);
+      if (notes.length >= NOTES_MAX)
+        throw new AdministrationError("refused", `An incident can have at most ${NOTES_MAX} notes.`, "text");
+      const at = new Date();
+      const note = { by, at: at.toISOString(), text };
+      const json = JSON.stringify([...notes, note]);
+      await this.#database.answering((store) => store.settings.setDocument(notesDocument(incidentId), json, by, at));
+      return note;
+    });
+  }
+
+  async #notes(incidentId: string): Promise<IncidentNote[]> {
+    const json = await this.#database.answering((store) => store.settings.document(notesDocument(incidentId)));
+    return JSON.parse(json ?? "[]");
   }
 
   async group(incidentId: string): Promise<IncidentGroup> {
@@ -54,6 +106,19 @@ export class IncidentRecords {
   }
 }
 
+function toNotification(row: ClaimedDelivery, reader: string | null): IncidentNotification {
+  const { id, subject, state, subscription, lastReply } = row;
+  const { owner, channel, address } = subscription;
+  return {
+    deliveryId: id,
+    to: reader === null || reader === owner ? shownAddress(channel, address) : owner,
+    channel,
+    subject,
+    state: state === "sent" || state === "failed" ? state : lastReply === null ? "queued" : "delayed",
+    at: (row.sentAt ?? (state === "failed" ? row.createdAt : row.nextAttemptAt)).toISOString(),
+  };
+}
+
 function toIncident(row: IncidentRow): Incident {
   const severity = feedSeveritySchema.safeParse(row.severity);
   const timeline = Array.isArray(row.timeline) ? (row.timeline as { at?: unknown; text?: unknown }[]) : [];
@@ -71,13 +136,16 @@ function toIncident(row: IncidentRow): Incident {
 function toGroup(row: IncidentGroupRow, silence: Silence): IncidentGroup {
   const { id, state, openedAt, closedAt, acknowledgedBy, acknowledgedAt } = row;
   const group = state as unknown as GroupState;
-  const { headline, severity, subjects, causes, moreCauses, end } = group;
+  const headline = currentHeadline(group);
+  const { severity, subjects, causes, moreCauses, end } = group;
   const findings = mainFindings(group);
   const untilMs = silencedUntil(findings, silence);
   const audible = findings.filter((finding) => silence(finding) === null);
   return {
     incidentId: String(id),
     title: headline.title,
+    detail: headline.detail ?? null,
+    count: incidentCount(group),
     did: didSentence(group),
     asks: headline.asks,
     severity,

@@ -33,6 +33,7 @@ export class LimitIncidents {
         title: TITLES[limit],
         severity: "warning",
         subject: "application",
+        detail,
         text: `${detail} (reported by ${server})`,
         evidence: { limit, detail, server },
       });

@@ -16,6 +16,10 @@ export interface IncidentGroup {
   incidentId: string;
   /** What happened to whom. */
   title: string;
+  /** The cause or the figures, if the title leaves them out. */
+  detail: string | null;
+  /** Of its requests, or else of times that it happened. */
+  count: number;
   /** What the system did about it. */
   did: string;
   /** The action required of operators, if any. */
@@ -36,4 +40,27 @@ export interface IncidentGroup {
   moreCauses: number;
   acknowledgedBy: string | null;
   acknowledgedAt: string | null;
+}
+
+export interface IncidentNote {
+  by: string;
+  at: string;
+  text: string;
+}
+
+export interface IncidentNotification {
+  deliveryId: string;
+  /** The address, or its owner if the reader may not see the address. */
+  to: string;
+  channel: string;
+  subject: string;
+  state: "queued" | "delayed" | "sent" | "failed";
+  /** When it was sent or is due; for a failed one, when it was queued. */
+  at: string;
+}
+
+/** Each oldest first. */
+export interface IncidentActivity {
+  notes: IncidentNote[];
+  notifications: IncidentNotification[];
 }

@@ -4,7 +4,9 @@ import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../../runtime/in-step.ts";
 import type { Alerts } from "../../alerts/delivery/alerts.ts";
 import type { Convictions } from "../../incidents/convictions/convictions.ts";
-import { withFindings } from "../health/finding.ts";
+import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
+import { refusedWebhooksOf } from "../../effects/refused-webhooks.ts";
+import { type Finding, withFindings } from "../health/finding.ts";
 import { closeIncidentsOfRemoved, reportCondition } from "../health/health-events.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
@@ -15,6 +17,7 @@ import { domainFindings, strandedFindings } from "../../replication/placement/la
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
+import { applicationFindings } from "./application-findings.ts";
 import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
@@ -26,6 +29,7 @@ const SAMPLE_MS = 1_000;
 interface MonitoringParts extends BaseParts<"feed" | "membership" | "regulator">, ResourceParts {
   readonly incidents: Incidents;
   readonly jobs: JobRunner;
+  readonly applications: Pick<ApplicationVersions, "failedBuild">;
   readonly traffic: TrafficView;
   readonly alerts: Pick<Alerts, "awaited" | "direct">;
   readonly convictions: Pick<Convictions, "findings">;
@@ -95,7 +99,14 @@ export class Monitoring {
 
   /** The answer of `redoubt status --check`. */
   check(): ServiceCheck {
-    return withFindings(this.service.check(), this.#findings);
+    return withFindings(this.service.check(), [...this.#findings, ...this.#ofApplication]);
+  }
+
+  get #ofApplication(): Finding[] {
+    const { registry, regulator, applications } = this.#parts;
+    const operations = registry.server(regulator.name)?.health?.operations?.operations ?? [];
+    const { failedBuild } = applications;
+    return applicationFindings({ refused: refusedWebhooksOf(registry), operations, failedBuild }, Date.now());
   }
 
   get #findings(): HealthFinding[] {
@@ -132,7 +143,10 @@ export class Monitoring {
     this.#resources.poll(nowMs);
     longActions.poll(nowMs);
     const { findings, databases } = this.#resources;
-    this.#findingIncidents.update([...findings, ...databases.recovering, ...longActions.findings], nowMs);
+    this.#findingIncidents.update(
+      [...findings, ...databases.recovering, ...this.#ofApplication, ...longActions.findings],
+      nowMs,
+    );
     if (!this.#isOpen) {
       if (databases.stateOf("manager") === "down") alerts.direct.poll("down", Date.now());
       return;

@@ -104,6 +104,7 @@ export class ServiceMonitor {
       severity: "critical",
       subject: server,
       node: view.node,
+      detail: cause,
       text: `last crash: ${cause}`,
       evidence: { crashes, cause },
     });

@@ -17,6 +17,9 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "certificate-files": "the files hold a valid certificate and its key",
   "retention-failed": "retention works again",
   "action-stuck": "the action has continued or ended",
+  "webhooks-refused": "no further webhook has been refused",
+  "operation-slow": "the slowdown is no longer measured",
+  "index-build-failed": "another deployment followed, or a day has passed",
   "restart-unsafe": "the process can be restarted again",
 };
 /** A warning stays open while the failure that it warned of lasts. */

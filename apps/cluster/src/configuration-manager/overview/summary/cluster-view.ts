@@ -20,6 +20,7 @@ import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
 import { layoutOf } from "../../replication/placement/layout.ts";
 import type { Moves } from "../../replication/placement/moves.ts";
 import type { Signatures } from "../../quarantine/signatures/signatures.ts";
+import { usageOf } from "./node-usage.ts";
 import type {
   ClusterSettings,
   ClusterStatus,
@@ -83,6 +84,7 @@ export class ClusterView {
       ...(convictions.length > 0 && { convictions }),
       ...(actions.length > 0 && { actions }),
       ...(paused.length > 0 && { paused }),
+      ...(cluster.development && { development: true as const }),
     };
   }
 
@@ -109,6 +111,7 @@ export class ClusterView {
         ...status,
         asOf,
         version: node.version ?? null,
+        usage: usageOf(node),
         slotsUsed: status.servers.length,
         since: new Date(node.since).toISOString(),
         lastHeartbeatAt: node.lastReportAt === null ? null : new Date(node.lastReportAt).toISOString(),

@@ -72,6 +72,8 @@ export interface ClusterStatus {
   actions?: LongAction[];
   /** Absent while neither learning nor automatic blocking is paused. */
   paused?: Pause[];
+  /** Absent in production mode. */
+  development?: true;
 }
 
 export interface PostgresBuildStatus {
@@ -83,10 +85,22 @@ export interface PostgresBuildStatus {
   databases: string[];
 }
 
+export interface Usage {
+  /** From 0 to 1. */
+  share: number;
+  isHigh: boolean;
+  /** Of memory and disks. */
+  totalBytes?: number;
+}
+
+/** Of a node's machine, and of the disk of its data folder. Each is null unless its agent is reporting it. */
+export type NodeUsage = Record<"cpu" | "memory" | "disk", Usage | null>;
+
 /** A node with its monitoring details. */
 export interface NodeDetail extends NodeStatus {
   asOf: string;
   slotsUsed: number;
+  usage: NodeUsage;
   /** The version and build of Redoubt that its agent runs; null if it has not reported one. */
   version: string | null;
   since: string;

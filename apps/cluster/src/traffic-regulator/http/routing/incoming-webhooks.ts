@@ -13,6 +13,7 @@ import type { OwnRoute } from "../../../applications/routes/route-table.ts";
 import type { ServedContract } from "../../../applications/served-contract.ts";
 import { invalidInput, mediaTypeProblem, type ParsedInput, parseBody, tooLarge } from "../request-input.ts";
 import { withPublicUrl } from "./route-input.ts";
+import { WebhookRefusals } from "./webhook-refusals.ts";
 
 export const RECEIVE_OPERATION: OutboxOperation = "$outbox-receive";
 /** Copies of a webhook within this time are one request, so that replaying it costs the cluster nothing. */
@@ -25,6 +26,7 @@ const problemOf = ({ problem }: Extract<ParsedInput, { ok: false }>): Answer =>
   problemResponse(PROBLEMS[problem.status], problem);
 
 export class IncomingWebhooks {
+  readonly refusals = new WebhookRefusals();
   readonly #current: () => ServedContract;
   /** Only in memory. The manager sends them to each new process. */
   #secrets: WebhookSecretsMessage | undefined;
@@ -34,6 +36,9 @@ export class IncomingWebhooks {
   }
 
   take(secrets: WebhookSecretsMessage): void {
+    for (const { name, secret } of secrets.secrets)
+      if (!this.#secrets?.secrets.some((known) => known.name === name && known.secret === secret))
+        this.refusals.secretChanged(name);
     this.#secrets = secrets;
   }
 
@@ -52,23 +57,32 @@ export class IncomingWebhooks {
     const { contract, routes, validateValue } = this.#current();
     const queue = contract.effects?.[name];
     const now = Date.now();
+    const refuse = (answer: Answer, cause: string): Answer => {
+      this.refusals.refused(name, answer.status, cause, now);
+      return answer;
+    };
     const known = this.#secrets?.secrets.filter((each) => each.name === name && now < (each.until ?? Infinity)) ?? [];
     if (!queue || known.length === 0) {
       const detail = "The signing secret of this webhook is not set, or has not been loaded yet.";
-      return problemResponse("not-ready", { detail, retryAfterSeconds: 5 });
+      return refuse(problemResponse("not-ready", { detail, retryAfterSeconds: 5 }), detail);
     }
-    if (body === "too-large") return problemOf(tooLarge(LIMITS.inputBytesMax));
+    if (body === "too-large") return refuse(problemOf(tooLarge(LIMITS.inputBytesMax)), "The body is too large.");
     const secrets = known.map(({ secret }) => secret);
     const signed = verifyWebhook({ scheme, secrets, toleranceSeconds, now }, fields, body);
-    if (!signed.ok) return problemResponse("unauthenticated", { detail: signed.error });
+    if (!signed.ok) return refuse(problemResponse("unauthenticated", { detail: signed.error }), signed.error);
     const parsed = mediaTypeProblem(fields) ?? parseBody(body);
-    if (!parsed.ok) return problemOf(parsed);
+    if (!parsed.ok) return refuse(problemOf(parsed), "The body cannot be read as JSON.");
     const sent = route.bodyField === undefined ? parsed.value : { [route.bodyField]: parsed.value };
     const event = withPublicUrl(sent, routes.publicUrlFieldsOf(route.operation), publicUrl);
     const problems = validateValue(route.operation, event);
-    if (problems.length > 0) return problemOf(invalidInput(problems));
+    if (problems.length > 0)
+      return refuse(problemOf(invalidInput(problems)), "The event does not match the operation's input schema.");
     const receipt = receiptOf(contract, queue, eventIdOf(scheme, signed.value, body, parsed.value), event);
-    if (!receipt.ok) return problemResponse("too-large", { detail: `The event cannot be stored: ${receipt.error}.` });
+    if (!receipt.ok) {
+      const detail = `The event cannot be stored: ${receipt.error}.`;
+      return refuse(problemResponse("too-large", { detail }), "The event is too large to be stored.");
+    }
+    this.refusals.accepted(name, now);
     const inputText = canonicalJson({ ...receipt.value, nonce: String(Math.floor(now / COPIES_MS)) });
     const key = createHash("sha256").update(inputText).digest("hex");
     return { clientId: OUTBOX_PRINCIPAL, operation: RECEIVE_OPERATION, key, inputText };

@@ -8,7 +8,10 @@ export const metadata: Metadata = { title: "Incident" };
 export default async function IncidentPage({ params }: { params: Promise<{ incidentId: string }> }) {
   const { incidentId } = await params;
   const { queryClient, trpc } = await manager();
-  await queryClient.prefetchQuery(trpc.incidents.group.queryOptions({ incidentId }));
+  await Promise.all([
+    queryClient.prefetchQuery(trpc.incidents.group.queryOptions({ incidentId })),
+    queryClient.prefetchQuery(trpc.incidents.activity.queryOptions({ incidentId })),
+  ]);
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
       <IncidentPanel incidentId={incidentId} />

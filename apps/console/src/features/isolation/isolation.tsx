@@ -15,7 +15,7 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
-import { IsolateDialog } from "./isolate-dialog";
+import { IsolateDialog } from "../nodes/isolate-dialog";
 
 export function Isolation({ className }: { className: string }) {
   const trpc = useTRPC();

@@ -17,7 +17,7 @@ import { Unavailable } from "@/ui/unavailable";
 import { FormDialog } from "../shell/form-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { Why } from "./state-notes";
+import { Why } from "../nodes/state-notes";
 
 const tones: Record<Conviction["state"], Tone> = {
   waiting: "bad",
