@@ -35,7 +35,9 @@ async function checkCredentials(service: Service): Promise<void> {
   if (password) await service.send("login", { name: "ada", password }, { bearer: "", status: 401 });
   for (const credential of model.credentials) {
     const { status } = await present(service, credential);
-    expect.soft(status, `${credential.kind} credential ${credential.name}`).toBe(isValid(model, credential) ? 200 : 401);
+    expect
+      .soft(status, `${credential.kind} credential ${credential.name}`)
+      .toBe(isValid(model, credential) ? 200 : 401);
   }
 }
 

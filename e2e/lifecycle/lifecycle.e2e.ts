@@ -24,10 +24,10 @@ afterAll(async () => {
 let done = 0;
 for (const [index, name] of ["start", ...walk].entries()) {
   const run = index === 0 ? begin : (STEPS[name] ?? assert.fail(`E2E_STEPS: expected ${names.join()}, not ${name}`));
-  test(`seed ${seed}, step ${index}: ${name}`, async ({ annotate, skip }) => {
+  test(`seed ${seed}, step ${index}: ${name}`, async ({ skip }) => {
     skip(done < index, "an earlier step was not completed");
     const note = await run(service);
-    if (typeof note === "string") await annotate(note);
+    if (typeof note === "string") process.stdout.write(`${name}: ${note}\n`);
     await cluster.ready();
     await checkAll(service);
     await service.trickle();

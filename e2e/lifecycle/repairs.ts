@@ -44,7 +44,8 @@ export function repair(service: Service): Promise<string> {
 /** Gives an invoice the active version's fee. */
 export async function redo(service: Service): Promise<string> {
   const { model, random } = service;
-  const wrong = () => repairable(service).filter((entry) => entry.kind === "invoice" && entry.fee !== model.active.version);
+  const wrong = () =>
+    repairable(service).filter((entry) => entry.kind === "invoice" && entry.fee !== model.active.version);
   if (wrong().length === 0) await deploy(service);
   return select(service, [random.pick(wrong())], model.active.version);
 }
@@ -55,5 +56,9 @@ export async function undo(service: Service): Promise<string> {
   if (candidates().length === 0) await repair(service);
   const undone = random.pick(candidates());
   const { id } = await cluster.api.repairs.undo.mutate({ id: undone.id });
-  return apply(service, id, model.repairs.filter((each) => each !== undone));
+  return apply(
+    service,
+    id,
+    model.repairs.filter((each) => each !== undone),
+  );
 }

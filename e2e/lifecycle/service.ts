@@ -37,7 +37,11 @@ export class Service {
     return callUntilAnswered(caller, operation, input, { idempotencyKey: key, deadlineMs: LIMIT_MS });
   }
 
-  async send(operation: string, input: object, { status = 200, key = this.newName(), bearer = this.cluster.caller.key } = {}) {
+  async send(
+    operation: string,
+    input: object,
+    { status = 200, key = this.newName(), bearer = this.cluster.caller.key } = {},
+  ) {
     const reply = await this.call(operation, input, { key, bearer });
     expect(reply.status, `${operation} ${JSON.stringify(input)}: ${reply.text}`).toBe(status);
     return { body: reply.json, key, requestId: String(reply.headers["redoubt-request-id"]) };
@@ -62,7 +66,10 @@ export class Service {
     const amount = Math.max(1, balance + 20 - this.random.below(60));
     const input = { id, amount, to: this.random.pick(ACCOUNTS.filter((other) => other !== id)) };
     const wasRefused = balance < amount;
-    this.#enter({ kind: "transfer", ...input, wasRefused }, await this.send("transfer", input, { status: wasRefused ? 422 : 200 }));
+    this.#enter(
+      { kind: "transfer", ...input, wasRefused },
+      await this.send("transfer", input, { status: wasRefused ? 422 : 200 }),
+    );
   }
 
   /** The account is credited once the effects are {@link delivered}. */
@@ -97,7 +104,10 @@ export class Service {
 
   async changePassword(): Promise<void> {
     const password = this.newName();
-    this.#enter({ kind: "password", password }, await this.send("password", { password }, { bearer: await this.logIn() }));
+    this.#enter(
+      { kind: "password", password },
+      await this.send("password", { password }, { bearer: await this.logIn() }),
+    );
   }
 
   /** Revokes those that are valid, and creates a client key and an API token. */
@@ -114,7 +124,10 @@ export class Service {
     const name = this.newName();
     const { token } = await cluster.api.tokens.create.mutate({ name, role: "viewer" });
     const { key } = await cluster.addClient(name);
-    model.credentials.push({ kind: "api", name, secret: token, isRevoked: false }, { kind: "client", name, secret: key, isRevoked: false });
+    model.credentials.push(
+      { kind: "api", name, secret: token, isRevoked: false },
+      { kind: "client", name, secret: key, isRevoked: false },
+    );
   }
 
   /** One request of each kind. It leaves some accounts in older schemas. */

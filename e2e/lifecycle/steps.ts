@@ -82,7 +82,8 @@ async function restore(service: Service): Promise<string> {
   // IDs are derived differently once retention has dropped history (docs/operate/backup.md).
   for (const entry of lost.filter(({ horizons }) => horizons === backup.model.horizons))
     if (entry.kind === "pay") await service.pay(entry, entry.key);
-    else if (entry.kind === "invoice") expect.soft(await service.invoice(entry.key), "a retry's ID").toBe(entry.invoice);
+    else if (entry.kind === "invoice")
+      expect.soft(await service.invoice(entry.key), "a retry's ID").toBe(entry.invoice);
   await service.delivered();
   await expect.soft(copy.follow(service.model), "a cursor from lost history").rejects.toThrow("restore");
   await copy.begin(service.model);
@@ -104,7 +105,8 @@ async function rotate({ cluster, model, random }: Service): Promise<string> {
   const secrets = random.pick(["user-key", "all"] as const);
   await start.mutate({ secrets });
   await until("the rotation", LIMIT_MS, async () => (await show.query()).rotation?.phase === "done", SLOW_POLL_MS);
-  for (const each of model.credentials) each.isRevoked ||= each.kind === "session" || (each.kind === "api" && secrets === "all");
+  for (const each of model.credentials)
+    each.isRevoked ||= each.kind === "session" || (each.kind === "api" && secrets === "all");
   return secrets;
 }
 
@@ -125,7 +127,13 @@ async function changeDegree({ cluster, random }: Service): Promise<string> {
 /** Strikes when the provider has charged a card and not yet answered. */
 async function kill(service: Service): Promise<string> {
   const { cluster, provider, random, payments } = service;
-  const victim = random.pick(["everything", "configuration-manager", "traffic-regulator", "state-master", "state-replica"]);
+  const victim = random.pick([
+    "everything",
+    "configuration-manager",
+    "traffic-regulator",
+    "state-master",
+    "state-replica",
+  ]);
   let respond = (): void => undefined;
   const held = new Promise<void>((resolve) => {
     respond = resolve;

@@ -11,23 +11,48 @@ const logout: object = release.version > 1 ? { logout: { reply } } : {};
 
 export default defineAcceptance<typeof contract>({
   open: { reply, accept: resultsIn(({ input }) => ({ [`account/${input.id}`]: opened(input) })) },
-  deposit: { reply, refusals: { unknown }, accept: resultsIn(({ input, data }) => ({ [`account/${input.id}`]: credited(data.account, input.amount) })) },
+  deposit: {
+    reply,
+    refusals: { unknown },
+    accept: resultsIn(({ input, data }) => ({ [`account/${input.id}`]: credited(data.account, input.amount) })),
+  },
   transfer: {
     reply,
     refusals: { unknown, funds: ({ input, data }) => (data.account?.balance ?? 0) < input.amount * UNITS },
-    accept: resultsIn(({ input: { id, to, amount }, data }) => ({ [`account/${id}`]: credited(data.account, -amount), [`account/${to}`]: credited(data.target, amount) })),
+    accept: resultsIn(({ input: { id, to, amount }, data }) => ({
+      [`account/${id}`]: credited(data.account, -amount),
+      [`account/${to}`]: credited(data.target, amount),
+    })),
   },
   pay: {
     reply,
     refusals: { unknown },
     accept: all(
       resultsIn(() => ({})),
-      emits(({ input, data }) => [...(needsNotice(data.account) ? [{ name: "notice" as const, payload: { id: input.id } }] : []), { name: "charge", payload: input }]),
+      emits(({ input, data }) => [
+        ...(needsNotice(data.account) ? [{ name: "notice" as const, payload: { id: input.id } }] : []),
+        { name: "charge", payload: input },
+      ]),
     ),
   },
-  charged: { reply, refusals: { unknown }, accept: resultsIn(({ input: { request, response }, data }) => ({ [`account/${request.id}`]: credited(data.account, response ? request.amount : 0) })) },
-  invoice: { reply: ({ newId }) => ({ id: newId() }), accept: resultsIn(({ newId }) => ({ [`invoice/${newId()}`]: { fee: release.version } })) },
-  settle: { reply, refusals: { unknown }, accept: resultsIn(({ input, data }) => ({ [`account/${input.id}`]: credited(data.account, -(data.invoice?.fee ?? 0)) })) },
+  charged: {
+    reply,
+    refusals: { unknown },
+    accept: resultsIn(({ input: { request, response }, data }) => ({
+      [`account/${request.id}`]: credited(data.account, response ? request.amount : 0),
+    })),
+  },
+  invoice: {
+    reply: ({ newId }) => ({ id: newId() }),
+    accept: resultsIn(({ newId }) => ({ [`invoice/${newId()}`]: { fee: release.version } })),
+  },
+  settle: {
+    reply,
+    refusals: { unknown },
+    accept: resultsIn(({ input, data }) => ({
+      [`account/${input.id}`]: credited(data.account, -(data.bill?.fee ?? 0)),
+    })),
+  },
   report: {
     refusals: { unknown: ({ data }) => data.account === null },
     reply: ({ data: { account, owner, members, ranked } }) => ({
@@ -39,7 +64,10 @@ export default defineAcceptance<typeof contract>({
       ranked: ranked.map(({ balance }) => balance / UNITS),
     }),
   },
-  register: { reply, accept: resultsIn(({ input, newId }) => ({ [`user/${newId()}`]: { id: newId(), name: input.name } })) },
+  register: {
+    reply,
+    accept: resultsIn(({ input, newId }) => ({ [`user/${newId()}`]: { id: newId(), name: input.name } })),
+  },
   login: { reply, refusals: { denied: unknown } },
   password: { reply, accept: resultsIn(() => ({})) },
   session: { reply },

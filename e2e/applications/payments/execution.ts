@@ -16,9 +16,11 @@ export default defineExecution<typeof contract>({
     if (needsNotice(data.account)) transaction.emit("notice", { id: input.id });
     transaction.emit("charge", input);
   },
-  charged: (transaction, { request, response }, { data }) => transaction.set(`account/${request.id}`, credited(data.account, response ? request.amount : 0)),
+  charged: (transaction, { request, response }, { data }) =>
+    transaction.set(`account/${request.id}`, credited(data.account, response ? request.amount : 0)),
   invoice: (transaction, _input, { newId }) => transaction.create(`invoice/${newId()}`, { fee: release.version }),
-  settle: (transaction, { id }, { data }) => transaction.set(`account/${id}`, credited(data.account, -(data.invoice?.fee ?? 0))),
+  settle: (transaction, { id }, { data }) =>
+    transaction.set(`account/${id}`, credited(data.account, -(data.bill?.fee ?? 0))),
   register: (transaction, { name }, { newId }) => transaction.create(`user/${newId()}`, { id: newId(), name }),
   password: () => undefined,
 });

@@ -4,7 +4,10 @@ import { release } from "./release.ts";
 
 type Account = { id: string; iban: string; branch: string; balance: number };
 
-const steps = release.factors.map((factor, index) => (old: Account): Account => ({ ...old, balance: old.balance * factor, [`note${index}`]: "" }));
+const steps = release.factors.map(
+  (factor, index) =>
+    (old: Account): Account => ({ ...old, balance: old.balance * factor, [`note${index}`]: "" }),
+);
 const account = Object.fromEntries(steps.map((step, index) => [index + 2, step]));
 export const upgrades = defineUpgrades(steps.length > 0 ? { account } : {});
 
