@@ -170,6 +170,10 @@ export class ClientListener implements ClientApiPorts {
     this.#gate.onAnswer(exchange, answer);
   }
 
+  logOut(user: string): Promise<Answer> {
+    return this.#gate.logOut(user);
+  }
+
   /** To be called when the core may have become ready. */
   flushIfReady(): void {
     if (this.#early && this.isReady()) this.#flushQueue();

@@ -1,8 +1,10 @@
 /** The regulator's part in delivering effects: it admits the manager's requests and notifies the manager of new effects. */
+import { userOf } from "@redoubt/application";
 import type { TrafficRegulator, TrafficRegulatorEffect } from "@redoubt/protocol";
 import type { RequestId, SystemReplyMessage, SystemRequestMessage } from "@redoubt/shared";
-import { isSystemPrincipal } from "@redoubt/shared";
+import { isSystemPrincipal, LOGOUT_OPERATION } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";
+import type { EndUserGate } from "./end-users/gate.ts";
 import type { Answer } from "./http/index.ts";
 import type { PrimaryRegulator } from "./primary.ts";
 
@@ -39,8 +41,12 @@ export class OutboxLink {
   admit(
     { kind: _kind, query, principal, ...request }: SystemRequestMessage,
     primary: Pick<PrimaryRegulator, "admit">,
+    users: Pick<EndUserGate, "logOut">,
   ): void {
-    if (isSystemPrincipal(principal))
+    const user = userOf(principal);
+    if (user !== undefined && request.operation === LOGOUT_OPERATION)
+      void users.logOut(user).then((answer) => this.#reply(query, answer));
+    else if (isSystemPrincipal(principal))
       primary.admit({ ...request, exchange: EXCHANGE_PREFIX + query, clientId: principal, address: ADDRESS });
   }
 

@@ -122,7 +122,7 @@ export class PrimaryRegulator {
   onControl({ server }: Parameters<ServerProcessHandlers["onMessage"]>[0], message: ControlMessage): void {
     if (message.kind === "processor") this.#driver.input({ ...message, kind: "looked" });
     else if (message.kind === "followLogs") this.#logs.ask(server, message);
-    else if (message.kind === "systemRequest") this.#outbox.admit(message, this);
+    else if (message.kind === "systemRequest") this.#outbox.admit(message, this, this.#listener);
   }
 
   loaded(application: RegulatedApplication): void {

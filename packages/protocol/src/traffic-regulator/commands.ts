@@ -23,6 +23,7 @@ import {
   reportVersions,
   restoreChoice,
   review,
+  slowdownBy,
   startRuns,
   unblock,
 } from "./attribution/index.ts";
@@ -254,7 +255,12 @@ function entriesOf(
     const entries = requestId === undefined ? logs.newestMalformed(limit, clientId) : [logs.malformed(requestId)];
     const quarantined = entries
       .filter((entry) => entry !== undefined)
-      .map((entry) => ({ ...entry, inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX), ...trace }));
+      .map((entry) => ({
+        ...entry,
+        inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX),
+        ...slowdownBy(regulator, entry),
+        ...trace,
+      }));
     const unqualified = requestId === undefined ? logs.newestInvalid(limit, clientId) : [];
     return [...quarantined, ...unqualified.map((entry) => ({ ...entry }))].slice(0, limit);
   }

@@ -1,7 +1,7 @@
 /** Requests that the manager makes through the regulator, and their replies. */
 import type { IndexStep } from "./index-builds.ts";
 
-/** Manager → regulator: a request under one of the cluster's own principals. */
+/** Manager → regulator: a request under one of the cluster's own principals, or `$logout` for an end user. */
 export type SystemRequestMessage = {
   readonly kind: "systemRequest";
   readonly query: string;

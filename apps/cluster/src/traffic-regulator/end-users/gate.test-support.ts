@@ -71,7 +71,7 @@ const compiled = compileContract({
   },
 });
 if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract = compiled.value;
+export const contract = compiled.value;
 
 const json = (body: unknown, status = 200): Answer => ({
   status,
@@ -120,6 +120,10 @@ export class Site {
 
   as(token: string | undefined, operation = "me", input: unknown = {}): Promise<Reply> {
     return this.call(operation, input, { authorization: `Token ${token}` });
+  }
+
+  logOutByAdministrator(user: string): Promise<Answer> {
+    return this.#gate.logOut(user);
   }
 
   lookUp(): Promise<Reply> {

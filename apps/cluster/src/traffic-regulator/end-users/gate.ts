@@ -14,6 +14,7 @@ import { Accounts, type Call } from "./accounts.ts";
 import { type SplitAnswer, splitAnswer, withoutPartInBody } from "./answers.ts";
 import { fingerprintOf, PASSWORD_COST } from "./passwords.ts";
 import { invalidToken, Rejection, rateLimited, unavailable } from "./rejection.ts";
+import { revokeTokens } from "./revoke-tokens.ts";
 import { Sessions, type ValidTokens } from "./sessions.ts";
 import { Tokens } from "./tokens.ts";
 import type { UserKeys } from "./user-keys.ts";
@@ -112,6 +113,15 @@ export class EndUserGate {
         await this.#ask((exchange) => this.#parts.primary()?.lookUp({ ...request, ...who, exchange })),
       );
     });
+  }
+
+  /** Revokes all tokens of a user, on an administrator's command. */
+  logOut(user: string): Promise<Answer> {
+    const { contract, version: sealedFor } = this.#parts.current();
+    const sender = { exchange: "", address: "internal", endUser: { id: user }, sealedFor };
+    return revokeTokens(contract, (operation, inputText) => this.#submit({ ...sender, operation, inputText }))
+      .catch(() => problemResponse("outcome-unknown"))
+      .finally(() => this.#sessions.forget(user));
   }
 
   /** Every answer of the core comes here. */

@@ -5,13 +5,13 @@
 import {
   anonymousAddressOf,
   type Digest,
+  isAccountOperation,
   isAllowedToCall,
   isManagerOperation,
   isSystemPrincipal,
   LIMITS,
   REPAIR_OPERATION,
   type RequestId,
-  SESSION_OPERATION,
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
@@ -67,8 +67,8 @@ export function screenSender(regulator: AdmissionContext, request: AdmitRequest)
     return refused({ problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 });
   if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
   const address = normaliseAddress(request.address);
-  // The driver checks a blocked user's token too, since that user may still ask about a held request.
-  const mayBeBlocked = request.operation !== SESSION_OPERATION || !request.endUser;
+  // The driver checks and revokes a blocked user's tokens too. That user may still ask about a held request.
+  const mayBeBlocked = !isAccountOperation(request.operation) || !request.endUser;
   const ofAddress = mayBeBlocked && attribution.quarantine.blockOfAddress(address, step.wall);
   if (ofAddress) return refused({ problem: "rejected", counted: "blocked", ...sanctionNotice("address", ofAddress) });
   const client = admission.clients.find(request);

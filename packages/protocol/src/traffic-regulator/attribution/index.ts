@@ -80,7 +80,7 @@ export {
   learn,
   signatureFor,
 } from "./sanctions/sanctions.ts";
-export { noteSanction } from "./sanctions/steps.ts";
+export { noteSanction, slowdownBy } from "./sanctions/steps.ts";
 export { clearSuspicion } from "./sanctions/suspects.ts";
 export { noteAttribution } from "./shadow-runs/outcomes.ts";
 export {

@@ -58,6 +58,21 @@ describe("an end user whose input fails", () => {
     expect(site.core.isBlocked({ principal: "user:ann" })).toBe(false);
   });
 
+  test("is reported to the manager as slowed by the latest attack, until that ends", () => {
+    const site = new Site();
+    const [, latest] = [1, 2].map((number) => attack(site, { as: "ann" }, number).body.requestId);
+    const slowing = () => {
+      site.message("configuration-manager-1", { kind: "readLog", query: "q", log: "L1", limit: 9 });
+      return site
+        .sentOf("logPage")
+        .at(-1)
+        ?.message.entries.filter((entry) => "slowsUntil" in entry);
+    };
+    expect(slowing()).toMatchObject([{ requestId: latest }]);
+    site.pass(HOUR_MS);
+    expect(slowing()).toEqual([]);
+  });
+
   test("is never paused in a read", () => {
     const site = new Site();
     for (const number of [1, 2, 3, 4, 5, 6]) attack(site, { as: null, operation: "get" }, number);

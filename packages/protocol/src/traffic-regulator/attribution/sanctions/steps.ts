@@ -72,3 +72,7 @@ export function slowdownOf(
   slowdowns.delete(nameOf(caller));
   return undefined;
 }
+
+/** For the manager: the end of the slowdown that this entry causes now, if it causes one. */
+export const slowdownBy = (regulator: AttributionContext, entry: MalformedEntry) =>
+  slowdownOf(regulator, entry)?.requestId === entry.requestId ? { slowsUntil: entry.at + SLOWED_MS } : undefined;
