@@ -33,7 +33,7 @@ test("@long a client is added, found with its requests, given a new key and revo
   await page.goBack();
 
   await page.getByRole("button", { name: "Rotate key of web-shop" }).click();
-  await dialog.getByLabel("Current key").selectOption("Accept it for 1 hour");
+  await dialog.getByLabel("Accept the current key for").fill("1h");
   await dialog.getByRole("button", { name: "Rotate key" }).click();
   const second = await takeKey();
   await expect(page.getByText("2 keys; the previous one expires")).toBeVisible();

@@ -1,5 +1,6 @@
 import type { Page } from "@playwright/test";
 import { attack, reworded } from "../support/attack.ts";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { openMessenger } from "../support/messenger.ts";
 import { open } from "../support/navigation.ts";
@@ -70,6 +71,7 @@ test("@quick a webhook gets only its code until it is verified, then tests and a
     }
     await open(page, "Alerts");
     await page.getByRole("button", { name: `Remove ${receiver.url}` }).click();
+    await confirm(page);
     await expect(subscription).toHaveCount(0);
   } finally {
     await receiver.close();
@@ -96,6 +98,7 @@ test("a chat service gets messages in its own format, and is retried after a rat
     await expect.poll(() => discord.messages.at(-1)).toContain("This is a test");
     expect(discord.refused).toEqual([]);
     await page.getByRole("button", { name: `Remove ${shown}` }).click();
+    await confirm(page);
     await expect(subscription).toHaveCount(0);
   } finally {
     await discord.close();

@@ -19,7 +19,7 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
   const order = async (verb: "Block" | "Allow", label: string, name: string) => {
     await page.getByRole("button", { name: `${verb}…` }).click();
     await dialog.getByLabel(label).fill(name);
-    await dialog.getByLabel("Duration").selectOption("1 hour");
+    await dialog.getByLabel("Duration").fill("1h");
     await dialog.getByLabel("Reason").fill(`${verb} ${hostile}`);
     await dialog.getByRole("button", { name: verb }).click();
     await expect(dialog).toHaveCount(0);

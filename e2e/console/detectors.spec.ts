@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Page } from "@playwright/test";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { AIDE_MISSING, watchFolder } from "../support/aide.ts";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.ts";
@@ -65,6 +66,7 @@ test("@long an AIDE finding raises an alert and puts its node under suspicion un
     expect(await processesOf(cluster), "nothing was ended for it").toEqual(before);
     await expect.poll(stages).toEqual(["opened", "over"]);
     await page.getByRole("button", { name: `Stop following ${file} on node-2` }).click();
+    await confirm(page);
     await expect(followed).toHaveCount(0);
     await cluster.api.subscriptions.remove.mutate({ subscriptionId });
   } finally {

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
@@ -30,6 +31,7 @@ test("@long a heartbeat is set up in the console, shows a failure, and is turned
 
     await page.getByRole("button", { name: "Change heartbeat…" }).click();
     await dialog.getByRole("button", { name: "Turn off" }).click();
+    await confirm(page);
     await expect(page.getByRole("button", { name: "Set up heartbeat…" })).toBeVisible();
   } finally {
     monitor.close();

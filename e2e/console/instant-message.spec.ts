@@ -1,6 +1,7 @@
 import type { Locator, Page } from "@playwright/test";
 import { startXmppServer } from "../../tooling/test/xmpp-server.mjs";
 import { attack, reworded } from "../support/attack.ts";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { open } from "../support/navigation.ts";
 import { openOtherAddress } from "../support/other-address.ts";
@@ -85,6 +86,7 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
     await elsewhere.close();
 
     await page.getByRole("button", { name: `Remove ${ADA}` }).click();
+    await confirm(page);
     await open(page, "Alerts", "Channels");
     await nameConsole(page, "");
     await expect(setUpRow(page, "Console address")).toContainText(cluster.access.url);

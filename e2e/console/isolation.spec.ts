@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 
@@ -28,7 +29,9 @@ test("a server is isolated from the console, and its complete archive can be dow
 
   await openLive(page, "/isolation");
   await page.getByRole("button", { name: "Isolate faulty servers" }).click();
+  await confirm(page);
   await expect(page.getByText("Faulty servers are isolated")).toBeVisible();
   await page.getByRole("button", { name: "Shut down faulty servers" }).click();
+  await confirm(page);
   await expect(page.getByText("Faulty servers are shut down immediately")).toBeVisible();
 });

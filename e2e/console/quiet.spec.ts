@@ -1,4 +1,5 @@
 import type { Page } from "@playwright/test";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.ts";
@@ -70,8 +71,10 @@ test("@long no alert is sent for a node under maintenance or for a silenced serv
     await expect.poll(told).toEqual([expect.stringContaining(`${other.name} on ${other.node} is down`)]);
 
     await page.getByRole("button", { name: `End the maintenance of ${worked.node}` }).click();
+    await confirm(page);
     await expect(page.getByText("No maintenance scheduled")).toBeVisible();
     await page.getByRole("button", { name: `End the silence about ${silenced.name}` }).click();
+    await confirm(page);
     await expect(page.getByText("No active silences")).toBeVisible();
     await cluster.api.subscriptions.remove.mutate({ subscriptionId });
   } finally {

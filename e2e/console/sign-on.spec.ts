@@ -1,5 +1,6 @@
 import type { Browser, Page } from "@playwright/test";
 import { startIdentityProvider } from "../../tooling/test/identity-provider.mjs";
+import { confirm } from "../support/confirm.ts";
 import { waitUntilLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 
@@ -93,6 +94,7 @@ test("@long single sign-on grants the role from a claim until an administrator d
 
   await page.getByRole("button", { name: "Change single sign-on…" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+  await confirm(page);
   await expect(page.getByText("Single sign-on is off.")).toBeVisible();
   await ada.goto("/login");
   await expect(ada.getByRole("link", { name: "Use single sign-on" })).toHaveCount(0);

@@ -1,3 +1,4 @@
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { expect, expectAccessible, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.ts";
@@ -30,6 +31,7 @@ test("a subscription is edited in place, and a new address has to be verified", 
     await dialog.getByRole("button", { name: "Save" }).click();
     await expect(row, "the old address is gone").toHaveText([/\?new.*unverified/]);
     await row.getByRole("button", { name: "Remove" }).click();
+    await confirm(page);
     await expect(row).toHaveCount(0);
   } finally {
     await receiver.close();

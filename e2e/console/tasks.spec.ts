@@ -1,6 +1,7 @@
 import type { Locator, Page } from "@playwright/test";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { attack, reworded } from "../support/attack.ts";
+import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { openMailServer, setMailServer } from "../support/mail-server.ts";
 import { open } from "../support/navigation.ts";
@@ -42,6 +43,7 @@ class Operator {
 
   async type(label: string, text: string): Promise<void> {
     await this.click(this.page.getByLabel(label, { exact: true }));
+    await this.page.keyboard.press("ControlOrMeta+A");
     await this.page.keyboard.type(text);
   }
 
@@ -87,7 +89,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await operator.click(operator.incident("tessa").getByRole("link"));
     await operator.press("Silence…");
     await operator.typeAtOnce("Reason", "we know of it");
-    await operator.choose("Duration", "2 hours");
+    await operator.type("Duration", "2h");
     await operator.pressInDialog("Silence");
     await expect(operator.page.getByRole("main")).toContainText("Silenced until");
   },
@@ -136,6 +138,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await operator.press("Verify");
     await expect(operator.row("Subscriptions", address)).toContainText("active");
     await operator.page.getByRole("button", { name: `Remove ${address}` }).click();
+    await confirm(operator.page);
     await expect(operator.row("Subscriptions", address)).toHaveCount(0);
     await server.close();
   },

@@ -50,6 +50,7 @@ export async function useEffectsPage(
     await press("Discard");
     await page.getByRole("link", { name: "1 failed of placed" }).waitFor();
     await press("Retry all");
+    await page.getByRole("dialog").getByRole("button", { name: "Retry all" }).click();
     await page.getByText("No failed deliveries").waitFor();
     assert.ok(!(await page.content()).includes("token-in-the-path"), "the page shows the URL's path");
 

@@ -8,6 +8,7 @@ import { check, step } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { recordedLoad } from "../load/recorded-load.ts";
 import { browserOptions } from "../support/browser.mjs";
+import { confirm } from "../support/confirm.ts";
 import { logIn, openLive, waitUntilLive } from "../support/log-in.ts";
 import { expectAccessible } from "../support/test.ts";
 import { seconds } from "./host-faults.ts";
@@ -123,6 +124,7 @@ const withdrawn = check("an open invitation is listed, and can be withdrawn", as
   expect(await textOf(table)).toContain("execution, acceptance, replica, master\t");
   await inspect(page, "nodes");
   await table.getByRole("button", { name: "Withdraw the invitation of spare" }).click();
+  await confirm(page);
   await table.waitFor({ state: "detached" });
   expect((await cluster.api.nodes.list.query()).invitations).toEqual([]);
 });

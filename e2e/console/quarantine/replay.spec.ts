@@ -4,6 +4,7 @@ import { call } from "../../harness/http.ts";
 import type { LocalCluster } from "../../harness/local-cluster.ts";
 import { balance } from "../../load/bank.ts";
 import { attack, reworded } from "../../support/attack.ts";
+import { confirm } from "../../support/confirm.ts";
 import { openLive } from "../../support/log-in.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
@@ -30,6 +31,7 @@ async function loadCandidate(page: Page, cluster: LocalCluster, folder: string):
   await openLive(page, "/applications");
   const bundle = page.getByRole("listitem").filter({ hasText: value.hash.slice(0, 10) });
   await bundle.getByRole("button", { name: "Load as candidate" }).click();
+  await confirm(page);
   await expect(bundle).toContainText("Candidate for replays");
 }
 

@@ -5,6 +5,7 @@ import {
   subscriptionProcedures,
   unsubscribeRoute,
 } from "./alerts/delivery/procedures.ts";
+import { checkSubject, type Subjects } from "./alerts/delivery/silence-subjects.ts";
 import type { Route } from "./api/server.ts";
 import { router } from "./api/trpc.ts";
 import { applicationProcedures } from "./application/versions/procedures.ts";
@@ -24,6 +25,8 @@ import { degreeProcedures } from "./replication/degrees/procedures.ts";
 import { detectorProcedures } from "./incidents/detectors/procedures.ts";
 import { drillProcedures } from "./incidents/drill-control/procedures.ts";
 import { effectProcedures } from "./effects/procedures.ts";
+import { EndUsers } from "./access/end-users/end-users.ts";
+import { endUserProcedures } from "./access/end-users/procedures.ts";
 import { healthProcedures } from "./overview/health/procedures.ts";
 import { ChangeFeed } from "./application/history/change-feed.ts";
 import { historyProcedures } from "./application/history/procedures.ts";
@@ -75,6 +78,28 @@ export interface ApiParts {
   readonly singleSignOn: SingleSignOnProvider;
 }
 
+const subjectsOf = ({ nodes, registry, clients, applications, database }: Manager): Subjects => ({
+  names: async () => [
+    ...nodes.all.map(({ name }) => name),
+    ...registry.servers.map(({ server }) => server),
+    ...(await clients.list()).map(({ client }) => client),
+    ...applications.contracts.flatMap(({ operations, effects }) => Object.keys({ ...operations, ...effects })),
+  ],
+  hasIncident: async (subject) =>
+    (await database.answering((store) => store.incidentGroups.list({ subject, limit: 1, openOnly: false }))).length > 0,
+});
+
+const endUsersOf = (manager: Manager, requests: Requests): EndUsers =>
+  new EndUsers({
+    requests,
+    contract: () => manager.applications.contractOf(manager.applications.current),
+    history: manager.storedData.history,
+    blocks: manager.blocks,
+    quarantined: async (principal, limit) =>
+      (await manager.regulator.readLog("L1", limit, undefined, principal)).entries,
+    request: manager.effects.requests.request,
+  });
+
 export function administrationRouter(manager: Manager, { audit, tokens, people, singleSignOn }: ApiParts) {
   const { database, alerts, rules, signatures, rejuvenation } = manager;
   const { backups, retention, history, timeline, checks } = manager.storedData;
@@ -90,6 +115,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     isDeploying: () => manager.applications.actions.length > 0,
     hasTraffic: () => manager.traffic.current.requestsPerSecond > 0,
   };
+  const requests = new Requests(manager, retention, search);
   return router({
     applications: applicationProcedures(manager.applications),
     audit: auditProcedures(audit),
@@ -104,6 +130,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     detectors: detectorProcedures(manager.detectors),
     drills: drillProcedures(manager.drills),
     effects: effectProcedures(manager.effects),
+    endUsers: endUserProcedures(endUsersOf(manager, requests)),
     health: healthProcedures(manager.history),
     history: historyProcedures(
       search,
@@ -121,7 +148,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     people: peopleProcedures(singleSignOn, people),
     quarantine: quarantineProcedures(manager.quarantine, new Replays(manager)),
     repairs: repairProcedures(manager.repairs),
-    requests: requestProcedures(new Requests(manager, retention, search)),
+    requests: requestProcedures(requests),
     retention: retentionProcedures(retention),
     rotation: rotationProcedures(manager.rotation),
     rules: ruleProcedures(rules),
@@ -129,7 +156,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
     servers: serverProcedures(new Servers(manager), rejuvenation),
     setup: setupProcedures(new Checklist(manager), manager),
     signatures: signatureProcedures(signatures, rules.backtests),
-    silences: silenceProcedures(alerts),
+    silences: silenceProcedures(alerts, (about) => checkSubject(about, subjectsOf(manager))),
     state: stateProcedures(values, explorer, new VersionSearch(manager), new Corruption(manager)),
     subscriptions: subscriptionProcedures(alerts),
     tokens: tokenProcedures(tokens),

@@ -69,3 +69,11 @@ export function useLive(): LiveState {
   if (connection === null) throw new Error("useLive is used outside LiveProvider");
   return useSyncExternalStore(connection.subscribe, connection.state, connection.state);
 }
+
+/** Unlike {@link useLive}, it does not render its caller again for every event. */
+export function useIsLoggedOut(): boolean {
+  const connection = useContext(Live);
+  if (connection === null) throw new Error("useIsLoggedOut is used outside LiveProvider");
+  const isLoggedOut = () => connection.state().status === "logged-out";
+  return useSyncExternalStore(connection.subscribe, isLoggedOut, isLoggedOut);
+}

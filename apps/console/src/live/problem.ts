@@ -14,6 +14,9 @@ export interface Problem {
   fields: Record<string, string>;
 }
 
+export const needsLogIn = (error: unknown): boolean =>
+  error instanceof TRPCClientError && error.data?.code === "UNAUTHORIZED";
+
 export function problemOf(error: unknown): Problem {
   if (error instanceof TRPCClientError) {
     const known = error as TRPCClientError<AdministrationRouter>;

@@ -33,6 +33,9 @@ export const permissions = {
   "repair.apply": admin,
   /** Under the two-person rule. */
   "repair.approve": ["approver"],
+  /** A match reveals who has an account, so it is for the roles that may unmask payloads. */
+  "end-user.find": reviewers,
+  "end-user.log-out": reviewers,
   "host.unblock": ["approver", "admin"],
   "host.block": ["approver", "admin"],
   "host.allow": ["approver", "admin"],

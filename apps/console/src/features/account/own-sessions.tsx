@@ -4,7 +4,7 @@ import { useState } from "react";
 import { authClient, authProblem } from "@/live/auth-client";
 import type { OwnSession } from "@/server/session";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -23,9 +23,15 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
       title="Active sessions"
       aside={
         sessions.length > 1 && (
-          <Button size="sm" onClick={() => void end(authClient.revokeOtherSessions())}>
+          <ConfirmButton
+            size="sm"
+            question="Revoke all other sessions?"
+            consequence="You are logged out everywhere but here."
+            action="Revoke sessions"
+            onConfirm={() => void end(authClient.revokeOtherSessions())}
+          >
             Revoke all others
-          </Button>
+          </ConfirmButton>
         )
       }
     >
@@ -44,13 +50,16 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
               </Cell>
               <Cell className="text-right">
                 {!isThisOne && (
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`Revoke the session on ${browserName(browser)}`}
-                    onClick={() => void end(authClient.revokeSession({ token }))}
+                    question="Revoke this session?"
+                    consequence="You are logged out in that browser."
+                    action="Revoke session"
+                    onConfirm={() => void end(authClient.revokeSession({ token }))}
                   >
                     Revoke
-                  </Button>
+                  </ConfirmButton>
                 )}
               </Cell>
             </Row>

@@ -1,5 +1,6 @@
 "use client";
 /** The heartbeat to an outside monitor: its state and its settings. */
+import { durationText } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
@@ -10,6 +11,8 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
+import { ConfirmButton } from "@/ui/forms/confirm";
+import { DurationField, secondsOf } from "@/ui/forms/duration-field";
 import { PageHeader } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
@@ -78,7 +81,7 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
   const trpc = useTRPC();
   const queryClient = useQueryClient();
   const [address, setAddress] = useState("");
-  const [interval, setInterval] = useState(String(heartbeat?.intervalSeconds || 60));
+  const [interval, setInterval] = useState(durationText((heartbeat?.intervalSeconds || 60) * 1_000));
   const save = useMutation(
     trpc.monitoring.setHeartbeat.mutationOptions({
       onSuccess(status) {
@@ -94,7 +97,7 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
       description="The cluster requests this URL for as long as it serves and can send alerts. Use a monitor that raises an alarm when the requests stop."
       action={save.isPending ? "Sending…" : "Save and send"}
       sending={save}
-      onSend={() => save.mutate({ address: address.trim(), intervalSeconds: Number(interval) })}
+      onSend={() => save.mutate({ address: address.trim(), intervalSeconds: secondsOf(interval) })}
       onClose={onClose}
       leave={failure ? "Close" : "Cancel"}
     >
@@ -111,11 +114,11 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
             onChange={(event) => setAddress(event.target.value)}
             error={problems.address}
           />
-          <TextField
-            label="Interval in seconds"
+          <DurationField
+            label="Interval"
+            hint="Such as 30s or 5m."
             value={interval}
-            inputMode="numeric"
-            onChange={(event) => setInterval(event.target.value)}
+            onChange={setInterval}
             error={problems.intervalSeconds}
           />
           {failure && (
@@ -125,9 +128,16 @@ function HeartbeatDialog({ heartbeat, onClose }: { heartbeat: HeartbeatStatus; o
           )}
           {heartbeat !== null && (
             <div>
-              <Button size="sm" disabled={save.isPending} onClick={() => save.mutate(null)}>
+              <ConfirmButton
+                size="sm"
+                disabled={save.isPending}
+                question="Turn the heartbeat off?"
+                consequence="Its URL is deleted, and the monitor will report the cluster as down."
+                action="Turn off"
+                onConfirm={() => save.mutate(null)}
+              >
                 Turn off
-              </Button>
+              </ConfirmButton>
             </div>
           )}
         </>

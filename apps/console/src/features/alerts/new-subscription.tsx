@@ -9,6 +9,7 @@ import type { Senders } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { Button, buttonClasses } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
+import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { type Channel, channels, channelTexts } from "./channels";
 import { type Filter, FilterFields } from "./filter-fields";
@@ -48,9 +49,9 @@ function Missing({ channel, onSetUpMail }: { channel: Channel; onSetUpMail: () =
 export function NewSubscription() {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const [channel, setChannel] = useState<Channel>("email");
-  const [address, setAddress] = useState("");
-  const [filter, setFilter] = useState<Filter>({ minimumSeverity: "warning", afterMinutes: 0 });
+  const [channel, setChannel] = useDraft<Channel>("subscription channel", "email");
+  const [address, setAddress] = useDraft("subscription address", "");
+  const [filter, setFilter] = useDraft<Filter>("subscription filter", { minimumSeverity: "warning", afterMinutes: 0 });
   const [isSettingUp, setSettingUp] = useState(false);
   const add = useMutation(
     trpc.subscriptions.add.mutationOptions({

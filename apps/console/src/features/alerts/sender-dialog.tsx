@@ -7,7 +7,7 @@ import type { ReactNode } from "react";
 import type { Problem } from "@/live/problem";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { FormDialog } from "../shell/form-dialog";
 
 export interface SenderDialogProps {
@@ -36,9 +36,16 @@ export function SenderDialog(props: SenderDialogProps) {
       leave={objection === null ? "Cancel" : "Close"}
       further={
         onRemove && (
-          <Button look="ghost" disabled={saving.isPending} onClick={onRemove}>
+          <ConfirmButton
+            look="ghost"
+            disabled={saving.isPending}
+            question="Remove these settings?"
+            consequence="The stored credentials are deleted, and nothing can be sent on this channel until you set it up again."
+            action="Remove settings"
+            onConfirm={onRemove}
+          >
             Remove
-          </Button>
+          </ConfirmButton>
         )
       }
     >

@@ -3,19 +3,11 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { plural } from "@/text/format";
-import { SelectField, TextField } from "@/ui/field";
+import { TextField } from "@/ui/field";
+import { DurationField, msOf } from "@/ui/forms/duration-field";
 import { FormDialog } from "../shell/form-dialog";
 import { openIncidentsInput } from "../shell/open-counts";
 import { ReasonField, useReason } from "../shell/reason-field";
-
-const hourMs = 3_600_000;
-const durations = [
-  { label: "1 hour", forMs: hourMs },
-  { label: "2 hours", forMs: 2 * hourMs },
-  { label: "4 hours", forMs: 4 * hourMs },
-  { label: "1 day", forMs: 24 * hourMs },
-  { label: "1 week", forMs: 7 * 24 * hourMs },
-] as const;
 
 export interface SilenceDialogProps {
   /** The initial subject; empty means everything. */
@@ -28,7 +20,7 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
   const queryClient = useQueryClient();
   const reason = useReason();
   const [about, setAbout] = useState(firstName);
-  const [duration, setDuration] = useState<(typeof durations)[number]>(durations[0]);
+  const [duration, setDuration] = useState("1h");
   const incidents = useQuery(trpc.incidents.groups.queryOptions(openIncidentsInput));
   const add = useMutation(
     trpc.silences.add.mutationOptions({
@@ -39,7 +31,7 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
   const name = about.trim();
   const matching = (incidents.data ?? []).filter(({ subjects }) => name === "" || subjects.includes(name)).length;
   const send = () => {
-    if (reason.isGiven()) add.mutate({ about: name === "" ? null : name, reason: reason.text, forMs: duration.forMs });
+    if (reason.isGiven()) add.mutate({ about: name === "" ? null : name, reason: reason.text, forMs: msOf(duration) });
   };
   return (
     <FormDialog
@@ -50,29 +42,29 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
       onSend={send}
       onClose={onClose}
     >
-      <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
-        <TextField
-          label="Subject"
-          placeholder="everything"
-          hint={
-            <span aria-live="polite">
-              A server, node, client or operation. Matches {plural(matching, "open incident")}.
-            </span>
-          }
-          value={about}
-          autoComplete="off"
-          spellCheck={false}
-          maxLength={200}
-          onChange={(event) => setAbout(event.target.value)}
-        />
-        <SelectField
-          label="Duration"
-          value={duration.label}
-          onChange={(event) => setDuration(durations.find((each) => each.label === event.target.value) ?? durations[0])}
-          options={durations.map(({ label }) => ({ value: label, label }))}
-        />
-      </div>
-      <ReasonField reason={reason} />
+      {(problems) => (
+        <>
+          <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
+            <TextField
+              label="Subject"
+              placeholder="everything"
+              hint={
+                <span aria-live="polite">
+                  A server, node, client or operation. Matches {plural(matching, "open incident")}.
+                </span>
+              }
+              value={about}
+              error={problems.about}
+              autoComplete="off"
+              spellCheck={false}
+              maxLength={200}
+              onChange={(event) => setAbout(event.target.value)}
+            />
+            <DurationField label="Duration" value={duration} onChange={setDuration} error={problems.forMs} />
+          </div>
+          <ReasonField reason={reason} />
+        </>
+      )}
     </FormDialog>
   );
 }

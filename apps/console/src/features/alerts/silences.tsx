@@ -8,6 +8,7 @@ import { useTRPC } from "@/live/trpc";
 import type { Silence } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -83,14 +84,17 @@ function SilencesTable({ silences, mayEnd }: { silences: readonly Silence[]; may
               </Cell>
               <Cell className="text-right">
                 {mayEnd && (
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`End the silence about ${about ?? "everything"}`}
                     disabled={end.isPending}
-                    onClick={() => end.mutate({ silenceId })}
+                    question={`End the silence about ${inert(about ?? "everything")}?`}
+                    consequence="Incidents that are still open raise their alerts now."
+                    action="End silence"
+                    onConfirm={() => end.mutate({ silenceId })}
                   >
                     End
-                  </Button>
+                  </ConfirmButton>
                 )}
               </Cell>
             </Row>

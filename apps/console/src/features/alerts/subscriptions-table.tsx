@@ -6,6 +6,7 @@ import { useTRPC } from "@/live/trpc";
 import type { Delivery, Subscription } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import type { Tone } from "@/ui/tone";
@@ -118,15 +119,18 @@ function SubscriptionRow({ subscription, objection, deliveries }: SubscriptionRo
           <Button size="sm" aria-label={`Edit ${address}`} onClick={() => setEditing(true)}>
             Edit…
           </Button>
-          <Button
+          <ConfirmButton
             size="sm"
             look="ghost"
             aria-label={`Remove ${address}`}
             disabled={remove.isPending}
-            onClick={() => remove.mutate({ subscriptionId })}
+            question="Remove this subscription?"
+            consequence={`${inert(address)} gets no more alerts. A new subscription must be verified again.`}
+            action="Remove subscription"
+            onConfirm={() => remove.mutate({ subscriptionId })}
           >
             Remove
-          </Button>
+          </ConfirmButton>
         </span>
         {isEditing && <EditSubscription subscription={subscription} onClose={() => setEditing(false)} />}
       </Cell>

@@ -4,7 +4,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { usePermission } from "../shell/use-permission";
 
 const reason = "requested in the console";
@@ -20,13 +20,20 @@ export function CandidateButton({ hash, isCandidate }: { hash: string; isCandida
   const { error, isPending } = isCandidate ? unload : load;
   return (
     <>
-      <Button
+      <ConfirmButton
         size="sm"
         disabled={isPending}
-        onClick={() => (isCandidate ? unload.mutate({ reason }) : load.mutate({ hash, reason }))}
+        question={isCandidate ? "Unload the candidate?" : "Load this version as the candidate?"}
+        consequence={
+          isCandidate
+            ? "Requests can no longer be replayed on it."
+            : "It serves no requests, and replaces any other candidate."
+        }
+        action={isCandidate ? "Unload" : "Load"}
+        onConfirm={() => (isCandidate ? unload.mutate({ reason }) : load.mutate({ hash, reason }))}
       >
         {isCandidate ? "Unload" : isPending ? "Loading…" : "Load as candidate"}
-      </Button>
+      </ConfirmButton>
       {error !== null && <Banner tone="bad" title={problemOf(error).sentence} urgent className="mt-1 w-full" />}
     </>
   );

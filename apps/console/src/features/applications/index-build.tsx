@@ -6,7 +6,7 @@ import { useTRPC } from "@/live/trpc";
 import type { ApplicationsStatus } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Section } from "@/ui/page";
 import { ProgressBar } from "@/ui/progress";
 import { Cell, Head, Row, Table } from "@/ui/table";
@@ -42,13 +42,16 @@ function Progress({ build: { version, done, total, detail } }: { build: Build })
           Version {version} becomes active when its indexes are complete: {inert(detail)}.
         </span>
         {mayCancel && (
-          <Button
+          <ConfirmButton
             size="sm"
             disabled={cancel.isPending}
-            onClick={() => cancel.mutate({ reason: "cancelled in the console" })}
+            question={`Cancel the deployment of version ${version}?`}
+            consequence="The indexes built so far are discarded, and the active version keeps serving."
+            action="Discard the build"
+            onConfirm={() => cancel.mutate({ reason: "cancelled in the console" })}
           >
             {cancel.isPending ? "Cancelling…" : "Cancel the deployment"}
-          </Button>
+          </ConfirmButton>
         )}
       </div>
       {cancel.error !== null && <Banner tone="bad" title={problemOf(cancel.error).sentence} urgent />}

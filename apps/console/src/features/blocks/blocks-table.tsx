@@ -5,9 +5,11 @@ import type { Block } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { Hash } from "@/ui/hash";
+import { NameLink } from "@/ui/link";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
+import { endUserHref } from "../end-users/search";
 import { usePermission } from "../shell/use-permission";
 import { LiftDialog, type Lifting } from "./lift-dialog";
 import { causeTitle, nameOf, type Sender, typeOf } from "./words";
@@ -59,7 +61,11 @@ export function BlocksTable({ blocks }: { blocks: readonly Block[] }) {
 export function SenderCell({ sender }: { sender: Sender }) {
   return (
     <RowHeader className="max-w-72 break-words">
-      {inert(sender.name)}
+      {typeOf(sender) === "user" ? (
+        <NameLink href={endUserHref(sender.name.replace(/@.*/, ""))}>{inert(sender.name)}</NameLink>
+      ) : (
+        inert(sender.name)
+      )}
       <span className="block font-normal text-2xs text-ink-faint leading-[14px]">{typeOf(sender)}</span>
     </RowHeader>
   );

@@ -4,11 +4,12 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
-import { SelectField, TextField } from "@/ui/field";
+import { TextField } from "@/ui/field";
+import { DurationField, durationWord, msOf } from "@/ui/forms/duration-field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
-import { durations, orderCommand } from "./words";
+import { orderCommand } from "./words";
 
 export type OrderVerb = "block" | "allow";
 
@@ -34,14 +35,15 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
   const trpc = useTRPC();
   const reason = useReason();
   const [host, setHost] = useState("");
-  const [duration, setDuration] = useState<(typeof durations)[number]>(durations[1]);
+  const [duration, setDuration] = useState("1d");
+  const isEndless = duration === "forever";
   const options = useRefresh(trpc.hosts.pathKey(), onClose);
   const block = useMutation(trpc.hosts.block.mutationOptions(options));
   const allow = useMutation(trpc.hosts.allow.mutationOptions(options));
   const order = verb === "block" ? block : allow;
   const name = host.trim();
   const send = () => {
-    if (reason.isGiven()) order.mutate({ host: name, reason: reason.text, forMs: duration.forMs });
+    if (reason.isGiven()) order.mutate({ host: name, reason: reason.text, forMs: isEndless ? null : msOf(duration) });
   };
   return (
     <FormDialog
@@ -52,7 +54,9 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
       sending={order}
       onSend={send}
       onClose={onClose}
-      after={<CommandLine command={orderCommand(verb, name, duration.flag)} />}
+      after={
+        <CommandLine command={orderCommand(verb, name, isEndless ? "--forever" : `--for ${durationWord(duration)}`)} />
+      }
     >
       {(problems) => (
         <>
@@ -68,13 +72,12 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
               error={problems.host?.replace(/^host: /, "")}
               required
             />
-            <SelectField
+            <DurationField
               label="Duration"
-              value={duration.label}
-              onChange={(event) =>
-                setDuration(durations.find((each) => each.label === event.target.value) ?? durations[1])
-              }
-              options={durations.map((each) => ({ value: each.label, label: each.label }))}
+              endless="forever"
+              value={duration}
+              onChange={setDuration}
+              error={problems.forMs}
             />
           </div>
           <ReasonField reason={reason} />

@@ -35,14 +35,3 @@ export function orderCommand(verb: "block" | "allow", name: string, flag: string
 export function liftCommand(verb: "unblock" | "disallow", { kind, name }: Sender): string {
   return `npx redoubt hosts ${verb} ${shellSafe(name)} --${kind} --reason "…"`;
 }
-
-const hourMs = 3_600_000;
-
-/** Durations of a manual entry; null means until it is removed. */
-export const durations = [
-  { label: "1 hour", flag: "--for 1h", forMs: hourMs },
-  { label: "1 day", flag: "--for 1d", forMs: 24 * hourMs },
-  { label: "1 week", flag: "--for 7d", forMs: 7 * 24 * hourMs },
-  { label: "30 days", flag: "--for 30d", forMs: 30 * 24 * hourMs },
-  { label: "No expiry", flag: "--forever", forMs: null },
-] as const;

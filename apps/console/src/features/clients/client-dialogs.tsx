@@ -5,7 +5,8 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
-import { SelectField, TextField } from "@/ui/field";
+import { TextField } from "@/ui/field";
+import { DurationField, durationWord, msOf, secondsOf } from "@/ui/forms/duration-field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { SecretDialog } from "../shell/secret-dialog";
@@ -64,16 +65,9 @@ interface ClientDialogProps {
   onClose: () => void;
 }
 
-const gracePeriods = [
-  { value: "0", label: "Reject it immediately" },
-  { value: "1", label: "Accept it for 1 hour" },
-  { value: "24", label: "Accept it for 24 hours" },
-  { value: "168", label: "Accept it for 7 days" },
-];
-
 export function RotateKeyDialog({ client, onClose }: ClientDialogProps) {
   const rotate = useMutation(useTRPC().clients.rotate.mutationOptions(useOptions()));
-  const [hours, setHours] = useState("0");
+  const [keep, setKeep] = useState("0");
   if (rotate.data)
     return <SecretDialog title={`Key of ${client}`} kind="key" secret={rotate.data.key} onClose={onClose} />;
   return (
@@ -82,15 +76,19 @@ export function RotateKeyDialog({ client, onClose }: ClientDialogProps) {
       description="The client gets a new key. If the current key has leaked, reject it immediately."
       action="Rotate key"
       sending={rotate}
-      onSend={() => rotate.mutate({ client, keepSeconds: Number(hours) * 3_600 })}
+      onSend={() => rotate.mutate({ client, keepSeconds: secondsOf(keep) })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt client rotate ${client}${hours === "0" ? "" : ` --keep ${hours}h`}`} />}
+      after={
+        <CommandLine
+          command={`npx redoubt client rotate ${client}${msOf(keep) === 0 ? "" : ` --keep ${durationWord(keep)}`}`}
+        />
+      }
     >
-      <SelectField
-        label="Current key"
-        options={gracePeriods}
-        value={hours}
-        onChange={({ target }) => setHours(target.value)}
+      <DurationField
+        label="Accept the current key for"
+        hint="Such as 6h or 7d. With 0, it is rejected immediately."
+        value={keep}
+        onChange={setKeep}
       />
     </FormDialog>
   );

@@ -13,6 +13,7 @@ import { NameLink, ParentLink } from "@/ui/link";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { endUserHref } from "../end-users/search";
 import { addressOfLog } from "../requests/log";
 import { LogTable } from "../requests/log-table";
 import { EventsAbout } from "../shell/events-about";
@@ -78,7 +79,7 @@ function EndUser({ principal }: { principal: string }) {
     <div className="flex flex-col gap-6">
       <p>
         {isUserPrincipal(principal) ? "An end user of the application." : "All anonymous callers at this address."}{" "}
-        <NameLink href="/blocks">View blocks</NameLink>
+        <NameLink href={endUserHref(principal)}>View sanctions</NameLink>
       </p>
       <Activity client={principal} />
     </div>

@@ -5,8 +5,8 @@ import { useTRPC } from "@/live/trpc";
 import type { DegreeChange } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
 import { useNow } from "@/ui/clock";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
@@ -49,9 +49,16 @@ export function ChangeProgress({ change }: { change: DegreeChange }) {
       <div className="flex flex-wrap items-center justify-between gap-3">
         <p className="text-ink-soft text-xs">{inert(change.detail)}</p>
         {mayStop && change.state === "running" && (
-          <Button size="sm" disabled={stop.isPending} onClick={() => stop.mutate({ changeId: change.changeId })}>
+          <ConfirmButton
+            size="sm"
+            disabled={stop.isPending}
+            question="Stop this change?"
+            consequence="It stops at the next consistent point. Completed steps stay."
+            action="Stop the change"
+            onConfirm={() => stop.mutate({ changeId: change.changeId })}
+          >
             Stop the change
-          </Button>
+          </ConfirmButton>
         )}
       </div>
       {!ended && <ActionTasks kind="degree-change" component={change.component} />}

@@ -1,11 +1,13 @@
 "use client";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
 import { groupTitles } from "@/features/overview/tolerance";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { DegreeDetail } from "@/live/types";
 import { plural } from "@/text/format";
 import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
 import { Status } from "@/ui/status";
 import { Cell } from "@/ui/table";
@@ -31,6 +33,8 @@ export function Automatic({ degree }: { degree: DegreeDetail }) {
   const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.degrees.pathKey() });
   const automate = useMutation(trpc.degrees.automate.mutationOptions({ onSettled }));
   const { component, automatic } = degree;
+  const saved = String(automatic?.faultsMax ?? "");
+  const [chosen, choose] = useState<string | null>(null);
   const most = degree.unit === "faults" ? degree.maximum : degree.maximum - 1;
   const numbers = Array.from({ length: most }, (_, index) => index + 1);
   return (
@@ -38,11 +42,9 @@ export function Automatic({ degree }: { degree: DegreeDetail }) {
       <SelectField
         className="w-44 [&>label]:sr-only"
         label={`${groupTitles[component]}: automatic scaling`}
-        value={String(automatic?.faultsMax ?? "")}
+        value={chosen ?? saved}
         disabled={!mayApply || automate.isPending}
-        onChange={({ target }) =>
-          automate.mutate({ component, faultsMax: target.value === "" ? null : Number(target.value) })
-        }
+        onChange={({ target }) => choose(target.value)}
         options={[
           { value: "", label: "Off" },
           ...numbers.map((faults) => ({
@@ -51,6 +53,27 @@ export function Automatic({ degree }: { degree: DegreeDetail }) {
           })),
         ]}
       />
+      {chosen !== null && chosen !== saved && (
+        <span className="mt-1.5 flex gap-2">
+          <Button
+            size="sm"
+            look="primary"
+            aria-label={`Save automatic scaling of ${groupTitles[component]}`}
+            disabled={automate.isPending}
+            onClick={() =>
+              automate.mutate(
+                { component, faultsMax: chosen === "" ? null : Number(chosen) },
+                { onSuccess: () => choose(null) },
+              )
+            }
+          >
+            Save
+          </Button>
+          <Button size="sm" onClick={() => choose(null)}>
+            Cancel
+          </Button>
+        </span>
+      )}
       {automate.isError && <Banner tone="bad" title={problemOf(automate.error).sentence} urgent />}
     </Cell>
   );

@@ -10,6 +10,7 @@ import { formatBytes, formatCount } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -128,14 +129,17 @@ function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEn
               </Cell>
               <Cell className="text-right">
                 {mayEnd && (
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`Stop following ${feed.file} on ${feed.node}`}
                     disabled={unfollow.isPending}
-                    onClick={() => unfollow.mutate({ feedId: feed.feedId })}
+                    question="Stop following this log?"
+                    consequence={`Findings in ${inert(feed.file)} on ${feed.node} no longer open incidents.`}
+                    action="Stop following"
+                    onConfirm={() => unfollow.mutate({ feedId: feed.feedId })}
                   >
                     Remove
-                  </Button>
+                  </ConfirmButton>
                 )}
               </Cell>
             </Row>

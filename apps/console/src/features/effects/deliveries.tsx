@@ -8,6 +8,7 @@ import type { EffectStatus } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Empty, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
@@ -41,9 +42,17 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
         </Button>
       )}
       {mayRetry && (
-        <Button size="sm" look="primary" disabled={retry.isPending} onClick={() => retry.mutate({ name })}>
+        <ConfirmButton
+          size="sm"
+          look="primary"
+          disabled={retry.isPending}
+          question={`Retry all failed deliveries of ${name}?`}
+          consequence="They are sent now, however old they are."
+          action="Retry all"
+          onConfirm={() => retry.mutate({ name })}
+        >
           Retry all
-        </Button>
+        </ConfirmButton>
       )}
     </span>
   );

@@ -9,6 +9,7 @@ import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { TextField } from "@/ui/field";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { CommandLine, CopyButton } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { useRefresh } from "./use-refresh";
@@ -43,9 +44,15 @@ export function WebhookDialog({ effect: { name, destination }, onClose }: Props)
       onClose={onClose}
       further={
         isSet && (
-          <Button disabled={rotate.isPending} onClick={() => rotate.mutate({ name })}>
+          <ConfirmButton
+            disabled={rotate.isPending}
+            question={`Rotate the signing secret of ${name}?`}
+            consequence="The receiver needs the new secret within 24 hours."
+            action="Rotate secret"
+            onConfirm={() => rotate.mutate({ name })}
+          >
             Rotate secret
-          </Button>
+          </ConfirmButton>
         )
       }
       after={<CommandLine command={`npx redoubt effects webhook ${name} ${shellWord(address || "URL")}`} />}

@@ -7,6 +7,7 @@ import { useTRPC } from "@/live/trpc";
 import type { EffectStatus } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { TextField } from "@/ui/field";
+import { DurationField, durationWord, msOf, secondsOf } from "@/ui/forms/duration-field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { useRefresh } from "./use-refresh";
@@ -21,9 +22,9 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
   const [address, setAddress] = useState("");
   const [secret, setSecret] = useState("");
   const [header, setHeader] = useState(before?.credentialHeader ?? "Authorization");
-  const [seconds, setSeconds] = useState(String(before?.timeoutSeconds ?? 30));
+  const [limit, setLimit] = useState(`${before?.timeoutSeconds ?? 30}s`);
   const save = useMutation(useTRPC().effects.setCall.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }));
-  const flags = `${secret && ` --credential-file FILE --credential-header ${shellWord(header)}`} --timeout ${shellWord(`${seconds}s`)}`;
+  const flags = `${secret && ` --credential-file FILE --credential-header ${shellWord(header)}`} --timeout ${durationWord(limit)}`;
   return (
     <FormDialog
       title={`Destination of ${name}`}
@@ -40,7 +41,7 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
           address,
           secret: secret || null,
           credentialHeader: header,
-          timeoutSeconds: Number(seconds),
+          timeoutSeconds: secondsOf(limit),
         })
       }
       onClose={onClose}
@@ -74,13 +75,12 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
             spellCheck={false}
             required
           />
-          <TextField
-            label="Timeout in seconds"
-            type="number"
-            value={seconds}
-            onChange={(event) => setSeconds(event.target.value)}
+          <DurationField
+            label="Timeout"
+            hint="Such as 30s or 1m."
+            value={limit}
+            onChange={setLimit}
             error={problems.timeoutSeconds}
-            required
           />
         </>
       )}
@@ -91,17 +91,17 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
 export function IncomingDialog({ effect: { name, destination }, onClose }: Props) {
   const isSet = destination?.kind === "incoming";
   const [secret, setSecret] = useState("");
-  const [hours, setHours] = useState("24");
+  const [kept, setKept] = useState("24h");
   const onSuccess = ({ isActive }: { isActive: boolean }) => (isActive ? onClose() : undefined);
   const save = useMutation(useTRPC().effects.setSecret.mutationOptions({ onSuccess, onSettled: useRefresh() }));
-  const overlap = isSet ? ` --overlap ${Number(hours) === 0 ? "none" : shellWord(`${hours}h`)}` : "";
+  const overlap = isSet ? ` --overlap ${msOf(kept) === 0 ? "none" : durationWord(kept)}` : "";
   return (
     <FormDialog
       title={`Signing secret of ${name}`}
       description="The provider signs its webhooks with this secret. It is never shown again."
       action="Save"
       sending={save}
-      onSend={() => save.mutate({ name, secret, overlapSeconds: Math.round(Number(hours) * 3_600) })}
+      onSend={() => save.mutate({ name, secret, overlapSeconds: secondsOf(kept) })}
       onClose={onClose}
       after={<CommandLine command={`npx redoubt effects secret ${name} --secret-file FILE${overlap}`} />}
     >
@@ -120,14 +120,12 @@ export function IncomingDialog({ effect: { name, destination }, onClose }: Props
             required
           />
           {isSet && (
-            <TextField
-              label="Overlap in hours"
-              hint="The previous secret stays valid for this long. Enter 0 if it has leaked."
-              type="number"
-              value={hours}
-              onChange={(event) => setHours(event.target.value)}
+            <DurationField
+              label="Overlap"
+              hint="The previous secret stays valid for this long, such as 6h. Enter 0 if it has leaked."
+              value={kept}
+              onChange={setKept}
               error={problems.overlapSeconds}
-              required
             />
           )}
         </>

@@ -10,8 +10,10 @@ import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
 import { SelectField, TextField } from "@/ui/field";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { ProgressBar } from "@/ui/progress";
 import { Time } from "@/ui/time";
+import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { ChangesTable } from "./changes-table";
 import { filterOf } from "./filter";
@@ -31,6 +33,7 @@ export function CheckSection() {
   const applications = useQuery(trpc.applications.status.queryOptions()).data;
   const start = useMutation(trpc.history.check.mutationOptions({ onSuccess: () => refetch() }));
   const cancel = useMutation(trpc.history.cancelCheck.mutationOptions({ onSuccess: () => refetch() }));
+  const [since, setSince] = useDraft("history check", "");
   const [check] = data?.checks ?? [];
   const versions = [
     ...(applications?.versions ?? []),
@@ -53,7 +56,13 @@ export function CheckSection() {
               label: `Version ${version} (${state})`,
             }))}
           />
-          <TextField name="since" label="Only changes since" type="datetime-local" />
+          <TextField
+            name="since"
+            label="Only changes since"
+            type="datetime-local"
+            value={since}
+            onChange={({ target }) => setSince(target.value)}
+          />
           <Button
             type="submit"
             look={data?.offer ? "primary" : "secondary"}
@@ -61,7 +70,16 @@ export function CheckSection() {
           >
             Run the check
           </Button>
-          {check?.state === "running" && <Button onClick={() => cancel.mutate({ id: check.id })}>Cancel</Button>}
+          {check?.state === "running" && (
+            <ConfirmButton
+              question="Stop this check?"
+              consequence="A new check starts from the beginning."
+              action="Stop the check"
+              onConfirm={() => cancel.mutate({ id: check.id })}
+            >
+              Cancel
+            </ConfirmButton>
+          )}
         </form>
       ) : (
         <p className="text-ink-faint">A check requires the reviewer, approver or admin role.</p>

@@ -1,6 +1,6 @@
 "use client";
 import { useInfiniteQuery, useMutation } from "@tanstack/react-query";
-import { type FormEvent, useEffect, useState } from "react";
+import { type FormEvent, useEffect } from "react";
 import { useTRPC, useTRPCClient } from "@/live/trpc";
 import { plural } from "@/text/format";
 import { inert } from "@/text/inert";
@@ -9,6 +9,7 @@ import { ErrorText } from "@/ui/error-text";
 import { TextField } from "@/ui/field";
 import { Empty } from "@/ui/page";
 import { Time } from "@/ui/time";
+import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 import { AuditedValues } from "./audited-values";
 import { ChangesTable } from "./changes-table";
@@ -19,30 +20,46 @@ import type { Filter } from "./types";
 const PAGE = 50;
 
 export function SearchSection() {
-  const [search, setSearch] = useState<{ filter: Filter; at: number } | null>(null);
+  const [typed, setTyped] = useDraft<Readonly<Record<string, string>>>("history fields", {});
+  const [search, setSearch] = useDraft<{ filter: Filter; at: number } | null>("history search", null);
+  const [selected, select] = useDraft<readonly string[]>("history selection", []);
   function submit(event: FormEvent<HTMLFormElement>) {
     event.preventDefault();
+    select([]);
     setSearch({ filter: filterOf(new FormData(event.currentTarget)), at: Date.now() });
   }
   return (
     <div className="flex flex-col gap-3">
       <form onSubmit={submit} className="grid grid-cols-2 items-end gap-3 md:grid-cols-4 xl:grid-cols-6">
         {filterFields.map((field) => (
-          <TextField key={field.name} {...field} className="min-w-0" autoComplete="off" />
+          <TextField
+            key={field.name}
+            {...field}
+            value={typed[field.name] ?? ""}
+            onChange={({ target }) => setTyped({ ...typed, [field.name]: target.value })}
+            className="min-w-0"
+            autoComplete="off"
+          />
         ))}
         <Button type="submit" className="justify-self-start">
           Search
         </Button>
       </form>
-      {search && <Results key={search.at} {...search} />}
+      {search && <Results key={search.at} {...search} ids={new Set(selected)} onSelect={select} />}
     </div>
   );
 }
 
-function Results({ filter, at }: { filter: Filter; at: number }) {
+interface ResultsProps {
+  filter: Filter;
+  at: number;
+  ids: ReadonlySet<string>;
+  onSelect: (ids: readonly string[]) => void;
+}
+
+function Results({ filter, at, ids, onSelect }: ResultsProps) {
   const client = useTRPCClient();
   const mayPlan = usePermission("repair.plan");
-  const [ids, setIds] = useState<ReadonlySet<string>>(new Set());
   const { data, error, hasNextPage, fetchNextPage, isFetching } = useInfiniteQuery({
     queryKey: ["history search", at],
     queryFn: ({ pageParam: after }) => client.history.search.query({ filter, after, limit: PAGE }),
@@ -56,7 +73,7 @@ function Results({ filter, at }: { filter: Filter; at: number }) {
   useEffect(() => {
     if (isUnfinished) void fetchNextPage();
   }, [isUnfinished, fetchNextPage]);
-  const toggle = (id: string) => setIds(new Set(ids.has(id) ? [...ids].filter((each) => each !== id) : [...ids, id]));
+  const toggle = (id: string) => onSelect(ids.has(id) ? [...ids].filter((each) => each !== id) : [...ids, id]);
   const changes = data?.pages.flatMap((page) => page.changes) ?? [];
   const droppedBefore = data?.pages[0]?.droppedBefore;
   const { object, until } = filter;

@@ -7,6 +7,7 @@ import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { Conviction } from "@/live/types";
 import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { CommandLine } from "@/ui/hash";
 import { Empty, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
@@ -88,9 +89,20 @@ function Automatic({ isOn, mayChange }: { isOn: boolean; mayChange: boolean }) {
           : "Automatic replacement is off: a convicted server keeps running until you replace it."}
       </p>
       {mayChange && (
-        <Button size="sm" disabled={set.isPending} onClick={() => set.mutate({ automatic: !isOn })}>
+        <ConfirmButton
+          size="sm"
+          disabled={set.isPending}
+          question={`Turn automatic replacement ${isOn ? "off" : "on"}?`}
+          consequence={
+            isOn
+              ? "A convicted server keeps running until you replace it."
+              : "Convicted servers are replaced without asking."
+          }
+          action={isOn ? "Turn off" : "Turn on"}
+          onConfirm={() => set.mutate({ automatic: !isOn })}
+        >
           Turn automatic replacement {isOn ? "off" : "on"}
-        </Button>
+        </ConfirmButton>
       )}
       {set.isError && (
         <p role="alert" className="text-bad text-xs">

@@ -9,6 +9,7 @@ import type { IsolationArchive, IsolationState } from "@/live/types";
 import { formatBytes } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Hash } from "@/ui/hash";
 import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -73,9 +74,20 @@ function Policy({ isolation, mayChange }: { isolation: IsolationState; mayChange
         {underWay.length > 0 && ` Frozen now: ${underWay.join(", ")}.`}
       </p>
       {mayChange && (
-        <Button size="sm" disabled={set.isPending} onClick={() => set.mutate({ policy: other })}>
+        <ConfirmButton
+          size="sm"
+          disabled={set.isPending}
+          question={other === "isolate" ? "Isolate faulty servers?" : "Shut down faulty servers?"}
+          consequence={
+            other === "isolate"
+              ? "Their memory, which includes client data, is archived on disk."
+              : "Their memory is no longer archived as evidence."
+          }
+          action="Change policy"
+          onConfirm={() => set.mutate({ policy: other })}
+        >
           {other === "isolate" ? "Isolate faulty servers" : "Shut down faulty servers"}
-        </Button>
+        </ConfirmButton>
       )}
       {set.isError && (
         <p role="alert" className="text-bad text-xs">

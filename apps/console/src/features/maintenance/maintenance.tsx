@@ -9,6 +9,7 @@ import type { MaintenanceWindow } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Empty, Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -75,14 +76,17 @@ function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWi
               </Cell>
               <Cell className="text-right">
                 {mayEnd && (
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`End the maintenance of ${node}`}
                     disabled={end.isPending}
-                    onClick={() => end.mutate({ windowId })}
+                    question={`End the maintenance of ${node}?`}
+                    consequence="Anything that is still down raises an alert now."
+                    action="End maintenance"
+                    onConfirm={() => end.mutate({ windowId })}
                   >
                     End
-                  </Button>
+                  </ConfirmButton>
                 )}
               </Cell>
             </Row>

@@ -13,6 +13,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/blocks", "docs/security/quarantine.md#blocks"],
   ["/clients", "docs/operate/clients.md"],
   ["/effects", "docs/develop/effects.md#set-destinations"],
+  ["/end-users", "docs/operate/support.md"],
   ["/history", "docs/operate/history.md"],
   ["/incidents", "docs/operate/incidents.md"],
   ["/isolation", "docs/security/isolation.md"],

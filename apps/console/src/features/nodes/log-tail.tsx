@@ -1,6 +1,7 @@
 "use client";
 /** The end of a server's or node agent's log, newest line first. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { usePathname } from "next/navigation";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -13,6 +14,7 @@ import { Empty, Section } from "@/ui/page";
 import { ScrollBox } from "@/ui/scroll-box";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 
 type Line = Answers["servers"]["log"]["lines"][number];
@@ -36,7 +38,7 @@ export function LogTail({ name, title }: { name: string; title: string }) {
 function Tail({ name }: { name: string }) {
   const trpc = useTRPC();
   const [level, setLevel] = useState<(typeof levels)[number]["value"]>("debug");
-  const [text, setText] = useState("");
+  const [text, setText] = useDraft(`log filter ${usePathname()}`, "");
   const [paused, setPaused] = useState<readonly Line[] | null>(null);
   const { data, error } = useQuery({
     ...trpc.servers.log.queryOptions({ name, level, limit: linesRead }),

@@ -9,30 +9,18 @@ import type { PasswordLink } from "@/live/types";
 import { Button } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
 import { SelectField, TextField } from "@/ui/field";
+import { DurationField, durationWord, msOf } from "@/ui/forms/duration-field";
 import { CommandLine, CopyButton } from "@/ui/hash";
 import { Time } from "@/ui/time";
 import { FormDialog } from "../shell/form-dialog";
-import { peopleCommand, roleOf, roleOptions, validities } from "./words";
-
-type Validity = (typeof validities)[number];
-
-function ValidityField({ value, onChange }: { value: Validity; onChange: (validity: Validity) => void }) {
-  return (
-    <SelectField
-      label="Link expires after"
-      value={value.label}
-      onChange={(event) => onChange(validities.find(({ label }) => label === event.target.value) ?? value)}
-      options={validities.map(({ label }) => ({ value: label, label }))}
-    />
-  );
-}
+import { peopleCommand, roleOf, roleOptions } from "./words";
 
 export function InviteDialog({ onClose }: { onClose: () => void }) {
   const trpc = useTRPC();
   const [email, setEmail] = useState("");
   const [name, setName] = useState("");
   const [role, setRole] = useState(roleOf("viewer"));
-  const [validity, setValidity] = useState<Validity>(validities[1]);
+  const [validity, setValidity] = useState("1d");
   const invite = useMutation(trpc.people.invite.mutationOptions(useRefresh(trpc.people.pathKey())));
   if (invite.data !== undefined) return <LinkShown made={invite.data} onClose={onClose} />;
   const address = email.trim();
@@ -45,11 +33,11 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
       action="Create link"
       after={
         <CommandLine
-          command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", validity.flag)}
+          command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", durationWord(validity))}
         />
       }
       sending={invite}
-      onSend={() => invite.mutate({ email: address, name: name.trim() || called, role, forMs: validity.forMs })}
+      onSend={() => invite.mutate({ email: address, name: name.trim() || called, role, forMs: msOf(validity) })}
       onClose={onClose}
     >
       <div className="grid items-start gap-4 sm:grid-cols-2">
@@ -79,14 +67,14 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
         onChange={(event) => setRole(roleOf(event.target.value))}
         options={roleOptions}
       />
-      <ValidityField value={validity} onChange={setValidity} />
+      <DurationField label="Link expires after" value={validity} onChange={setValidity} />
     </FormDialog>
   );
 }
 
 export function PasswordLinkDialog({ email, onClose }: { email: string; onClose: () => void }) {
   const trpc = useTRPC();
-  const [validity, setValidity] = useState<Validity>(validities[0]);
+  const [validity, setValidity] = useState("1h");
   const link = useMutation(trpc.people.link.mutationOptions(useRefresh(trpc.people.pathKey())));
   if (link.data !== undefined) return <LinkShown made={link.data} onClose={onClose} />;
   return (
@@ -94,12 +82,12 @@ export function PasswordLinkDialog({ email, onClose }: { email: string; onClose:
       title={`New password link for ${email}`}
       description="Setting a new password with this link revokes all their sessions. The old password works until then. Earlier links are revoked."
       action="Create link"
-      after={<CommandLine command={peopleCommand("password", email, "--valid", validity.flag)} />}
+      after={<CommandLine command={peopleCommand("password", email, "--valid", durationWord(validity))} />}
       sending={link}
-      onSend={() => link.mutate({ email, forMs: validity.forMs })}
+      onSend={() => link.mutate({ email, forMs: msOf(validity) })}
       onClose={onClose}
     >
-      <ValidityField value={validity} onChange={setValidity} />
+      <DurationField label="Link expires after" value={validity} onChange={setValidity} />
     </FormDialog>
   );
 }

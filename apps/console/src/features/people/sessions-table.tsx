@@ -5,8 +5,8 @@ import { useRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import type { Person } from "@/live/types";
 import { inert } from "@/text/inert";
-import { Button } from "@/ui/button";
 import { ErrorText } from "@/ui/error-text";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
@@ -37,14 +37,17 @@ export function SessionsTable({ people }: { people: readonly Person[] }) {
               </Cell>
               {mayEnd && (
                 <Cell className="text-right">
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`Revoke the session of ${email} on ${browserName(browser)}`}
                     disabled={end.isPending}
-                    onClick={() => end.mutate({ email, sessionId })}
+                    question="Revoke this session?"
+                    consequence={`${inert(email)} is logged out in that browser.`}
+                    action="Revoke session"
+                    onConfirm={() => end.mutate({ email, sessionId })}
                   >
                     Revoke
-                  </Button>
+                  </ConfirmButton>
                 </Cell>
               )}
             </Row>

@@ -10,6 +10,7 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { CheckField, TextArea, TextField } from "@/ui/field";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { CopyButton } from "@/ui/hash";
 import { Section } from "@/ui/page";
 import { FormDialog } from "../shell/form-dialog";
@@ -114,9 +115,15 @@ function SignOnDialog({ signOn: { callback, provider }, onClose }: { signOn: Sin
       further={
         <>
           {provider !== null && (
-            <Button look="ghost" onClick={send(() => save.mutate(null))}>
+            <ConfirmButton
+              look="ghost"
+              question="Remove single sign-on?"
+              consequence="The provider’s settings are deleted, and nobody can log in through it."
+              action="Remove single sign-on"
+              onConfirm={send(() => save.mutate(null))}
+            >
               Remove
-            </Button>
+            </ConfirmButton>
           )}
           <Button disabled={test.isPending} onClick={send(() => test.mutate(settingsIn(typed)))}>
             {test.isPending ? "Testing…" : "Test"}

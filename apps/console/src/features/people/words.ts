@@ -13,13 +13,6 @@ const rights: Readonly<Record<Role, string>> = {
 export const roleOptions = roles.map((role) => ({ value: role, label: `${role} – ${rights[role]}` }));
 export const roleOf = (value: string): Role => roles.find((role) => role === value) ?? "viewer";
 
-const HOUR_MS = 3_600_000;
-export const validities = [
-  { label: "1 hour", forMs: HOUR_MS, flag: "1h" },
-  { label: "1 day", forMs: 24 * HOUR_MS, flag: "1d" },
-  { label: "1 week", forMs: 7 * 24 * HOUR_MS, flag: "7d" },
-] as const;
-
 const browsers = [
   [/Edg\//, "Edge"],
   [/OPR\//, "Opera"],

@@ -4,7 +4,7 @@ import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Section } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
@@ -32,14 +32,17 @@ export function Invitations({ className }: { className: string }) {
               <Cell data-label="Invited by">{inert(invitedBy)}</Cell>
               <Cell className="text-right">
                 {mayManage && (
-                  <Button
+                  <ConfirmButton
                     size="sm"
                     aria-label={`Withdraw the invitation of ${name}`}
                     disabled={withdraw.isPending}
-                    onClick={() => withdraw.mutate({ name })}
+                    question={`Withdraw the invitation of ${name}?`}
+                    consequence="Its token stops working."
+                    action="Withdraw"
+                    onConfirm={() => withdraw.mutate({ name })}
                   >
                     Withdraw
-                  </Button>
+                  </ConfirmButton>
                 )}
               </Cell>
             </Row>

@@ -6,7 +6,7 @@ import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
-import { Button } from "@/ui/button";
+import { ConfirmButton } from "@/ui/forms/confirm";
 import { Section } from "@/ui/page";
 import { ProgressBar } from "@/ui/progress";
 import { Status } from "@/ui/status";
@@ -46,9 +46,16 @@ export function MoveProgress({ className }: { className: string }) {
             </Status>
           </p>
           {isRunning && mayManage && (
-            <Button size="sm" disabled={stop.isPending} onClick={() => stop.mutate({})}>
+            <ConfirmButton
+              size="sm"
+              disabled={stop.isPending}
+              question="Stop moving servers?"
+              consequence="Servers that have moved stay on their new nodes."
+              action="Stop moving"
+              onConfirm={() => stop.mutate({})}
+            >
               Stop moving
-            </Button>
+            </ConfirmButton>
           )}
         </div>
         {isRunning && stop.error !== null && <Banner tone="bad" title={problemOf(stop.error).sentence} urgent />}

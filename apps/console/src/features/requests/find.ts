@@ -17,7 +17,8 @@ export function wantedBy(typed: string): Wanted {
   if (object.test(text)) return { kind: "object", object: text };
   return {
     kind: "unclear",
-    sentence: "No match. Enter a client, server, node, object (account/1) or at least 6 digits of a request ID.",
+    sentence:
+      "No match. Enter an end user, client, server, node, object (account/1) or at least 6 digits of a request ID.",
   };
 }
 

@@ -1,6 +1,7 @@
 /** Resolves a search to a page. Loaded on the first search. */
 import type { QueryClient } from "@tanstack/react-query";
-import type { useTRPC } from "@/live/trpc";
+import type { useTRPC, useTRPCClient } from "@/live/trpc";
+import { findEndUsers } from "../end-users/search";
 import { matchNames, type Named, onlyMatch, wantedBy } from "./find";
 
 type Trpc = ReturnType<typeof useTRPC>;
@@ -9,7 +10,26 @@ type Found = { address: string } | { sentence: string };
 const requestsSearched = 500;
 const namesListed = 5;
 
-export async function lookUp(typed: string, trpc: Trpc, queryClient: QueryClient): Promise<Found> {
+export async function lookUp(
+  typed: string,
+  trpc: Trpc,
+  client: ReturnType<typeof useTRPCClient>,
+  queryClient: QueryClient,
+): Promise<Found> {
+  const found = await inCluster(typed, trpc, queryClient);
+  if ("address" in found || typed.trim() === "") return found;
+  const [{ hasUsers }, { permissions }] = await Promise.all([
+    queryClient.fetchQuery(trpc.endUsers.searchable.queryOptions()),
+    queryClient.fetchQuery(trpc.cluster.whoAmI.queryOptions()),
+  ]);
+  if (!hasUsers) return found;
+  if (!permissions.includes("end-user.find"))
+    return { sentence: `${found.sentence} Your role may not look up end users.` };
+  const address = await findEndUsers(typed, client, queryClient);
+  return address === null ? found : { address };
+}
+
+async function inCluster(typed: string, trpc: Trpc, queryClient: QueryClient): Promise<Found> {
   const wanted = wantedBy(typed);
   if (wanted.kind === "request") return { address: `/requests/${wanted.requestId}` };
   if (wanted.kind === "object") return { address: `/state/${encodeURIComponent(wanted.object)}` };

@@ -3,7 +3,7 @@ import { shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { useSearchParams } from "next/navigation";
-import { useCallback, useState } from "react";
+import { useCallback } from "react";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -15,6 +15,7 @@ import { CommandLine } from "@/ui/hash";
 import { PageHeader } from "@/ui/page";
 import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
+import { useDraft } from "../shell/use-draft";
 import { addressOfLog, type LogView, logInput, logs, readLogView } from "./log";
 import { LogTable } from "./log-table";
 import { useFind } from "./use-find";
@@ -79,7 +80,7 @@ export function RequestsPanel() {
 
 function Find() {
   const { fault, find, clear } = useFind();
-  const [typed, setTyped] = useState("");
+  const [typed, setTyped] = useDraft("request search", "");
   return (
     <search className="w-full max-w-xl">
       <form

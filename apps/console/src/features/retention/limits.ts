@@ -1,6 +1,6 @@
 /** The limits of the retention policy as they are typed into the form. Pure. */
+import { parseDuration } from "@redoubt/shared";
 
-export const DAY_MS = 86_400_000;
 export const GIB = 1024 ** 3;
 
 export const textOfLimit = (limit: number | null, unit: number): string =>
@@ -13,3 +13,7 @@ export function limitOfText(text: string, before: number | null, unit: number): 
   if (typed === "") return null;
   return (/^\d{1,6}(\.\d{1,9})?$/.test(typed) && Math.round(Number(typed) * unit)) || Number.NaN;
 }
+
+/** Null: no limit. NaN: not a positive duration. */
+export const ageOfText = (text: string): number | null =>
+  text.trim() === "" ? null : parseDuration(text) || Number.NaN;

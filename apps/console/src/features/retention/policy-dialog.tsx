@@ -1,5 +1,6 @@
 "use client";
 /** Changes the limits of the retention policy. The archive folder is chosen on the command line. */
+import { durationText } from "@redoubt/shared";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
@@ -10,7 +11,7 @@ import { Banner } from "@/ui/banner";
 import { TextField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
-import { DAY_MS, GIB, limitOfText, textOfLimit } from "./limits";
+import { ageOfText, GIB, limitOfText, textOfLimit } from "./limits";
 
 interface PolicyDialogProps {
   retention: Answers["retention"]["show"];
@@ -23,7 +24,7 @@ const problemOf = (limit: number | null): string | undefined =>
 export function PolicyDialog({ retention: { policy, idempotencyWindowMs }, onClose }: PolicyDialogProps) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const [age, setAge] = useState(textOfLimit(policy.maxAgeMs, DAY_MS));
+  const [age, setAge] = useState(policy.maxAgeMs === null ? "" : durationText(policy.maxAgeMs));
   const [size, setSize] = useState(textOfLimit(policy.maxBytes, GIB));
   const save = useMutation(
     trpc.retention.set.mutationOptions({
@@ -33,7 +34,7 @@ export function PolicyDialog({ retention: { policy, idempotencyWindowMs }, onClo
       },
     }),
   );
-  const maxAgeMs = limitOfText(age, policy.maxAgeMs, DAY_MS);
+  const maxAgeMs = ageOfText(age);
   const maxBytes = limitOfText(size, policy.maxBytes, GIB);
   const isOn = maxAgeMs !== null || maxBytes !== null;
   return (
@@ -49,12 +50,13 @@ export function PolicyDialog({ retention: { policy, idempotencyWindowMs }, onClo
       {(problems) => (
         <>
           <TextField
-            label="Age limit in days"
-            hint="Empty: no limit."
+            label="Age limit"
+            hint="Such as 36h or 90d; m means minutes. Empty: no limit."
             value={age}
-            inputMode="decimal"
             onChange={(event) => setAge(event.target.value)}
-            error={problemOf(maxAgeMs) ?? problems.maxAgeMs}
+            error={
+              Number.isNaN(maxAgeMs) ? "Enter a duration such as 36h or 90d, or leave it empty." : problems.maxAgeMs
+            }
           />
           <TextField
             label="Size limit per replica in GiB"

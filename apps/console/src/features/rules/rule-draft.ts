@@ -1,4 +1,6 @@
 /** A rule as the editor's fields hold it. */
+import { durationText } from "@redoubt/shared";
+import { msOf, secondsOf } from "@/ui/forms/duration-field";
 import type { Rule } from "./rule-parts";
 
 export interface RuleDraft {
@@ -6,12 +8,12 @@ export interface RuleDraft {
   readonly description: string;
   readonly expression: string;
   readonly action: Rule["action"];
-  readonly holdMinutes: string;
+  readonly hold: string;
   /** Empty: no rate. */
   readonly limit: string;
-  readonly seconds: string;
+  readonly period: string;
   readonly per: NonNullable<Rule["rate"]>["per"];
-  /** `never`, `keep`, or hours from now. */
+  /** `never`, or a duration from now. Empty: as before. */
   readonly expiry: string;
   readonly reason: string;
 }
@@ -21,24 +23,22 @@ export const draftOf = (rule: Rule | undefined): RuleDraft => ({
   description: rule?.description ?? "",
   expression: rule?.expression ?? "",
   action: rule?.action ?? "reject",
-  holdMinutes: String((rule?.holdSeconds ?? 3_600) / 60),
+  hold: durationText((rule?.holdSeconds ?? 3_600) * 1_000),
   limit: String(rule?.rate?.limit ?? ""),
-  seconds: String(rule?.rate?.seconds ?? 60),
+  period: durationText((rule?.rate?.seconds ?? 60) * 1_000),
   per: rule?.rate?.per ?? "client",
-  expiry: rule?.expiresAt ? "keep" : "never",
+  expiry: rule?.expiresAt ? "" : "never",
   reason: "",
 });
 
-export const predicateOf = ({ expression, limit, seconds, per }: RuleDraft): Pick<Rule, "expression" | "rate"> => ({
+export const predicateOf = ({ expression, limit, period, per }: RuleDraft): Pick<Rule, "expression" | "rate"> => ({
   expression,
-  rate: limit.trim() === "" ? null : { limit: Number(limit), seconds: Number(seconds), per },
+  rate: limit.trim() === "" ? null : { limit: Number(limit), seconds: secondsOf(period), per },
 });
 
 function expiryOf({ expiry }: RuleDraft, rule: Rule | undefined): string | null {
   if (expiry === "never") return null;
-  return expiry === "keep"
-    ? (rule?.expiresAt ?? null)
-    : new Date(Date.now() + Number(expiry) * 3_600_000).toISOString();
+  return expiry === "" ? (rule?.expiresAt ?? null) : new Date(Date.now() + msOf(expiry)).toISOString();
 }
 
 /** @param rule the revision that is edited */
@@ -48,7 +48,7 @@ export const saveOrderOf = (draft: RuleDraft, rule: Rule | undefined) => ({
     name: draft.name.trim(),
     description: draft.description.trim(),
     action: draft.action,
-    holdSeconds: draft.action === "hold" ? Math.round(Number(draft.holdMinutes) * 60) : rule?.holdSeconds,
+    holdSeconds: draft.action === "hold" ? secondsOf(draft.hold) : rule?.holdSeconds,
     mode: rule?.mode,
     expiresAt: expiryOf(draft, rule),
   },

@@ -9,9 +9,11 @@ import { useTRPC } from "@/live/trpc";
 import { Banner } from "@/ui/banner";
 import { Button, buttonClasses } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
+import { DurationField } from "@/ui/forms/duration-field";
 import { ParentLink } from "@/ui/link";
 import { PageHeader, Section } from "@/ui/page";
 import { BacktestResult } from "../backtest/backtest-result";
+import { useDraft } from "../shell/use-draft";
 import { ExpressionField, ExpressionReference } from "./expression-field";
 import { draftOf, predicateOf, type RuleDraft, saveOrderOf } from "./rule-draft";
 import { type Rule, ruleHref, useRulesRefresh } from "./rule-parts";
@@ -27,21 +29,19 @@ const scopes = [
   { value: "address", label: "Each address" },
   { value: "all", label: "All senders together" },
 ];
-const expiries = [
-  { value: "never", label: "Never" },
-  { value: "1", label: "In 1 hour" },
-  { value: "24", label: "In 1 day" },
-  { value: "168", label: "In 7 days" },
-  { value: "720", label: "In 30 days" },
-];
-
 export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
   // The revision that was opened: saving fails if somebody else has changed the rule since.
   const [rule] = useState(current);
-  const [draft, setDraft] = useState(() => draftOf(rule));
+  const [draft, setDraft, forget] = useDraft(rule ? `rule ${rule.name} ${rule.revision}` : "new rule", draftOf(rule));
   const [trpc, router, refresh] = [useTRPC(), useRouter(), useRulesRefresh().onSettled];
   const save = useMutation(
-    trpc.rules.save.mutationOptions({ onSuccess: ({ name }) => refresh().then(() => router.push(ruleHref(name))) }),
+    trpc.rules.save.mutationOptions({
+      async onSuccess({ name }) {
+        forget();
+        await refresh();
+        router.push(ruleHref(name));
+      },
+    }),
   );
   const backtest = useMutation(trpc.rules.backtest.mutationOptions({ onMutate: () => save.reset() }));
   const failure = save.error ?? backtest.error;
@@ -64,10 +64,14 @@ export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
       />
       <div className="grid gap-x-10 gap-y-6 lg:grid-cols-[minmax(0,44rem)_minmax(0,22rem)]">
         <form onSubmit={submit} className="flex min-w-0 flex-col gap-4">
-          <Fields draft={draft} onChange={(change) => setDraft((before) => ({ ...before, ...change }))} rule={rule} />
+          <Fields draft={draft} onChange={(change) => setDraft({ ...draft, ...change })} rule={rule} />
           {failure && <Banner tone="bad" title={problemOf(failure).sentence.replace(/(^|; )rule\./g, "$1")} urgent />}
           <div className="flex flex-wrap gap-2">
-            <Link href={rule ? ruleHref(rule.name) : "/rules"} className={buttonClasses("secondary", "md", "mr-auto")}>
+            <Link
+              href={rule ? ruleHref(rule.name) : "/rules"}
+              onClick={forget}
+              className={buttonClasses("secondary", "md", "mr-auto")}
+            >
               Cancel
             </Link>
             <Button
@@ -106,9 +110,7 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
     onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLSelectElement>) => onChange({ [field]: target.value }),
   });
   const hasRate = draft.limit.trim() !== "";
-  const kept = rule?.expiresAt
-    ? [{ value: "keep", label: `At ${rule.expiresAt.slice(0, 16).replace("T", " ")} UTC` }]
-    : [];
+  const kept = rule?.expiresAt ? `Empty: at ${rule.expiresAt.slice(0, 16).replace("T", " ")} UTC.` : undefined;
   return (
     <>
       <div className="grid gap-4 sm:grid-cols-[1fr_2fr]">
@@ -131,7 +133,13 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
           {...bind("limit")}
           hint="Empty: every request matches."
         />
-        <TextField label="Within (seconds)" type="number" min={1} {...bind("seconds")} disabled={!hasRate} />
+        <DurationField
+          label="Within"
+          hint="Such as 10s or 5m."
+          value={draft.period}
+          onChange={(period) => onChange({ period })}
+          disabled={!hasRate}
+        />
         <SelectField label="Counted for" options={scopes} {...bind("per")} disabled={!hasRate} />
         <SelectField
           label="Action"
@@ -139,15 +147,21 @@ function Fields({ draft, onChange, rule }: FieldsProps) {
           {...bind("action")}
           hint={actions.find(({ value }) => value === draft.action)?.hint}
         />
-        <TextField
-          label="Hold for (minutes)"
-          type="number"
-          step="any"
-          max={720}
-          {...bind("holdMinutes")}
+        <DurationField
+          label="Hold for"
+          hint="Such as 30m, at most 12h."
+          value={draft.hold}
+          onChange={(hold) => onChange({ hold })}
           disabled={draft.action !== "hold"}
         />
-        <SelectField label="Expires" options={[...kept, ...expiries]} {...bind("expiry")} />
+        <DurationField
+          label="Expires after"
+          endless="never"
+          required={false}
+          hint={kept}
+          value={draft.expiry}
+          onChange={(expiry) => onChange({ expiry })}
+        />
       </div>
       <TextField
         label="Reason"

@@ -87,7 +87,8 @@ function SettingField({ setting, text, error, onText }: SettingFieldProps) {
         onChange={(event) => onText(String(event.target.checked))}
       />
     );
-  const hint = `${description} ${kind === "list" ? "One per line. " : ""}Empty: ${setting.default}.`;
+  const unit = name.endsWith("Ms") ? "A duration such as 6h, or milliseconds. " : "";
+  const hint = `${description} ${kind === "list" ? "One per line. " : unit}Empty: ${setting.default}.`;
   const field = { label: name, hint, error, value: text, spellCheck: false };
   if (kind === "list") return <TextArea {...field} onChange={(event) => onText(event.target.value)} />;
   return <TextField {...field} onChange={(event) => onText(event.target.value)} />;

@@ -1,5 +1,6 @@
 "use client";
 import { useLive } from "@/live/live-provider";
+import { SessionEnded } from "@/live/session-ended";
 import { formatDuration, formatTime } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { useNow } from "@/ui/clock";
@@ -16,17 +17,10 @@ export function ConnectionBanner() {
   const since = formatTime(new Date(disconnectedSinceMs).toISOString(), nowMs, undefined);
   if (status === "logged-out")
     return (
-      <Banner
-        tone="warn"
-        urgent
+      <SessionEnded
         className="mx-4 mt-4 sm:mx-6"
         title={`Your session has expired. This page shows data from ${since}`}
-      >
-        <a href="/login" target="_blank" rel="noopener" className="underline underline-offset-2">
-          Log in again in another tab
-        </a>{" "}
-        and continue here; your input is kept.
-      </Banner>
+      />
     );
   return (
     <Banner tone="warn" urgent className="mx-4 mt-4 sm:mx-6" title={`Disconnected since ${since}`}>

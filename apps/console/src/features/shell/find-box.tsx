@@ -1,5 +1,5 @@
 "use client";
-/** Finds a request, object, client, server or node from anywhere; "/" puts the cursor here, as in so many tools. */
+/** Finds a request, object, end user, client, server or node from anywhere; "/" puts the cursor here, as in so many tools. */
 import { Search } from "lucide-react";
 import { useEffect, useId, useRef, useState } from "react";
 import { useFind } from "@/features/requests/use-find";
@@ -39,7 +39,7 @@ export function FindBox() {
           aria-label="Search"
           aria-describedby={fault === null ? undefined : faultId}
           aria-invalid={fault === null ? undefined : true}
-          placeholder="Request, object, client, server or node"
+          placeholder="Request, object, user, client, server or node"
           value={typed}
           onChange={(event) => {
             setTyped(event.target.value);

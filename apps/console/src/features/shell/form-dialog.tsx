@@ -1,7 +1,7 @@
 "use client";
 /** The frame of a form dialog. An error from the manager is shown at its field, or otherwise above the buttons. */
 import type { FormEvent, ReactNode } from "react";
-import { type Problem, problemOf } from "@/live/problem";
+import { needsLogIn, type Problem, problemOf } from "@/live/problem";
 import { Banner } from "@/ui/banner";
 import { Button, type ButtonLook } from "@/ui/button";
 import { Dialog } from "@/ui/dialog";
@@ -39,14 +39,20 @@ export function FormDialog({
   after,
   children,
 }: FormDialogProps) {
-  const problem = sending.error ? problemOf(sending.error) : null;
+  const problem = sending.error && !needsLogIn(sending.error) ? problemOf(sending.error) : null;
   const fields = problem?.fields ?? {};
   function submit(event: FormEvent) {
     event.preventDefault();
     onSend();
   }
   return (
-    <Dialog open onOpenChange={(open) => !open && onClose()} title={title} description={description}>
+    <Dialog
+      open
+      onOpenChange={(open) => !open && onClose()}
+      title={title}
+      description={description}
+      error={sending.error}
+    >
       <form onSubmit={submit} className="flex flex-col gap-4">
         {typeof children === "function" ? children(fields) : children}
         {problem !== null && (typeof children !== "function" || Object.keys(fields).length === 0) && (

@@ -62,6 +62,7 @@ export const sections = [
     title: "Access",
     tabs: [
       { href: "/clients", title: "Clients" },
+      { href: "/end-users", title: "End users" },
       { href: "/tokens", title: "API tokens" },
       { href: "/people", title: "People" },
       { href: "/audit", title: "Audit" },

@@ -2,6 +2,7 @@
 /** The reason for an action, requested wherever it is recorded in the audit log. */
 import { useState } from "react";
 import { TextArea } from "@/ui/field";
+import { useDraft } from "./use-draft";
 
 const lengthMin = 3;
 const lengthMax = 500;
@@ -18,8 +19,9 @@ export interface Reason {
   readonly clear: () => void;
 }
 
-export function useReason(): Reason {
-  const [typed, type] = useState("");
+/** A reason outside a dialog needs a `draft` name, under which it is kept when the page is left. */
+export function useReason(draft?: string): Reason {
+  const [typed, type] = useDraft(draft, "");
   const [asked, setAsked] = useState(false);
   const text = typed.trim();
   const isEnough = text.length >= lengthMin;

@@ -10,6 +10,7 @@ import { useHydrated, useNow } from "@/ui/clock";
 import { Menu } from "@/ui/menu";
 import { Status } from "@/ui/status";
 import { FindBox } from "./find-box";
+import { forgetDrafts } from "./use-draft";
 
 export function TopBar({ person }: { person: Person }) {
   const router = useRouter();
@@ -51,6 +52,7 @@ export function TopBar({ person }: { person: Person }) {
 
 async function logOut() {
   const { authClient } = await import("@/live/auth-client");
+  forgetDrafts();
   await authClient.signOut();
   window.location.assign("/login");
 }

@@ -5,6 +5,7 @@ import { useState } from "react";
 import { useBackgroundRefresh } from "@/live/refresh";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextField } from "@/ui/field";
+import { DurationField, durationWord, secondsOf } from "@/ui/forms/duration-field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { SecretDialog } from "../shell/secret-dialog";
@@ -21,21 +22,13 @@ const roles = [
   { value: "admin", label: "admin", hint: "Does what an administrator does, except managing tokens and users." },
 ] as const;
 
-const lifetimes = [
-  { value: "7", label: "In 7 days" },
-  { value: "30", label: "In 30 days" },
-  { value: "90", label: "In 90 days" },
-  { value: "365", label: "In a year" },
-  { value: "never", label: "Never" },
-];
-
 const useOptions = (onSuccess?: () => void) => useBackgroundRefresh(useTRPC().tokens.pathKey(), onSuccess);
 
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
   const create = useMutation(useTRPC().tokens.create.mutationOptions(useOptions()));
   const [typed, setTyped] = useState("");
   const [role, setRole] = useState<(typeof roles)[number]>(roles[0]);
-  const [days, setDays] = useState("90");
+  const [lifetime, setLifetime] = useState("90d");
   const name = typed.trim();
   if (create.data)
     return (
@@ -45,7 +38,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
         />
       </SecretDialog>
     );
-  const expires = days === "never" ? days : `${days}d`;
+  const expires = lifetime === "never" ? lifetime : durationWord(lifetime);
   return (
     <FormDialog
       title="Create an API token"
@@ -53,7 +46,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       action="Create token"
       sending={create}
       onSend={() =>
-        create.mutate({ name, role: role.value, lifetimeSeconds: days === "never" ? null : Number(days) * 86_400 })
+        create.mutate({ name, role: role.value, lifetimeSeconds: lifetime === "never" ? null : secondsOf(lifetime) })
       }
       onClose={onClose}
       after={
@@ -79,11 +72,12 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
             value={role.value}
             onChange={({ target }) => setRole(roles[target.selectedIndex] ?? roles[0])}
           />
-          <SelectField
-            label="Expires"
-            options={lifetimes}
-            value={days}
-            onChange={({ target }) => setDays(target.value)}
+          <DurationField
+            label="Expires after"
+            endless="never"
+            value={lifetime}
+            onChange={setLifetime}
+            error={problems.lifetimeSeconds}
           />
         </>
       )}

@@ -26,6 +26,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   "effects.setMail": "Set the mail sender of effect %",
   "effects.setSecret": "Set the signing secret of incoming webhook %",
   "effects.setWebhook": "Set the webhook of effect %",
+  "endUsers.find": "Look up %",
+  "endUsers.logOut": "Log % out everywhere",
   "hosts.allow": "Add % to the allow list",
   "hosts.block": "Block %",
   "hosts.disallow": "Remove % from the allow list",

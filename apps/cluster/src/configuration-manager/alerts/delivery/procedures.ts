@@ -124,12 +124,15 @@ const silenceInput = z.object({
   forMs: z.int().min(MINUTE_MS, "expected at least a minute").max(SILENCE_MAX_MS, "expected at most 30 days"),
 });
 
-export const silenceProcedures = (alerts: Alerts) => ({
+export const silenceProcedures = (alerts: Alerts, checkSubject: (about: string) => Promise<void>) => ({
   list: read("metadata.read").query(() => alerts.silences.list()),
   add: change("alert.silence", silenceInput, ({ about, reason }) => ({
     subject: about ?? "everything",
     reason,
-  })).mutation(({ ctx, input }) => alerts.silences.add(input, ctx.actor)),
+  })).mutation(async ({ ctx, input }) => {
+    if (input.about !== null) await checkSubject(input.about);
+    return alerts.silences.add(input, ctx.actor);
+  }),
   end: change("alert.silence", z.object({ silenceId: identifierInput }), ({ silenceId }) => ({
     subject: silenceId,
   })).mutation(({ ctx, input }) => alerts.endSilence(input.silenceId, ctx.actor)),

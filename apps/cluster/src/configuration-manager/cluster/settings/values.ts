@@ -1,4 +1,5 @@
 /** Converts between settings' values, the options of `redoubt up` and the cluster's configuration. Reads no file. */
+import { settingValue } from "@redoubt/shared";
 import { UsageError } from "../../../runtime/command-errors.ts";
 import type { ClusterFile } from "../../../runtime/configuration/cluster-file.ts";
 import { checkBudgets } from "../../../runtime/configuration/memory-budgets.ts";
@@ -54,11 +55,14 @@ export const invalidSetting = (name: string, cause: string): AdministrationError
 function optionOf({ name, kind }: Setting, values: readonly string[]): unknown {
   if (kind === "list") return values.length > 0 ? values : [NONE];
   if (values.length > 1) throw invalidSetting(name, "one value expected");
-  const [value = NONE] = values;
+  const value = settingValue(name, values[0] ?? NONE);
   if (kind === "boolean" && ![NONE, "true", "false"].includes(value))
     throw invalidSetting(name, "true or false expected");
   if (kind === "number" && value !== NONE && !/^\d{1,12}$/.test(value))
-    throw invalidSetting(name, "a whole number of at most 12 digits expected");
+    throw invalidSetting(
+      name,
+      `a whole number of at most 12 digits expected${name.endsWith("Ms") ? ", or a duration such as 6h" : ""}`,
+    );
   return kind === "boolean" ? value === "true" : value;
 }
 

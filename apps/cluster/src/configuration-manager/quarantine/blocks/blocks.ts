@@ -11,6 +11,7 @@ import {
   anonymousPrincipal,
   isUserPrincipal,
   parseIpAddress,
+  pausedName,
   type RegulatorFact,
   type ReviewDecision,
 } from "@redoubt/shared";
@@ -92,6 +93,13 @@ export class Blocks {
   async show(): Promise<BlocksShown> {
     const blocks = toBlocks(await this.rows(), (sender) => this.#isAllowed(sender));
     return { asOf: new Date().toISOString(), blocks, allowed: this.#allowedNow };
+  }
+
+  /** The block and the pauses that are in force for an end user. */
+  async of(principal: string): Promise<Block[]> {
+    if (this.#isAllowed({ kind: "client", name: principal })) return [];
+    const isOwn = ({ value }: BlockRow): boolean => value === principal || value.startsWith(pausedName(principal, ""));
+    return toBlocks((await this.rows()).filter(isOwn), () => false);
   }
 
   /**

@@ -1,0 +1,146 @@
+/** Finds end users for support staff, and logs them out. A search reads a few objects by name, and never scans. */
+import { type ContractJson, CREDENTIAL, objectName, operationOf, userOf, valueAtPath } from "@redoubt/application";
+import {
+  isEndUser,
+  isUserId,
+  LOGOUT_OPERATION,
+  parseStored,
+  REHASH_OPERATION,
+  type RequestId,
+  userPrincipal,
+} from "@redoubt/shared";
+import { AdministrationError, UnconfirmedOrder } from "../../api/actor.ts";
+import type { History } from "../../application/history/stream-types.ts";
+import { describeReply, type SystemRequests } from "../../effects/system-requests.ts";
+import type { Blocks } from "../../quarantine/blocks/blocks.ts";
+import { sanctionsOf } from "./sanctions.ts";
+import type { EndUser } from "./types.ts";
+import { holdersOf, spellingsOf, type UserType, userTypesOf } from "./user-types.ts";
+
+const REFERENCE = /^([0-9a-f]{64})\.?$/;
+const OF_IDENTITY_PROVIDER = /^oidc~[\w-]{32}$/;
+const QUARANTINED_READ = 100;
+
+export interface EndUserParts {
+  readonly contract: () => ContractJson;
+  readonly history: Pick<History, "end" | "valuesAt">;
+  readonly blocks: Pick<Blocks, "of">;
+  readonly requests: { show(requestId: RequestId): Promise<{ readonly client: string }> };
+  /** The newest entries of a principal in L1. */
+  readonly quarantined: (principal: string, limit: number) => Promise<readonly Readonly<Record<string, unknown>>[]>;
+  readonly request: SystemRequests["request"];
+}
+
+interface Match extends Pick<EndUser, "principal" | "foundBy"> {
+  readonly object?: string;
+}
+
+export class EndUsers {
+  readonly #parts: EndUserParts;
+
+  constructor(parts: EndUserParts) {
+    this.#parts = parts;
+  }
+
+  /** What a search can use besides IDs and references. */
+  get searchable(): { hasUsers: boolean; fields: string[] } {
+    const contract = this.#parts.contract();
+    const fields = userTypesOf(contract).flatMap(({ type, idField }) => [
+      ...(idField === undefined ? [] : [keyFieldOf(type)]),
+      ...(type.unique ?? []).map((each) => each.join(", ")),
+    ]);
+    return { hasUsers: Boolean(contract.users), fields: [...new Set(fields)] };
+  }
+
+  /** Several users match if one's name is another's address or ID, so none of them is preferred. */
+  async find(text: string): Promise<EndUser[]> {
+    const contract = this.#parts.contract();
+    if (!contract.users) throw new AdministrationError("refused", "This application has no end users.");
+    const types = userTypesOf(contract);
+    const matches: Match[] = isEndUser(text)
+      ? [{ principal: text, foundBy: "ID" }]
+      : [
+          ...(await this.#byReference(text)),
+          ...(await Promise.all(types.map((type) => this.#byFields(type, text)))).flat(),
+          ...(isUserId(text) ? [{ principal: userPrincipal(text), foundBy: "ID" }] : []),
+        ];
+    const distinct = matches.filter((match) => matches.find((each) => each.principal === match.principal) === match);
+    const users = await Promise.all(distinct.map((match) => this.#describe(match, types)));
+    return users.filter(
+      ({ foundBy, login, objects, sanctions }) =>
+        foundBy !== "ID" || login !== "none" || objects.length + sanctions.length > 0,
+    );
+  }
+
+  /** Resolves once the regulator has read the revocation back. */
+  async logOut(id: string): Promise<void> {
+    const refuse = (message: string) => new AdministrationError("refused", message);
+    if (OF_IDENTITY_PROVIDER.test(id))
+      throw refuse("This user's tokens come from the identity provider. Revoke them there, or block the user.");
+    if ((await this.#read([objectName(CREDENTIAL, id)])).size === 0)
+      throw new AdministrationError("not-found", "user: no account has this ID.", "user");
+    if (!operationOf(this.#parts.contract(), REHASH_OPERATION))
+      throw refuse("The application was bundled by a release that cannot log users out. Deploy it again.");
+    const reply = await this.#parts.request({ principal: userPrincipal(id), operation: LOGOUT_OPERATION, input: {} });
+    if (reply?.status !== 200) throw new UnconfirmedOrder(`The user may still be logged in: ${describeReply(reply)}`);
+  }
+
+  async #byReference(text: string): Promise<Match[]> {
+    const [, requestId] = REFERENCE.exec(text.toLowerCase()) ?? [];
+    if (requestId === undefined) return [];
+    const request = await this.#parts.requests.show(requestId as RequestId).catch((error: unknown) => {
+      if (error instanceof AdministrationError && error.code === "not-found") return undefined;
+      throw error;
+    });
+    if (!request) return [];
+    if (isEndUser(request.client)) return [{ principal: request.client, foundBy: "reference" }];
+    throw new AdministrationError(
+      "not-found",
+      `This reference is a request of the client ${request.client}. If an end user got it, look for their address in the block list.`,
+    );
+  }
+
+  async #byFields({ type, idField }: UserType, text: string): Promise<Match[]> {
+    const fieldsByObject = new Map<string, string>();
+    if (idField !== undefined)
+      for (const key of spellingsOf(text)) fieldsByObject.set(objectName(type.type, key), keyFieldOf(type));
+    for (const fields of type.unique ?? [])
+      for (const key of (await this.#read(holdersOf(type, fields, text))).values())
+        fieldsByObject.set(`${type.type}/${String(key)}`, fields.join(", "));
+    const values = await this.#read([...fieldsByObject.keys()]);
+    return [...fieldsByObject].flatMap(([object, foundBy]) => {
+      const id = idField === undefined ? object.slice(type.type.length + 1) : valueAtPath(values.get(object), idField);
+      return values.has(object) && isUserId(id) ? [{ principal: userPrincipal(id), foundBy, object }] : [];
+    });
+  }
+
+  async #describe({ principal, foundBy, object }: Match, types: readonly UserType[]): Promise<EndUser> {
+    const id = userOf(principal) ?? "";
+    const credential = objectName(CREDENTIAL, id);
+    const own = types.flatMap(({ type, idField }) => (idField === undefined ? [objectName(type.type, id)] : []));
+    const [stored, blocks, quarantined] = await Promise.all([
+      this.#read(isUserId(id) ? [credential, ...own] : []),
+      this.#parts.blocks.of(principal),
+      this.#parts.quarantined(principal, QUARANTINED_READ),
+    ]);
+    const withoutPassword = OF_IDENTITY_PROVIDER.test(id) ? "identity-provider" : "none";
+    return {
+      principal,
+      foundBy,
+      login: stored.has(credential) ? "password" : withoutPassword,
+      objects: [...new Set([...(object ? [object] : []), ...own.filter((name) => stored.has(name))])],
+      sanctions: sanctionsOf(principal, blocks, quarantined),
+    };
+  }
+
+  /** The verified values of those objects that exist. */
+  async #read(objects: readonly string[]): Promise<Map<string, unknown>> {
+    if (objects.length === 0) return new Map();
+    const { history } = this.#parts;
+    const stored = [...(await history.valuesAt(objects, await history.end()))];
+    const values = stored.map(([name, { bytes }]) => [name, JSON.parse(parseStored(bytes ?? "null").text)] as const);
+    return new Map(values.filter(([, value]) => value !== null));
+  }
+}
+
+const keyFieldOf = ({ key }: UserType["type"]): string => key.replace(/[{}]/g, "");

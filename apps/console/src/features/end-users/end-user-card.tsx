@@ -1,0 +1,134 @@
+"use client";
+import { shellWord } from "@redoubt/shared";
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useEffect, useState } from "react";
+import { useTRPC, useTRPCClient } from "@/live/trpc";
+import type { Answers } from "@/live/types";
+import { titleOf } from "@/text/format";
+import { inert } from "@/text/inert";
+import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
+import { ErrorText } from "@/ui/error-text";
+import { Facts } from "@/ui/facts";
+import { CommandLine } from "@/ui/hash";
+import { NameLink } from "@/ui/link";
+import { Empty, Section } from "@/ui/page";
+import { Time } from "@/ui/time";
+import { LiftDialog } from "../blocks/lift-dialog";
+import { ReasonDialog } from "../shell/reason-dialog";
+import { usePermission } from "../shell/use-permission";
+import { endUserQuery } from "./search";
+
+type EndUser = Answers["endUsers"]["find"][number];
+
+const LOGINS: Readonly<Record<EndUser["login"], string>> = {
+  password: "With a password",
+  "identity-provider": "Through the identity provider, which also ends their sessions",
+  none: "No account",
+};
+
+export function EndUserCard({ principal }: { principal: string }) {
+  const [client, queryClient] = [useTRPCClient(), useQueryClient()];
+  const { data, error, refetch } = useQuery(endUserQuery(client, principal));
+  // A sanction may be lifted on another page, so the next visit asks again.
+  useEffect(
+    () => () => queryClient.removeQueries({ queryKey: endUserQuery(client, principal).queryKey }),
+    [client, queryClient, principal],
+  );
+  if (error !== null) return <ErrorText error={error} />;
+  if (data === undefined) return <p className="text-ink-faint">Looking up…</p>;
+  const [user] = data;
+  if (!user) return <Empty title={`${inert(principal)} has no account and no sanctions`} />;
+  const objects = user.objects.map((object) => (
+    <p key={object}>
+      <NameLink href={`/state/${encodeURIComponent(object)}`}>{inert(object)}</NameLink>
+    </p>
+  ));
+  return (
+    <Section
+      title={<span className="break-all">{inert(user.principal)}</span>}
+      aside={`found by ${inert(user.foundBy)}`}
+    >
+      <div className="flex flex-col gap-3">
+        {user.sanctions.length === 0 && <Banner tone="good" title="No sanctions" />}
+        {user.sanctions.map((sanction) => (
+          <Sanction key={sanction.effect} sanction={sanction} onChange={() => void refetch()} />
+        ))}
+        <Facts
+          facts={[
+            ["Login", LOGINS[user.login]],
+            ["Data", objects.length > 0 ? objects : "None"],
+            [
+              "Activity",
+              <NameLink key="activity" href={`/clients/${encodeURIComponent(user.principal)}`}>
+                Recent requests
+              </NameLink>,
+            ],
+          ]}
+        />
+        {user.login === "password" && <LogOut user={user.principal} />}
+      </div>
+    </Section>
+  );
+}
+
+function Sanction({ sanction, onChange }: { sanction: EndUser["sanctions"][number]; onChange: () => void }) {
+  const { step, effect, cause, until, reference, block } = sanction;
+  const mayLift = usePermission("host.unblock");
+  const [isLifting, setLifting] = useState(false);
+  const close = () => {
+    setLifting(false);
+    onChange();
+  };
+  return (
+    <Banner
+      tone={step === "blocked" ? "bad" : "warn"}
+      title={
+        <>
+          {titleOf(step)} until {until === null ? "somebody lifts it" : <Time iso={until} />}
+        </>
+      }
+      action={
+        block !== null && mayLift ? (
+          <Button size="sm" onClick={() => setLifting(true)}>
+            Unblock…
+          </Button>
+        ) : undefined
+      }
+    >
+      {inert(effect)} {inert(cause)} {block !== null && !mayLift && "An approver or administrator can unblock them. "}
+      {reference !== null && (
+        <NameLink href={`/quarantine/${reference}`}>
+          {block === null ? "Review the request to lift this" : "Review the request"}
+        </NameLink>
+      )}
+      {isLifting && block !== null && (
+        <LiftDialog lifting={{ verb: "unblock", sender: { kind: "client", name: block } }} onClose={close} />
+      )}
+    </Banner>
+  );
+}
+
+function LogOut({ user }: { user: string }) {
+  const [isAsking, setAsking] = useState(false);
+  const logOut = useMutation(useTRPC().endUsers.logOut.mutationOptions({ onSuccess: () => setAsking(false) }));
+  if (!usePermission("end-user.log-out")) return null;
+  return (
+    <div className="flex flex-wrap items-center gap-3">
+      <Button onClick={() => setAsking(true)}>Log out everywhere…</Button>
+      {logOut.isSuccess && <p className="text-ink-soft">Logged out on all devices.</p>}
+      {isAsking && (
+        <ReasonDialog
+          title="Log this user out everywhere"
+          description="All of their tokens stop working. Whoever knows the password can log in again."
+          action="Log out"
+          look="danger"
+          sending={logOut}
+          onSend={(reason) => logOut.mutate({ user, reason })}
+          onClose={() => setAsking(false)}
+          after={<CommandLine command={`npx redoubt end-user log-out ${shellWord(user)}`} />}
+        />
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,35 @@
+"use client";
+/** The state of a form on a page. It survives Back, a reload and a new login, in this tab and for this user. */
+import { useLayoutEffect, useState } from "react";
+import { useOwnName } from "./use-permission";
+
+/** Storage may be full or turned off. The form then works without it. */
+function withStorage<Result>(work: (storage: Storage) => Result): Result | undefined {
+  try {
+    return work(window.sessionStorage);
+  } catch {
+    return undefined;
+  }
+}
+
+export const forgetDrafts = (): void => withStorage((storage) => storage.clear());
+
+/** Like `useState`, with a third function that deletes the stored copy. Without a name, nothing is stored. */
+export function useDraft<Value>(name: string | undefined, initial: Value) {
+  const owner = useOwnName();
+  const key = name === undefined || owner === null ? null : `draft ${owner} ${name}`;
+  const [value, setValue] = useState(initial);
+  // The server has rendered the page without the draft.
+  useLayoutEffect(() => {
+    const stored = key && withStorage((storage) => JSON.parse(storage.getItem(key) ?? "null"));
+    if (stored) setValue(stored);
+  }, [key]);
+  const change = (next: Value): void => {
+    setValue(next);
+    if (key) withStorage((storage) => storage.setItem(key, JSON.stringify(next)));
+  };
+  const forget = (): void => {
+    if (key) withStorage((storage) => storage.removeItem(key));
+  };
+  return [value, change, forget] as const;
+}
