@@ -11,7 +11,8 @@ const config: NextConfig = {
   poweredByHeader: false,
   reactStrictMode: true,
   // Load pages on demand: a console is idle most of the time.
-  experimental: { preloadEntriesOnStart: false },
+  // A replay can take the manager longer than the proxy's default of 30 s.
+  experimental: { preloadEntriesOnStart: false, proxyTimeout: 120_000 },
   // `npm run check` checks them. The build then needs no types of the cluster, and is not repeated whenever that changes.
   typescript: { ignoreBuildErrors: true },
   // Socket.IO's path has no trailing slash; a redirect would break the handshake.

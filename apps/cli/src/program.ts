@@ -38,6 +38,7 @@ import { registerConvictions } from "./commands/security/convictions.ts";
 import { registerDetectors } from "./commands/security/detectors.ts";
 import { registerHosts } from "./commands/security/hosts.ts";
 import { registerIsolate } from "./commands/security/isolate.ts";
+import { registerApproval } from "./commands/security/approval.ts";
 import { registerQuarantine } from "./commands/security/quarantine.ts";
 import { registerRule } from "./commands/security/rule.ts";
 import { registerSignatures } from "./commands/security/signatures.ts";
@@ -82,6 +83,7 @@ export function buildProgram(): Command {
     registerEffects,
     registerClients,
     registerQuarantine,
+    registerApproval,
     registerSignatures,
     registerHosts,
     registerRule,

@@ -15,6 +15,8 @@ export * from "./events/diagnosis.ts";
 export * from "./events/event-page.ts";
 export * from "./events/feed.ts";
 export * from "./events/misbehaviour.ts";
+export * from "./events/mismatch.ts";
+export * from "./events/request-state.ts";
 export * from "./events/request-trace.ts";
 export * from "./forwarded-client.ts";
 export * from "./http/beginning-of.ts";

@@ -37,6 +37,8 @@ import { People } from "./access/people/people.ts";
 import { ConsoleSessions } from "./access/people/sessions.ts";
 import { SingleSignOnProvider } from "./access/people/single-sign-on.ts";
 import { addRetentionMetrics } from "./cluster/retention/retention-metrics.ts";
+import { Approvals } from "./quarantine/approvals/approvals.ts";
+import { ApprovalNotices } from "./quarantine/approvals/notices.ts";
 import { administrationRouter, administrationRoutes } from "./router.ts";
 import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
@@ -46,6 +48,7 @@ import { ApiTokens } from "./access/tokens/api-tokens.ts";
 const HOST = "127.0.0.1";
 /** A primary that is unresponsive for this long is replaced. Longer than the pause during a backup. */
 const SILENT_MS = 6_000;
+const NOTICES_MS = 1_000;
 const WARM_UP_RETRY_MS = 3_000;
 
 export async function runConfigurationManager(environment: ServerEnvironment): Promise<void> {
@@ -219,7 +222,7 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   const audit = new AuditLog(manager, head);
   const tokens = new ApiTokens(manager.database);
   const singleSignOn = new SingleSignOnProvider({ secretsFolder: layout.secrets, console: consoleAddress });
-  const parts = { audit, tokens, people, singleSignOn };
+  const parts = { audit, tokens, people, singleSignOn, ...approvalsOf(manager, people) };
   const router = administrationRouter(manager, parts);
   const logInAudit = new LogInAudit({
     events: () => sessions.events,
@@ -270,12 +273,20 @@ async function serveAdministration(manager: Manager, authority: CertificateAutho
   });
   await opened;
   logInAudit.start();
+  server.regularly(() => void parts.notices.poll(performance.now()), NOTICES_MS);
   manager.joining.start(audit);
   manager.configuration.start(audit);
   manager.moves.open(audit);
   manager.rotation.open(parts);
   manager.storedData.backups.start(audit);
   log.info({ url: administration.url }, "the administration API is ready");
+}
+
+function approvalsOf(manager: Manager, people: People): { approvals: Approvals; notices: ApprovalNotices } {
+  const { database, feed, incidents, alerts, server, consoleAddress } = manager;
+  const approvals = new Approvals(manager);
+  const delivery = { incidents, people, mail: alerts.senders.mail, console: consoleAddress };
+  return { approvals, notices: new ApprovalNotices({ database, feed, log: server.log, approvals, ...delivery }) };
 }
 
 async function serveClusterMetrics(manager: Manager): Promise<void> {

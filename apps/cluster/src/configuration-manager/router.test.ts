@@ -167,11 +167,14 @@ describe("quarantine", () => {
     expect(calls).toEqual(["audit", "quarantineItem", "quarantineRelease"]);
   });
 
-  it("only records a release request when severity is high, whoever asks", async () => {
-    const high = recordingPort({ quarantineItem: async () => ({ ...low, severity: "high" }) as QuarantineItem });
-    const { caller, calls } = callerFor({ name: "local", role: "admin", via: "local" }, high);
+  it("audits a release that awaits approval as asked for", async () => {
+    const high = recordingPort({
+      quarantineItem: async () => ({ ...low, severity: "high" }) as QuarantineItem,
+      quarantineRelease: async () => ({ ...(await decided()), senders: [], state: "waiting-second" }),
+    });
+    const { caller, endings } = callerFor({ name: "local", role: "admin", via: "local" }, high);
     await caller.quarantine.release({ requestId, reason: "false alarm" });
-    expect(calls).toEqual(["audit", "quarantineItem", "quarantineRequestRelease"]);
+    expect(endings).toEqual([{ outcome: "succeeded", summary: "Ask for the release of request abababababab" }]);
   });
 
   it.each([

@@ -11,6 +11,9 @@ import { router } from "./api/trpc.ts";
 import { applicationProcedures } from "./application/versions/procedures.ts";
 import type { AuditLog } from "./access/audit/audit.ts";
 import { auditProcedures } from "./access/audit/procedures.ts";
+import type { Approvals } from "./quarantine/approvals/approvals.ts";
+import type { ApprovalNotices } from "./quarantine/approvals/notices.ts";
+import { approvalProcedures } from "./quarantine/approvals/procedures.ts";
 import { backtestProcedures } from "./quarantine/backtest/procedures.ts";
 import { backupRoute } from "./cluster/backups/backup-relay.ts";
 import { backupProcedures } from "./cluster/backups/procedures.ts";
@@ -75,6 +78,8 @@ export interface ApiParts {
   readonly audit: AuditLog;
   readonly tokens: ApiTokens;
   readonly people: People;
+  readonly approvals: Approvals;
+  readonly notices: ApprovalNotices;
   readonly singleSignOn: SingleSignOnProvider;
 }
 
@@ -100,7 +105,10 @@ const endUsersOf = (manager: Manager, requests: Requests): EndUsers =>
     request: manager.effects.requests.request,
   });
 
-export function administrationRouter(manager: Manager, { audit, tokens, people, singleSignOn }: ApiParts) {
+export function administrationRouter(
+  manager: Manager,
+  { audit, tokens, people, singleSignOn, approvals, notices }: ApiParts,
+) {
   const { database, alerts, rules, signatures, rejuvenation } = manager;
   const { backups, retention, history, timeline, checks } = manager.storedData;
   const explorer = new StateExplorer(manager, retention);
@@ -118,6 +126,7 @@ export function administrationRouter(manager: Manager, { audit, tokens, people, 
   const requests = new Requests(manager, retention, search);
   return router({
     applications: applicationProcedures(manager.applications),
+    approvals: approvalProcedures(approvals, notices),
     audit: auditProcedures(audit),
     backtests: backtestProcedures(rules.backtests),
     backups: backupProcedures(backups),

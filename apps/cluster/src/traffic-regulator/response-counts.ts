@@ -7,7 +7,7 @@ import type { Answer } from "./http/index.ts";
 
 const REJECTED = `{"type":"${PROBLEM_TYPE_BASE}rejected"`;
 
-/** Undefined for rejected and held requests, which the core counts as attacks or as blocked. */
+/** Undefined for rejected and held requests, which the core counts by their cause. */
 export function outcomeOf({
   status,
   headers,

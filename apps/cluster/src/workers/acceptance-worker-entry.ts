@@ -62,10 +62,10 @@ function runEach<Job>(jobs: readonly Job[], run: (job: Job) => AcceptanceOutcome
 
 function judge(posted: PostedTest): AcceptanceOutcome | ReadOutcome {
   const stored = storedRecordOf(posted, received);
-  const { results } = posted;
+  const { results, quotesValues } = posted;
   return results
     ? deriveRead(application, { ...stored, results }, parsed.parse, helpers)
-    : judgeStored(application, stored, parsed.parse, helpers);
+    : judgeStored(application, stored, parsed.parse, quotesValues ? { ...helpers, quotesValues } : helpers);
 }
 
 // During a rolling upgrade, a host of an older release sends parsed records.

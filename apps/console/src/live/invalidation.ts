@@ -7,6 +7,7 @@ export type Subject =
   | "cluster"
   | "degrees"
   | "quarantine"
+  | "approvals"
   | "hosts"
   | "signatures"
   | "incidents"
@@ -30,7 +31,7 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
   "degree.changed": ["cluster", "degrees"],
   "degree.progress": ["degrees", "cluster"],
   "quarantine.added": ["quarantine", "requests"],
-  "quarantine.changed": ["quarantine", "requests"],
+  "quarantine.changed": ["quarantine", "requests", "approvals"],
   "host.blocked": ["hosts", "quarantine"],
   "host.unblocked": ["hosts", "quarantine"],
   "block.withheld": ["hosts"],

@@ -17,6 +17,11 @@ export interface Problem {
 export const needsLogIn = (error: unknown): boolean =>
   error instanceof TRPCClientError && error.data?.code === "UNAUTHORIZED";
 
+/** The errors of calls that change something. */
+export const errorsOfChanges = new WeakSet<object>();
+
+const UNANSWERED = "No answer arrived, so this may or may not have taken effect. Check before you repeat it.";
+
 export function problemOf(error: unknown): Problem {
   if (error instanceof TRPCClientError) {
     const known = error as TRPCClientError<AdministrationRouter>;
@@ -29,7 +34,7 @@ export function problemOf(error: unknown): Problem {
     }
   }
   return {
-    sentence: "The configuration manager cannot be reached.",
+    sentence: errorsOfChanges.has(error as object) ? UNANSWERED : "The configuration manager cannot be reached.",
     isMissing: false,
     isForbidden: false,
     isTemporary: true,

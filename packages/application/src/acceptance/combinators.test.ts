@@ -103,6 +103,7 @@ describe("onlyChanges", () => {
     expect(check(view({ "box/1": [{ a: 1 }, after] }))).toEqual({
       check: "only-changes",
       detail: "field __proto__ of box/1 must not change",
+      compared: { object: "box/1", path: ["__proto__"], expected: undefined, actual: { b: 2 } },
     });
   });
 });

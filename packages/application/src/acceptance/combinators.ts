@@ -10,7 +10,7 @@ import { fieldsOf, namesFrom, valuesAt } from "../data/paths.ts";
 import { ticketValues } from "../data/scope.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 import type { Check, CheckFailure } from "./define-acceptance.ts";
-import { changedFields, jsonEqual } from "./json-values.ts";
+import { changedFields, jsonEqual, ownField } from "./json-values.ts";
 import { marked } from "./strength.ts";
 
 /** Assignable to any operation's view; the real type is inferred where a check is used. */
@@ -117,8 +117,16 @@ function unexpectedChange(
     return { check: "only-changes", detail: `${object} must not be created, deleted or change its type` };
   const unexpected = changed.find((field) => !allowed.some((fields) => fields.includes(field)));
   if (unexpected === undefined) return undefined;
-  return { check: "only-changes", detail: `field ${unexpected} of ${object} must not change` };
+  const compared = comparedField(object, unexpected, before, after);
+  return { check: "only-changes", detail: `field ${unexpected} of ${object} must not change`, compared };
 }
+
+const comparedField = (object: string, field: string, before: unknown, after: unknown): CheckFailure["compared"] => ({
+  object,
+  path: [field],
+  expected: ownField(before, field),
+  actual: ownField(after, field),
+});
 
 /**
  * Without arguments: nothing changes at all. With a template: the objects it names keep the given fields (all of them by
@@ -134,7 +142,11 @@ export function unchanged<View extends AcceptanceView>(source?: string, fields?:
       const changed = changedFields(before, after);
       const broken =
         fields && changed ? changed.filter((field) => fields.includes(field)) : (changed ?? ["everything"]);
-      if (broken.length > 0) return { check: "unchanged", detail: `${broken.join(", ")} of ${object} must not change` };
+      if (broken[0] === undefined) continue;
+      const compared = changed
+        ? comparedField(object, broken[0], before, after)
+        : { object, expected: before, actual: after };
+      return { check: "unchanged", detail: `${broken.join(", ")} of ${object} must not change`, compared };
     }
     return undefined;
   };
@@ -156,7 +168,8 @@ export function resultsIn<View extends AcceptanceView>(
       const after: unknown = view.after.get(name);
       if (wanted === after || canonicalJson(wanted) === canonicalJson(after)) continue;
       const what = changedFields(wanted, after)?.map((field) => `field ${field} of `)[0] ?? "";
-      return { check: "results-in", detail: `${what}${object} does not have the expected value` };
+      const compared = { object, expected: wanted, actual: after };
+      return { check: "results-in", detail: `${what}${object} does not have the expected value`, compared };
     }
     return undefined;
   };

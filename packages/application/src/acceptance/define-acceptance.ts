@@ -11,6 +11,13 @@ import type { AcceptanceView } from "./acceptance-view.ts";
 export interface CheckFailure {
   readonly check: string;
   readonly detail: string;
+  /** The two values that differ. Only reviewers see them, in a replay. `path` leads to them within the object. */
+  readonly compared?: {
+    readonly object: string;
+    readonly path?: readonly string[];
+    readonly expected: unknown;
+    readonly actual: unknown;
+  };
 }
 
 /** A check; returns undefined when it passes. */

@@ -26,6 +26,9 @@ export function changedFields(before: unknown, after: unknown): string[] | undef
   );
 }
 
+export const ownField = (value: unknown, name: string): unknown =>
+  typeof value === "object" && value !== null && Object.hasOwn(value, name) ? (value as JsonObject)[name] : undefined;
+
 /** Collects every string and number of a JSON value into `values` and every key into `keys`. */
 export function collectText(value: unknown, values: string[], keys: string[]): void {
   if (typeof value === "string") values.push(value);

@@ -4,6 +4,7 @@
  * same verdict. It trusts the reads and previous versions, which come from the caller's own store, and nothing in the
  * writes or the reply.
  */
+import { withMismatch } from "@redoubt/shared";
 import type { ObjectAccess } from "../contract/access.ts";
 import { evaluateAccess } from "../contract/access.ts";
 import type { OperationContract } from "../contract/contract-json.ts";
@@ -26,6 +27,7 @@ import { inCurrentSchemas, schemaFailure } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
 import { derivedRefusal, derivedReply } from "./derived.ts";
 import { jsonEqual } from "./json-values.ts";
+import { mismatchOf } from "./mismatch.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "./record.ts";
 
@@ -34,6 +36,8 @@ export interface AcceptanceHelpers {
   readonly findConfidential?: FindConfidential;
   /** Maps an error thrown by a routine to locations in the developer's sources. */
   readonly framesOf?: (error: Error) => string;
+  /** Appends the expected and the actual value to a failure's detail. */
+  readonly quotesValues?: boolean;
 }
 
 /**
@@ -49,7 +53,13 @@ export function runAcceptance(
   helpers: AcceptanceHelpers = {},
 ): AcceptanceOutcome {
   const failure = firstFailure(application, record, helpers);
-  return failure ? { pass: false, ...failure } : { pass: true };
+  if (!failure) return { pass: true };
+  const { check, detail, compared } = failure;
+  return {
+    pass: false,
+    check,
+    detail: compared && helpers.quotesValues ? withMismatch(detail, mismatchOf(compared)) : detail,
+  };
 }
 
 function firstFailure(
@@ -191,9 +201,11 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     if (failure) return failure;
   }
   const failure = operation.effects ? acceptWithEffects(routine, view) : routine?.accept?.(view);
-  if (failure || !operation.derived || jsonEqual(derivedReply(contract, routine, view), record.reply.body))
-    return failure;
-  return { check: "reply-derived", detail: "the reply does not match the one derived from the state" };
+  if (failure || !operation.derived) return failure;
+  const expected = derivedReply(contract, routine, view);
+  if (jsonEqual(expected, record.reply.body)) return undefined;
+  const compared = { object: "reply", expected, actual: record.reply.body };
+  return { check: "reply-derived", detail: "the reply does not match the one derived from the state", compared };
 }
 
 /** A refusal must write nothing, match the contract's text, and satisfy its predicate on the versions read (A37). */

@@ -147,7 +147,7 @@ export class QuarantineRepository extends Repository {
     const rows = await this.client.quarantinedRequest.findMany({
       where: {
         requestId: { in: [...requestIds] },
-        OR: [{ held: false, state: { not: "released" } }, { state: { in: ["confirmed", "expired"] } }],
+        OR: [{ held: false, state: { not: "released" } }, { state: { in: ["rejected", "confirmed", "expired"] } }],
       },
       select: { requestId: true },
     });

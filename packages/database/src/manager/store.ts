@@ -13,6 +13,7 @@ import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
 import { OutboxRepository } from "./outbox.ts";
 import { QuarantineRepository } from "./quarantine.ts";
+import { ReleaseApprovalRepository } from "./release-approvals.ts";
 import { ReviewJobRepository } from "./review-jobs.ts";
 import { RuleRepository } from "./rules.ts";
 import { ScreeningRepository } from "./screening.ts";
@@ -35,6 +36,7 @@ export interface ManagerStore {
   readonly incidents: IncidentRepository;
   readonly outbox: OutboxRepository;
   readonly quarantine: QuarantineRepository;
+  readonly releaseApprovals: ReleaseApprovalRepository;
   readonly reviewJobs: ReviewJobRepository;
   readonly rules: RuleRepository;
   readonly screening: ScreeningRepository;
@@ -60,6 +62,7 @@ export function openManagerStore(url: string): ManagerStore {
     incidents: new IncidentRepository(client),
     outbox: new OutboxRepository(client),
     quarantine: new QuarantineRepository(client),
+    releaseApprovals: new ReleaseApprovalRepository(client),
     reviewJobs: new ReviewJobRepository(client),
     rules: new RuleRepository(client),
     screening: new ScreeningRepository(client),

@@ -40,6 +40,7 @@ import {
   readmit,
   screenConfiguration,
   startRequest,
+  statusOf,
 } from "./lifecycle/index.ts";
 import { type MalformedEntry, reportEvent } from "./logs/index.ts";
 import { effectsOf, planReview, RERUN_KEY_PREFIX, type ReviewPlan } from "./review-plan.ts";
@@ -164,7 +165,9 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
     const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
     if (kind === "release") reportEvent(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
     if (kind === "release") withdrawLessons(regulator, requestId);
-    review(regulator, requestId, STATE_AFTER[kind], order);
+    // A rejection says nothing about the sender, so a corrected version may still clear it.
+    if (kind === "reject") reportEvent(regulator, { kind: "quarantineChanged", requestId, state: "rejected", order });
+    else review(regulator, requestId, STATE_AFTER[kind], order);
   }
   for (const entry of plan.entries)
     if (kind === "confirm" || (kind === "reopen" && entry.review === "released" && entry.blamed))
@@ -259,6 +262,7 @@ function entriesOf(
         ...entry,
         inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX),
         ...slowdownBy(regulator, entry),
+        status: statusOf(regulator, entry),
         ...trace,
       }));
     const unqualified = requestId === undefined ? logs.newestInvalid(limit, clientId) : [];
@@ -270,8 +274,9 @@ function entriesOf(
     requestId === undefined ? [...logs.allPending()].filter(isWanted).slice(0, limit) : [logs.pending(requestId)];
   return pending
     .filter((request) => request !== undefined)
-    .map(({ record, state, attempt, current, suspect, lostAttempts }) => ({
+    .map(({ record, state, attempt, current, suspect, lostAttempts, withheldFor, withheldAs }) => ({
       ...record,
+      ...(withheldFor !== undefined && { withheldFor, status: withheldAs?.status }),
       inputText: record.inputText.slice(0, PAYLOAD_SHOWN_MAX),
       state,
       attempt,

@@ -4,7 +4,8 @@
  *
  *   release  lifts the requests' blocks. If the signature came from one of them and no request with that payload stays
  *            confirmed, it also removes the signature and lifts the blocks that the signature caused.
- *   confirm  adds the missing blocks and signature.
+ *   reject   ends the holds, and leaves blocks and signatures as they are.
+ *   confirm  also adds the missing blocks and signature.
  *   reopen   undoes a release: restores the blocks and the signature that the quarantine had created.
  *   unblock  lifts every block on one name.
  */
@@ -40,6 +41,7 @@ export const RERUN_KEY_PREFIX = "\u0001rerun/";
 const SENDERS_LISTED_MAX = 2_000;
 
 export interface ReviewPlan {
+  readonly isRejection: boolean;
   /** The named requests that are in L1, in the order in which they arrived. */
   readonly entries: readonly MalformedEntry[];
   readonly evicted: readonly RequestId[];
@@ -59,6 +61,7 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
   const { logs } = regulator;
   const named = decision.kind === "unblock" ? [] : [...new Set(decision.requestIds)];
   const plan: ReviewPlan = {
+    isRejection: decision.kind === "reject",
     entries: byArrival(regulator, named),
     evicted: named.filter((requestId) => logs.which(requestId) === undefined),
     skipped: named.filter((requestId) => (logs.which(requestId) ?? "L1") !== "L1"),
@@ -76,7 +79,7 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
   } else if (decision.kind === "release") planRelease(regulator, plan, decision.rerun);
   else if (decision.kind === "reopen") planReopen(regulator, plan);
   else {
-    planSanctions(regulator, plan, plan.entries);
+    if (!plan.isRejection) planSanctions(regulator, plan, plan.entries);
     plan.rejected.push(...stillHeld(regulator, plan.entries));
   }
   return plan;
@@ -197,6 +200,7 @@ export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEf
     ...senderEffects(regulator, plan, after, "address", addresses),
   ];
   const effects = {
+    ...(plan.isRejection ? { isRejection: true as const } : {}),
     requestIds: [...plan.entries.map(({ requestId }) => requestId), ...plan.evicted],
     skipped: plan.skipped,
     evicted: plan.evicted,

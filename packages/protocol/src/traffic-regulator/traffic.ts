@@ -1,4 +1,5 @@
 /** Counters for the console's topology: totals, sizes of the logs, and the latency of the last second. */
+import type { Finding } from "@redoubt/shared";
 import { latencyBinOf } from "../latency-histogram.ts";
 
 const LATENCIES_MAX = 4_096;
@@ -9,8 +10,9 @@ export class TrafficCounters {
   readonly #edges: { readonly from: string; readonly to: string; readonly name: string }[] = [];
   #latencies: number[] = [];
   #changed = false;
-  /** Totals of attacks and blocked requests at the last report. */
-  #reported = { attacks: 0, blocked: 0 };
+  /** The total of blocked requests at the last report. */
+  #reportedBlocked = 0;
+  #recent: Record<string, number> = {};
 
   count(name: string, by = 1): void {
     this.#totals.set(name, (this.#totals.get(name) ?? 0) + by);
@@ -31,6 +33,13 @@ export class TrafficCounters {
     const name = `edge.${from}.${to}`;
     this.#edges.push({ from, to, name });
     return name;
+  }
+
+  /** The driver counts responses by their status, except holds and rejections, whose cause it does not know. */
+  noteQuarantined(finding: Finding, status: number): void {
+    if (status !== 202 && status !== 403) return;
+    const name = finding === "attack" ? "recent.attacks" : status === 202 ? "recent.held" : "recent.rejected";
+    this.#recent[name] = (this.#recent[name] ?? 0) + 1;
   }
 
   /** Time from arrival to reply. */
@@ -66,13 +75,11 @@ export class TrafficCounters {
 
   /** Counts since the last report, for the traffic history. Zeros are left out. */
   #takeRecent(): Record<string, number> {
-    let attacks = 0;
-    for (const [name, total] of this.#totals) if (name.startsWith("quarantined.")) attacks += total;
     const blocked = this.total("rejected.blocked") + this.total("rejected.known-malformed");
-    const recent: Record<string, number> = {};
-    if (attacks > this.#reported.attacks) recent["recent.attacks"] = attacks - this.#reported.attacks;
-    if (blocked > this.#reported.blocked) recent["recent.blocked"] = blocked - this.#reported.blocked;
-    this.#reported = { attacks, blocked };
+    const recent = this.#recent;
+    this.#recent = {};
+    if (blocked > this.#reportedBlocked) recent["recent.blocked"] = blocked - this.#reportedBlocked;
+    this.#reportedBlocked = blocked;
     for (const latencyMs of this.#latencies) {
       const name = `recent.latency.${latencyBinOf(latencyMs)}`;
       recent[name] = (recent[name] ?? 0) + 1;

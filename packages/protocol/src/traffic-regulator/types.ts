@@ -191,6 +191,10 @@ export interface QuarantinedRecord {
   readonly lane?: string;
   /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
   readonly failure?: "oversize" | "thrown";
+  /** The circuit breaker withheld it with this status, and gave it up later. */
+  readonly withheldStatus?: number;
+  /** Absent if it was stopped at admission. */
+  readonly admittedAt?: number;
   readonly at: number;
   /** Held for review. The masters have not closed its ID. */
   readonly hold?: Hold;

@@ -42,9 +42,9 @@ export const findings = [
   "poisoned-data",
   /** A screening rule held it before it ran. */
   "rule",
-  /** It failed on several servers, and the cause is unknown. */
+  /** It failed on several servers, and the cause is unknown. This includes what the circuit breaker withheld. */
   "unproved",
-  /** It was cancelled, could not be tested, or was withheld by the circuit breaker. */
+  /** It was cancelled or could not be tested. */
   "blameless",
 ] as const;
 export type Finding = (typeof findings)[number];

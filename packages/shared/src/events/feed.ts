@@ -45,7 +45,15 @@ export const quarantineReasonSchema = z.enum(quarantineReasons);
 export type QuarantineReason = z.infer<typeof quarantineReasonSchema>;
 
 /** Review states of a quarantined request; doing nothing leaves it quarantined, and an expired one is rejected, never released. */
-export const quarantineStates = ["new", "claimed", "waiting-second", "released", "confirmed", "expired"] as const;
+export const quarantineStates = [
+  "new",
+  "claimed",
+  "waiting-second",
+  "released",
+  "confirmed",
+  "expired",
+  "rejected",
+] as const;
 export const quarantineStateSchema = z.enum(quarantineStates);
 export type QuarantineState = z.infer<typeof quarantineStateSchema>;
 

@@ -44,7 +44,7 @@ export type RegulatorFact =
       readonly kind: "quarantineChanged";
       readonly requestId: RequestId;
       /** Expired: it was held, and nobody released it in time. New: its review was reopened. */
-      readonly state: "released" | "confirmed" | "expired" | "new";
+      readonly state: "released" | "rejected" | "confirmed" | "expired" | "new";
       readonly order: string;
     }
   | {

@@ -45,6 +45,9 @@ export const isDryRunId = (requestId: string): boolean => requestId.startsWith(M
 export const wantsDryRunResult = (requestId: string): boolean =>
   isDryRunId(requestId) && [WITH_RESULT, READS_ONLY, ON_GIVEN_STATE].some((ending) => requestId.endsWith(ending));
 
+/** Whether a failing verdict quotes the expected and the actual value. */
+export const wantsMismatch = (requestId: string): boolean => isDryRunId(requestId) && requestId.endsWith(WITH_RESULT);
+
 /** Characters of object values that a replay compares; further objects are only counted. @limit Quarantine */
 export const DRY_RUN_VALUES_MAX = 600_000;
 

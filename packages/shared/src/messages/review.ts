@@ -6,7 +6,7 @@ export const REVIEW_REQUESTS_MAX = 500;
 
 export type ReviewDecision =
   | { readonly kind: "release"; readonly requestIds: readonly RequestId[]; readonly rerun: boolean }
-  | { readonly kind: "confirm" | "reopen"; readonly requestIds: readonly RequestId[] }
+  | { readonly kind: "reject" | "confirm" | "reopen"; readonly requestIds: readonly RequestId[] }
   | { readonly kind: "unblock"; readonly principal?: string; readonly address?: string };
 
 export interface SenderEffect {
@@ -37,6 +37,8 @@ export interface SignatureEffect {
 export interface ReviewEffects {
   /** Digest of the effects. A command that carries it is refused if the effects would differ. */
   readonly previewId: string;
+  /** Set for `reject`, which an older regulator would take for `confirm`. It is part of the digest. */
+  readonly isRejection?: true;
   /** The requests whose review state changes. */
   readonly requestIds: readonly RequestId[];
   /** Held requests that were released and have run, or are running. The decision leaves them alone. */

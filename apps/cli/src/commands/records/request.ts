@@ -34,8 +34,8 @@ export function registerRequest(program: Command): void {
 const ms = (value: number | null): string => (value === null ? "–" : value.toFixed(2));
 
 function printHistory(history: RequestHistory): void {
-  const { operation, client, host, receivedAt, outcome, log, fault } = history;
-  print(`${operation} by ${client} from ${host}, ${receivedAt}: ${outcome} (${log})`);
+  const { operation, client, host, receivedAt, summary, outcome, log, fault } = history;
+  print(`${operation} by ${client} from ${host}, ${receivedAt}: ${history.quarantine ? summary : outcome} (${log})`);
   if (fault) print(`At fault: ${fault.guilty}. ${fault.sentence}`);
   print("");
   printTable(

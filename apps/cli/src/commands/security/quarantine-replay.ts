@@ -62,8 +62,9 @@ async function hashOf({ quarantine }: Administration, on: string): Promise<strin
   return named.hash;
 }
 
-function printReplay({ sentence, advice, executionServer, testers, changes }: Replay): void {
+function printReplay({ sentence, advice, executionServer, testers, difference, changes }: Replay): void {
   print(`${sentence}\nNothing took effect. ${advice}`);
+  if (difference?.actual) print(`${difference.field}: expected ${difference.expected}, actual ${difference.actual}`);
   if (executionServer !== null)
     print(`Run on ${executionServer}${testers.length > 0 ? `, tested by ${testers.join(", ")}` : ""}.`);
   if (changes === null) return;

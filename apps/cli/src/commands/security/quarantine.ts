@@ -1,7 +1,15 @@
 /** `redoubt quarantine`: review quarantined requests. */
-import { checkTitle } from "@redoubt/shared";
+import {
+  checkTitle,
+  findingTitles,
+  isDecided,
+  type ReviewChoice,
+  reviewChoices,
+  undecidedStates,
+} from "@redoubt/shared";
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
@@ -15,12 +23,12 @@ export function registerQuarantine(program: Command): void {
   registerShow(quarantine);
   registerGroups(quarantine);
   registerReplay(quarantine);
-  registerDecision(
-    quarantine,
-    "release",
-    "release a request that was not an attack and lift its blocks; a held request runs, a rejected one only with --rerun",
-  );
-  registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
+  registerDecision(quarantine, "run", "run the request, and lift the blocks that it caused");
+  registerDecision(quarantine, "unblock", "lift the blocks that a rejected request caused, without running it");
+  registerDecision(quarantine, "reject", "reject the request, and leave blocks as they are");
+  registerDecision(quarantine, "block", "reject the request, block its sender and keep a signature of its payload");
+  registerDecision(quarantine, "release", "lift its blocks; a held request runs, a rejected one only with --rerun");
+  registerDecision(quarantine, "confirm", "the same as block");
   registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
   registerJobs(quarantine);
   registerTwoPersonRule(quarantine);
@@ -71,8 +79,11 @@ function registerShow(quarantine: Command): void {
         administration.quarantine.item.query({ requestId: await fullRequestId(administration, requestId) }),
       );
       if (options.json) return printJson(item);
+      const { difference } = item;
+      if (difference?.actual)
+        print(`${difference.field}: expected ${difference.expected}, actual ${difference.actual}`);
       print(
-        `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.at}, ${item.state}`,
+        `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.request.receivedAt}\n${item.summary}`,
       );
       if (item.heldUntil !== null)
         print(`held until ${item.heldUntil}: it runs once if released before then, and is rejected otherwise`);
@@ -92,7 +103,7 @@ function registerGroups(quarantine: Command): void {
       .option("--limit <n>", "maximum number of groups", wholeNumber(1, 500), 100),
   ).action(async (options: CommonOptions & { limit: number; by: (typeof GROUPINGS)[number] }) => {
     const { groups } = await administer(options.data, (administration) =>
-      administration.quarantine.groups.query({ limit: options.limit, by: options.by, states: [...UNDECIDED] }),
+      administration.quarantine.groups.query({ limit: options.limit, by: options.by, states: [...undecidedStates] }),
     );
     if (options.json) return printJson(groups);
     printTable(
@@ -100,7 +111,7 @@ function registerGroups(quarantine: Command): void {
       groups.map(({ first, findings, total, clients, signatureId, lastAt }) => [
         shortened(first.requestId),
         first.operation,
-        findings.join(", "),
+        findings.map((finding) => findingTitles[finding]).join(", "),
         total,
         clients.slice(0, 4).join(", ") + (clients.length > 4 ? ` and ${clients.length - 4} more` : ""),
         signatureId ?? first.signature ?? "",
@@ -110,8 +121,7 @@ function registerGroups(quarantine: Command): void {
   });
 }
 
-const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
-const PAST = { release: "released", confirm: "confirmed", reopen: "reopened" } as const;
+const PAST = { release: "released", reject: "rejected", confirm: "confirmed", reopen: "reopened" } as const;
 type Decision = keyof typeof PAST;
 
 interface DecisionOptions extends CommonOptions {
@@ -121,10 +131,12 @@ interface DecisionOptions extends CommonOptions {
   readonly dryRun?: boolean;
 }
 
-function registerDecision(parent: Command, decision: Decision, description: string): void {
+function registerDecision(parent: Command, name: ReviewChoice | Decision, description: string): void {
+  const isOld = name === "release" || name === "confirm";
+  const { decision, rerun: runs } = isOld ? { decision: name, rerun: false } : reviewChoices[name];
   const command = withCommonOptions(
     parent
-      .command(`${decision} <requestId...>`)
+      .command(`${name} <requestId...>`, { hidden: isOld })
       .description(description)
       .option("--reason <text>", "reason to record in the audit log", `${PAST[decision]} from the command line`)
       .option(
@@ -133,18 +145,20 @@ function registerDecision(parent: Command, decision: Decision, description: stri
       )
       .option("--dry-run", "print what it would do, and change nothing"),
   );
-  if (decision === "release")
+  if (name === "release")
     command.option("--rerun", "run the request again, with an ID derived from the original one", false);
   command.action((given: string[], options: DecisionOptions) =>
     administer(options.data, async (administration) => {
       const { quarantine } = administration;
-      const { reason, rerun = false, samePayload = false, dryRun, json } = options;
+      const { reason, rerun = runs, samePayload = false, dryRun, json } = options;
       const requestIds = await selectedRequests(administration, decision, given, samePayload);
+      if (name === "unblock" && (await quarantine.preview.mutate({ decision, requestIds, rerun })).runs.length > 0)
+        throw new CommandFailure("this would run a request that is held or awaits approval; use run or reject");
       if (dryRun) {
         const preview = await quarantine.preview.mutate({ decision, requestIds, rerun });
         return json ? printJson(preview) : printEffects(requestIds, "nothing was changed (dry run)", preview.sentences);
       }
-      if (given.length > 1 || samePayload) {
+      if (given.length > 1 || samePayload || decision === "reject") {
         const done = await quarantine.decide.mutate({ decision, requestIds, rerun, reason });
         const follow = done.runs.length > 0 ? [`Results: redoubt quarantine job ${done.jobId} --wait`] : [];
         return json ? printJson(done) : printEffects(done.requestIds, done.state, [...done.sentences, ...follow]);
@@ -171,7 +185,7 @@ async function selectedRequests(
     if (!samePayload) continue;
     for (const { requestId: other, state, onQuarantine } of (await administration.quarantine.item.query({ requestId }))
       .samePayload) {
-      const isUndecided = UNDECIDED.some((each) => each === state);
+      const isUndecided = !isDecided(state);
       const hasRun = state === "released" && onQuarantine === "hold";
       if (decision === "reopen" ? !isUndecided && !hasRun : isUndecided) selected.add(other);
     }

@@ -22,6 +22,7 @@ export const permissions = {
   /** Low severity needs one user. High severity needs a second user with the approver role. */
   "quarantine.release": reviewers,
   "quarantine.approve": ["approver"],
+  "quarantine.reject": reviewers,
   "quarantine.confirm": reviewers,
   "quarantine.reopen": reviewers,
   /** Turn the two-person rule on or off. */
@@ -36,6 +37,10 @@ export const permissions = {
   /** A match reveals who has an account, so it is for the roles that may unmask payloads. */
   "end-user.find": reviewers,
   "end-user.log-out": reviewers,
+  /** Approve or decline a release or a repair that somebody else asked for. */
+  "approval.decide": ["approver"],
+  /** One's own. An administrator may withdraw anybody's. */
+  "approval.withdraw": reviewers,
   "host.unblock": ["approver", "admin"],
   "host.block": ["approver", "admin"],
   "host.allow": ["approver", "admin"],

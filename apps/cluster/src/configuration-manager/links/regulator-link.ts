@@ -42,6 +42,8 @@ const TRIAL_ANSWERS = 20;
 const COMMAND_TIMEOUT_MS = 5_000;
 /** Each request of a bulk decision is several database writes. */
 const ORDER_MS_PER_REQUEST = 100;
+/** The caller of a decision must get its answer before a proxy gives up, which often happens after 30 s. */
+const RECORDING_MS_MAX = 15_000;
 /** Longer than the regulator's own timeout for a replay, plus a failover. */
 const REPLAY_TIMEOUT_MS = 45_000;
 const REPLAY_REPEAT_MS = 1_000;
@@ -221,7 +223,8 @@ export class RegulatorLink {
 
   /** What the regulator would do on this decision now. */
   async preview(preview: ReviewDecision): Promise<ReviewEffects> {
-    return supported((await this.#read({ log: "L3", limit: 0, preview })).effects);
+    const { effects } = await this.#read({ log: "L3", limit: 0, preview });
+    return supported(preview.kind === "reject" && !effects?.isRejection ? undefined : effects);
   }
 
   async readRuleCounts(): Promise<readonly RuleCounts[]> {
@@ -259,7 +262,7 @@ export class RegulatorLink {
         );
       const expected = decision.kind === "unblock" ? 1 : effects.requestIds.length;
       const timeoutMs = COMMAND_TIMEOUT_MS + (expected + effects.senders.length) * ORDER_MS_PER_REQUEST;
-      if (recorded < expected) await this.#awaitFact(() => recorded >= expected, timeoutMs);
+      if (recorded < expected) await this.#awaitFact(() => recorded >= expected, Math.min(timeoutMs, RECORDING_MS_MAX));
       return effects;
     } finally {
       this.#waiting.delete(count);

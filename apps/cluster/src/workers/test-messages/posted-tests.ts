@@ -1,5 +1,6 @@
 /** The form in which changes travel to a test thread: as stored text, with handles in place of versions. */
 import { type ContractJson, operationOf, type StoredRead, type StoredRecord } from "@redoubt/application";
+import { wantsMismatch } from "@redoubt/shared";
 import type { ReceivedVersions, SentVersions, VersionHandle, VersionUpdate } from "./thread-versions.ts";
 
 export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
@@ -8,6 +9,7 @@ export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
   readonly writes: readonly VersionHandle[];
   /** Set for a derived read, whose reply is to be computed. */
   readonly results?: StoredRead["results"];
+  readonly quotesValues?: boolean;
 }
 
 export interface PostedTests {
@@ -15,7 +17,11 @@ export interface PostedTests {
   readonly versions: VersionUpdate;
 }
 
-export function postedTest(contract: ContractJson, stored: StoredRecord, sent: SentVersions): PostedTest {
+export function postedTest(
+  contract: ContractJson,
+  stored: StoredRecord & { readonly requestId?: string },
+  sent: SentVersions,
+): PostedTest {
   const { operation, applicationVersion, input, principal, now, seed, reply } = stored;
   const reads = stored.reads.map(({ object, bytes }) => sent.handleOf(object, bytes));
   const writes: VersionHandle[] = [];
@@ -26,6 +32,7 @@ export function postedTest(contract: ContractJson, stored: StoredRecord, sent: S
     ? stored.accesses?.filter(({ granted }) => !granted)
     : stored.accesses;
   const posted = { operation, applicationVersion, input, principal, now, seed, reply, reads, writes, accesses };
+  if (stored.requestId && wantsMismatch(stored.requestId)) return Object.assign(posted, { quotesValues: true });
   return stored.isPast ? Object.assign(posted, { isPast: true }) : posted;
 }
 

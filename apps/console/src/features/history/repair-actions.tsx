@@ -22,8 +22,7 @@ interface DialogProps {
 export function RepairActions({ repair }: { repair: Repair }) {
   const { id, state } = repair;
   const [mayPlan, mayApply] = [usePermission("repair.plan"), usePermission("repair.apply")];
-  const mayApprove = usePermission("repair.approve");
-  const [dialog, setDialog] = useState<"apply" | "approve" | "cancel" | null>(null);
+  const [dialog, setDialog] = useState<"apply" | "cancel" | null>(null);
   const undo = useMutation(useTRPC().repairs.undo.mutationOptions(useShowPlan()));
   const isWriting = state === "applying" || state === "rolling-back";
   const isOpen = state === "planning" || state === "planned" || state === "awaiting-approval";
@@ -38,11 +37,6 @@ export function RepairActions({ repair }: { repair: Repair }) {
           Apply…
         </Button>
       )}
-      {state === "awaiting-approval" && mayApprove && (
-        <Button look="primary" onClick={() => setDialog("approve")}>
-          Approve…
-        </Button>
-      )}
       {(state === "applied" || state === "abandoned") && mayPlan && (
         <Button disabled={undo.isPending} onClick={() => undo.mutate({ id })}>
           Plan to undo it
@@ -50,7 +44,6 @@ export function RepairActions({ repair }: { repair: Repair }) {
       )}
       <ErrorText error={undo.error} />
       {dialog === "apply" && <ApplyDialog {...props} />}
-      {dialog === "approve" && <ApproveDialog {...props} />}
       {dialog === "cancel" && <CancelDialog {...props} />}
     </>
   );
@@ -93,20 +86,6 @@ function ApplyDialog({ repair, onClose }: DialogProps) {
         />
       )}
     </ReasonDialog>
-  );
-}
-
-function ApproveDialog({ repair, onClose }: DialogProps) {
-  const approve = useMutation(useTRPC().repairs.approve.mutationOptions(useDone(onClose)));
-  return (
-    <ReasonDialog
-      title={`Approve repair ${repair.id}`}
-      description={consequenceOf(repair)}
-      action="Approve and apply"
-      sending={approve}
-      onSend={(reason) => approve.mutate({ id: repair.id, reason })}
-      onClose={onClose}
-    />
   );
 }
 

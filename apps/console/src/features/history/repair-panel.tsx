@@ -13,6 +13,7 @@ import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
 import { Unavailable } from "@/ui/unavailable";
+import { ApprovalOf } from "../approvals/approval-card";
 import { PlanDetails } from "./plan-details";
 import { isBlocked, RepairActions } from "./repair-actions";
 import type { Repair } from "./types";
@@ -70,6 +71,7 @@ export function RepairPanel({ id }: { id: number }) {
           <Banner tone={states[repair.state].tone} title={states[repair.state].title}>
             {repair.notice === null ? states[repair.state].sentence : inert(repair.notice)}
           </Banner>
+          {repair.state === "awaiting-approval" && <ApprovalOf subject={id} />}
           {repair.state === "planned" && isBlocked(repair) && (
             <Banner
               tone="bad"

@@ -8,6 +8,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/alerts/heartbeat", "docs/operate/incidents.md#monitoring-from-outside"],
   ["/alerts/silences", "docs/operate/incidents.md#silences-and-maintenance"],
   ["/applications", "docs/develop/versions.md"],
+  ["/approvals", "docs/security/quarantine.md#two-person-rule"],
   ["/audit", "docs/security/access.md#audit-log"],
   ["/backups", "docs/operate/backup.md"],
   ["/blocks", "docs/security/quarantine.md#blocks"],

@@ -23,7 +23,7 @@ export function Attention({ open, stale }: { open: OpenItems; stale: boolean }) 
     incidents.length > 0 &&
       `${plural(incidents.length, "open incident")}${incidents.length < openIncidentsInput.limit ? "" : " or more"}`,
     critical.length > 0 && `${critical.length} critical`,
-    attacks > 0 && plural(attacks, "unreviewed attack"),
+    attacks > 0 && `${plural(attacks, "unsafe input")} to review`,
     held > 0 && `${plural(held, "request")} stopped by a rule`,
     others > 0 && `${plural(others, "failed request")} to review`,
     isUnknown && "Incidents and quarantined requests cannot be loaded now",
@@ -42,7 +42,7 @@ export function Attention({ open, stale }: { open: OpenItems; stale: boolean }) 
           )}
           {undecided > 0 && (
             <Link href="/quarantine" className={link}>
-              {attacks === undecided ? "Review attacks" : "Review requests"}
+              Review requests
             </Link>
           )}
         </span>

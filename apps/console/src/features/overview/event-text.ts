@@ -8,21 +8,12 @@ import {
   type FeedEventKind,
   type FeedEventOf,
   type FeedSeverity,
-  type QuarantineState,
+  reviewStateTitles,
+  stopText,
 } from "@redoubt/shared";
 import { formatDuration, plural } from "../../text/format.ts";
 import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";
-import { checkWords } from "../quarantine/words.ts";
-
-const decisions: Record<QuarantineState, string> = {
-  new: "reopened by",
-  claimed: "claimed by",
-  "waiting-second": "awaits a second approval after",
-  released: "released by",
-  confirmed: "confirmed by",
-  expired: "expired, recorded by",
-};
 
 const applicationActions = {
   deployed: "of the application deployed by",
@@ -46,9 +37,10 @@ const sentences: Sentences = {
   "degree.changed": ({ component, previous, wanted, decidedBy }) =>
     `Degree of ${component} set from ${previous} to ${wanted} by ${decidedBy}`,
   "degree.progress": ({ component, live, wanted, detail }) => `${component}: ${live} of ${wanted} live. ${detail}`,
-  "quarantine.added": ({ title, client, host, reason, check }) =>
-    `Quarantined "${title}" of ${client} from ${host}: ${checkWords({ reason, check })}`,
-  "quarantine.changed": ({ requestId, to, by }) => `Request ${requestId.slice(0, 10)}… ${decisions[to]} ${by}`,
+  "quarantine.added": ({ title, client, host, reason, check, heldUntil }) =>
+    `${heldUntil ? "Held" : "Quarantined"} "${title}" of ${client} from ${host}: it ${stopText({ reason, check })}`,
+  "quarantine.changed": ({ requestId, to, by }) =>
+    `Request ${requestId.slice(0, 10)}…: ${to === "new" ? "Back in review" : reviewStateTitles[to]}${to === "expired" ? "" : ` (${by})`}`,
   "host.blocked": ({ host, client }) =>
     client === host ? `Blocked client ${client}` : `Blocked ${host}${client === null ? "" : ` and client ${client}`}`,
   "host.unblocked": ({ host, by }) => `Unblocked ${host} by ${by}`,

@@ -60,7 +60,7 @@ const figures: readonly Figure[] = [
     note: ({ p50Ms }) => (p50Ms === null ? "no replies" : `p50 ${formatDuration(p50Ms)}`),
   },
   {
-    title: "Attacks",
+    title: "Unsafe inputs",
     format: formatCount,
     scale: "whole",
     lines: [

@@ -1,23 +1,20 @@
 "use client";
 /** One decision on one or many requests. It is sent with the ID of the preview shown, and refused if the effects have changed. */
-import type { Finding } from "@redoubt/shared";
+import { choiceText, type Finding, type ReviewChoice, reviewChoices } from "@redoubt/shared";
 import { useState } from "react";
 import type { Answers } from "@/live/types";
-import { plural } from "@/text/format";
 import { Banner } from "@/ui/banner";
-import { CheckField } from "@/ui/field";
 import { FormDialog } from "../shell/form-dialog";
 import { type Reason, ReasonField } from "../shell/reason-field";
-import { Effects, type Question, useDecide, usePreview } from "./preview";
-import { confirmWords } from "./words";
+import { Effects, questionOf, useDecide, usePreview } from "./preview";
 
 export type Decided = Answers["quarantine"]["decide"];
 
-export interface Deciding extends Question {
+export interface Deciding {
+  choice: ReviewChoice;
+  requestIds: string[];
   /** Which requests these are, in words. */
   about: string;
-  /** False where all of them are held: those always run when they are released. */
-  mayRerun: boolean;
   findings: readonly Finding[];
 }
 
@@ -27,13 +24,13 @@ export interface DecisionDialogProps {
   onClose: (done?: Decided) => void;
 }
 
+export const choiceTitle = (choice: ReviewChoice, count: number): string =>
+  choice === "run" && count > 1 ? "Run them" : reviewChoices[choice].title;
+
 export function DecisionDialog({ deciding, reason, onClose }: DecisionDialogProps) {
-  const { decision, requestIds, about, mayRerun, findings } = deciding;
-  const action = { release: "Release", confirm: confirmWords(findings), reopen: "Reopen" }[decision];
-  const verb = action === "Confirm attack" ? "Confirm attack in" : action;
+  const { choice, requestIds, about, findings } = deciding;
   const [asksForReason] = useState(!reason.isEnough);
-  const [rerun, setRerun] = useState(deciding.rerun);
-  const question = { decision, requestIds, rerun };
+  const question = questionOf(choice, requestIds);
   const preview = usePreview(question, "fixed");
   const decide = useDecide();
   const send = () => {
@@ -47,22 +44,19 @@ export function DecisionDialog({ deciding, reason, onClose }: DecisionDialogProp
   };
   return (
     <FormDialog
-      title={`${verb} ${requestIds.length === 1 ? "this request" : plural(requestIds.length, "request")}?`}
+      title={`${choiceText(choice, requestIds.length)}?`}
       description={about}
-      action={action}
-      look={decision === "confirm" ? "danger" : "primary"}
+      action={preview.data?.needsApproval ? "Ask for approval" : choiceTitle(choice, requestIds.length)}
+      look={choice === "block" ? "danger" : "primary"}
       isReady={preview.isSuccess && !preview.isFetching}
       sending={decide}
       onSend={send}
       onClose={() => onClose()}
     >
-      {decision === "confirm" && findings.some((finding) => finding === "bug" || finding === "poisoned-data") && (
-        <Banner tone="warn" title="This blocks a sender who is not at fault: the cause is a bug or poisoned data." />
+      {choice === "block" && findings.some((finding) => finding === "bug" || finding === "poisoned-data") && (
+        <Banner tone="warn" title="The cause is a bug or stored data. Nothing shows that this sender is at fault." />
       )}
       <Effects preview={preview} />
-      {decision === "release" && mayRerun && (
-        <CheckField label="Run again" checked={rerun} onChange={(event) => setRerun(event.target.checked)} />
-      )}
       {asksForReason ? <ReasonField reason={reason} /> : <p className="text-ink-soft">Reason: {reason.text}</p>}
     </FormDialog>
   );

@@ -1,5 +1,6 @@
 "use client";
 /** The evidence on a quarantined request, in the order in which a reviewer needs them. */
+import { type QuarantineState, reviewStateTitles } from "@redoubt/shared";
 import Link from "next/link";
 import type { QuarantineItem } from "@/live/types";
 import { formatBytes, formatCount, plural } from "@/text/format";
@@ -29,6 +30,7 @@ export function RequestFacts({ item }: { item: QuarantineItem }) {
             </span>,
           ],
           ["Size", `${formatBytes(request.sizeBytes)}, ${inert(request.contentType)}`],
+          ["Answered with", item.replyStatus === null ? "not known" : String(item.replyStatus)],
           ["Client", inert(request.principal)],
           [
             "Host",
@@ -161,7 +163,7 @@ export function History({ item }: { item: QuarantineItem }) {
                 <Hash value={similar.requestId} />
               </Link>
               <span>{similar.relation}</span>
-              <span className="text-ink-soft">{inert(similar.outcome)}</span>
+              <span className="text-ink-soft">{reviewStateTitles[similar.outcome as QuarantineState]}</span>
               <Time iso={similar.at} className="text-ink-faint text-xs" />
             </li>
           ))}

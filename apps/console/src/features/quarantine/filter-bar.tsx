@@ -1,11 +1,11 @@
 "use client";
-import { findings, quarantineReasons, quarantineStates } from "@redoubt/shared";
+import { findings, findingTitles, quarantineReasons, quarantineStates, reviewStateTitles } from "@redoubt/shared";
 import { titleOf } from "@/text/format";
 import { Button } from "@/ui/button";
 import { SelectField } from "@/ui/field";
 import { TypedFilter } from "@/ui/typed-filter";
 import { type Filters, groupings, noFilters, writeFilters } from "./filters";
-import { findingTitles, reasonTitles, stateTitles } from "./words";
+import { reasonTitles } from "./words";
 
 export interface FilterBarProps {
   filters: Filters;
@@ -36,7 +36,7 @@ export function FilterBar({ filters, onChange }: FilterBarProps) {
         options={[
           { value: "open", label: "Undecided" },
           { value: "all", label: "All" },
-          ...quarantineStates.map((state) => ({ value: state, label: stateTitles[state] })),
+          ...quarantineStates.map((state) => ({ value: state, label: reviewStateTitles[state] })),
         ]}
       />
       <SelectField

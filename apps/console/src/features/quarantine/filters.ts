@@ -6,10 +6,10 @@ import {
   type QuarantineState,
   quarantineReasons,
   quarantineStates,
+  undecidedStates,
 } from "@redoubt/shared";
-import { undecidedStates } from "./words.ts";
 
-export const groupings = ["payload", "signature", "cause"] as const;
+export const groupings = ["cause", "signature", "payload"] as const;
 
 export interface Filters {
   by: (typeof groupings)[number];
@@ -18,16 +18,19 @@ export interface Filters {
   state: "open" | "all" | QuarantineState;
   reason: QuarantineReason | null;
   operation: string;
+  /** Set by the link that opens a group. */
+  check: string;
   client: string;
   host: string;
 }
 
 export const noFilters: Filters = {
-  by: "payload",
+  by: "cause",
   finding: null,
   state: "open",
   reason: null,
   operation: "",
+  check: "",
   client: "",
   host: "",
 };
@@ -41,11 +44,12 @@ export function readFilters(query: URLSearchParams): Filters {
   const reason = query.get("reason");
   const text = (name: string) => (query.get(name) ?? "").trim().slice(0, textLengthMax);
   return {
-    by: groupings.find((each) => each === query.get("by")) ?? "payload",
+    by: groupings.find((each) => each === query.get("by")) ?? noFilters.by,
     finding: findings.find((each) => each === query.get("finding")) ?? null,
     state: quarantineStates.find((each) => each === state) ?? (state === "all" ? "all" : "open"),
     reason: quarantineReasons.find((each) => each === reason) ?? null,
     operation: text("operation"),
+    check: text("check"),
     client: text("client"),
     host: text("host"),
   };
@@ -54,11 +58,11 @@ export function readFilters(query: URLSearchParams): Filters {
 /** The query part for these filters; defaults are left out, so the plain page has a plain address. */
 export function writeFilters(filters: Filters): string {
   const query = new URLSearchParams();
-  if (filters.by !== "payload") query.set("by", filters.by);
+  if (filters.by !== noFilters.by) query.set("by", filters.by);
   if (filters.finding !== null) query.set("finding", filters.finding);
   if (filters.state !== "open") query.set("state", filters.state);
   if (filters.reason !== null) query.set("reason", filters.reason);
-  for (const name of ["operation", "client", "host"] as const) {
+  for (const name of ["operation", "check", "client", "host"] as const) {
     if (filters[name] !== "") query.set(name, filters[name]);
   }
   const text = query.toString();
@@ -66,7 +70,7 @@ export function writeFilters(filters: Filters): string {
 }
 
 export function listInput(filters: Filters) {
-  const { by, finding, state, reason, operation, client, host } = filters;
+  const { by, finding, state, reason, operation, check, client, host } = filters;
   return {
     limit: pageSize,
     by,
@@ -74,6 +78,7 @@ export function listInput(filters: Filters) {
     ...(state === "all" ? {} : { states: state === "open" ? [...undecidedStates] : [state] }),
     ...(reason === null ? {} : { reasons: [reason] }),
     ...(operation === "" ? {} : { operation }),
+    ...(check === "" ? {} : { check }),
     ...(client === "" ? {} : { client }),
     ...(host === "" ? {} : { host }),
   };

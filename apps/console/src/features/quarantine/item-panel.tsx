@@ -4,18 +4,16 @@ import Link from "next/link";
 import { useTRPC } from "@/live/trpc";
 import { inert } from "@/text/inert";
 import { PageHeader, Section } from "@/ui/page";
-import { Badge } from "@/ui/status";
-import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { ApprovalOf } from "../approvals/approval-card";
 import { useReason } from "../shell/reason-field";
 import { Decision } from "./decision";
 import { History, RequestFacts, WhatItDid } from "./evidence";
 import { PayloadViewer } from "./payload-viewer";
-import { Sentences } from "./preview";
 import { Replay } from "./replay";
 import { SamePayload } from "./same-payload";
 import { ShadowRun } from "./shadow-run";
-import { findingTitles, findingTones, isDecided, reasonTitles } from "./words";
+import { Verdict } from "./verdict";
 
 export function ItemPanel({ requestId }: { requestId: string }) {
   const trpc = useTRPC();
@@ -37,27 +35,10 @@ export function ItemPanel({ requestId }: { requestId: string }) {
   return (
     <>
       <PageHeader title={inert(item.title)} above={back} />
+      {item.state === "waiting-second" && <ApprovalOf subject={requestId} className="mb-6" />}
       <div className="grid grid-cols-[minmax(0,1fr)] items-start gap-x-8 gap-y-6 max-lg:pb-16 lg:grid-cols-[minmax(0,1fr)_340px]">
         <div className="flex min-w-0 flex-col gap-6 [&>*+*]:border-line [&>*+*]:border-t [&>*+*]:pt-5">
-          <section aria-label="Verdict">
-            <div className="mb-2 flex flex-wrap items-center gap-2">
-              <Badge tone={findingTones[item.conclusion.finding]}>{findingTitles[item.conclusion.finding]}</Badge>
-              <Badge tone="idle">{reasonTitles[item.reason]}</Badge>
-              <span className="text-ink-faint text-xs">
-                <Time iso={item.verdict.at} />
-                {item.verdict.testers.length > 0 && ` · found by ${item.verdict.testers.join(", ")}`}
-              </span>
-              <Link
-                href={`/requests/${requestId}`}
-                className="ml-auto text-accent text-xs underline-offset-2 hover:underline"
-              >
-                Request trace
-              </Link>
-            </div>
-            <p className="mb-2 font-semibold text-lg leading-7">{item.conclusion.title}</p>
-            <Sentences sentences={[item.verdict.sentence, ...item.conclusion.proof]} />
-            {!isDecided(item.state) && <p className="mt-2 max-w-3xl">{item.conclusion.advice}</p>}
-          </section>
+          <Verdict key={requestId} item={item} reason={reason} />
           {item.samePayload.length > 1 && (
             <Section id="same-payload" title="Requests with this payload">
               <SamePayload item={item} />

@@ -20,7 +20,7 @@ type Job = Answers["quarantine"]["jobs"][number];
 
 const followMs = 1_000;
 const link = "underline underline-offset-2";
-const nouns = { release: "Release", confirm: "Confirmation", reopen: "Reopening" } as const;
+const nouns = { release: "Release", reject: "Rejection", confirm: "Rejection and block", reopen: "Reopening" } as const;
 
 const titleOf = ({ decision, total }: Job): string => `${nouns[decision]} of ${plural(total, "request")}`;
 
@@ -99,7 +99,7 @@ export function JobPanel({ jobId }: { jobId: string }) {
         <ProgressBar label="Requests done" done={job.total - job.waiting} total={job.total} />
       </div>
       <Table label="Results" stacks>
-        <Head titles={["Request", "Client", "Arrived", "Result"]} />
+        <Head titles={["Request", "Client", "Stopped", "Result"]} />
         <tbody>
           {job.results.map(({ request, ...run }) => (
             <Row key={request.requestId}>

@@ -6,7 +6,8 @@ describe("filters in the URL", () => {
   it("survive a round trip", () => {
     const filters = {
       ...noFilters,
-      by: "cause",
+      by: "payload",
+      check: "conserves",
       finding: "bug",
       state: "confirmed",
       reason: "leak",
@@ -19,6 +20,7 @@ describe("filters in the URL", () => {
     expect(readFilters(new URLSearchParams("state=gone&reason=x&limit=1e9"))).toEqual(noFilters);
   });
   it("default to all undecided requests", () => {
+    expect(listInput(noFilters).by).toBe("cause");
     expect(listInput(noFilters).states).toEqual(["new", "claimed", "waiting-second"]);
     expect(listInput({ ...noFilters, state: "all" })).not.toHaveProperty("states");
   });

@@ -1,15 +1,21 @@
 "use client";
 /** What a decision will do, as the traffic regulator computes it. */
+import { type ReviewChoice, reviewChoices } from "@redoubt/shared";
 import { type UseQueryResult, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { problemOf } from "@/live/problem";
 import { useTRPC, useTRPCClient } from "@/live/trpc";
 import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
 
-export interface Question {
-  decision: "release" | "confirm" | "reopen";
+interface Question {
+  decision: "release" | "reject" | "confirm" | "reopen";
   requestIds: string[];
   rerun: boolean;
+}
+
+export function questionOf(choice: ReviewChoice, requestIds: string[]): Question {
+  const { decision, rerun } = reviewChoices[choice];
+  return { decision, rerun, requestIds };
 }
 
 type Preview = Answers["quarantine"]["preview"];

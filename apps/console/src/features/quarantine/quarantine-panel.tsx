@@ -6,11 +6,12 @@ import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, plural } from "@/text/format";
+import { inert } from "@/text/inert";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { FilterBar } from "./filter-bar";
-import { type Filters, listInput, readFilters, writeFilters } from "./filters";
+import { type Filters, listInput, noFilters, readFilters, writeFilters } from "./filters";
 import { RecentJobs } from "./jobs";
 import { QuarantineTable } from "./quarantine-table";
 import { TwoPersonRule } from "./two-person-rule";
@@ -31,21 +32,22 @@ export function QuarantinePanel() {
     <>
       <PageHeader
         title="Quarantine"
-        sentence="Requests that failed a check, or matched a signature or a rule. Nothing is released automatically."
+        sentence="Requests that failed a check, or matched a signature or a rule."
         actions={<span className="text-ink-faint text-xs">{data !== undefined && <AsOf iso={data.asOf} />}</span>}
       />
       <FilterBar filters={filters} onChange={change} />
+      {filters.check !== "" && <p className="mt-2 text-ink-soft">Only requests stopped by {inert(filters.check)}.</p>}
       {data === undefined ? (
         <Unavailable error={error} what="the quarantine" />
       ) : (
         <>
           {data.groups.length === 0 ? (
             <Nothing
-              filtered={writeFilters({ ...filters, by: "payload" }) !== ""}
-              decided={data.counts.confirmed + data.counts.released}
+              filtered={writeFilters({ ...filters, by: noFilters.by }) !== ""}
+              decided={data.counts.confirmed + data.counts.rejected + data.counts.released}
             />
           ) : (
-            <QuarantineTable key={filters.by} groups={data.groups} />
+            <QuarantineTable key={filters.by} filters={filters} groups={data.groups} />
           )}
           <p className="mt-2 text-ink-faint text-xs" hidden={data.total === 0}>
             {plural(data.total, "request matches", "requests match")}
@@ -61,7 +63,7 @@ export function QuarantinePanel() {
         <TwoPersonRule />
       </div>
       <div className="mt-6 max-w-md">
-        <CommandLine command="npx redoubt quarantine groups" />
+        <CommandLine command="npx redoubt quarantine groups --by cause" />
       </div>
     </>
   );

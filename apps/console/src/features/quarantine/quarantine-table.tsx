@@ -1,5 +1,12 @@
 "use client";
-import { quarantineStates, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
+import {
+  findingTitles,
+  quarantineStates,
+  REVIEW_REQUESTS_MAX,
+  type ReviewChoice,
+  reviewStateTitles,
+  stopText,
+} from "@redoubt/shared";
 import Link from "next/link";
 import { useRouter } from "next/navigation";
 import { useState } from "react";
@@ -13,13 +20,14 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
 import { useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { type Decided, type Deciding, DecisionDialog } from "./decision-dialog";
+import { choiceTitle, type Decided, type Deciding, DecisionDialog } from "./decision-dialog";
+import { type Filters, writeFilters } from "./filters";
 import { holdRows } from "./held-rows";
-import { checkWords, confirmWords, findingTitles, listed, reasonTitles, stateTitles, stateTones } from "./words";
+import { listed, stateTones } from "./words";
 
 const note = "block font-normal text-2xs text-ink-faint leading-[14px]";
 
-export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[] }) {
+export function QuarantineTable({ groups, filters }: { groups: readonly QuarantineGroup[]; filters: Filters }) {
   const mayDecide = usePermission("quarantine.confirm");
   const [frozen, setFrozen] = useState<readonly QuarantineGroup[] | null>(null);
   const [firstSeen] = useState(() => new Set(groups.map(({ key }) => key)));
@@ -47,6 +55,7 @@ export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[]
             <GroupRow
               key={group.key}
               group={group}
+              filters={filters}
               arrived={!firstSeen.has(group.key)}
               isSelected={selected.includes(group.key)}
               onToggle={mayDecide ? () => toggle(group.key) : undefined}
@@ -72,18 +81,20 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
   const count = chosen.reduce((sum, { undecidedIds }) => sum + undecidedIds.length, 0);
   const findings = chosen.flatMap((group) => group.findings);
   const isAll = chosen.length > 0 && chosen.length === undecided.length;
-  const open = (decision: Deciding["decision"]) => {
+  // A held request runs when it is released.
+  const noneIsHeld = chosen.every(({ rejected, undecidedIds }) => rejected === undecidedIds.length);
+  const open = (choice: ReviewChoice) => {
     const all = chosen.flatMap(({ undecidedIds }) => undecidedIds);
     const isCut = all.length > REVIEW_REQUESTS_MAX || chosen.some(({ total }) => total > REVIEW_REQUESTS_MAX);
     const clients = listed([...new Set(chosen.flatMap((group) => group.clients))]);
     const rest = isCut ? ` One decision covers at most ${REVIEW_REQUESTS_MAX} requests; repeat it for the rest.` : "";
     const about = `${plural(chosen.length, "group")} from ${clients}.${rest}`;
-    const mayRerun = chosen.some(({ rejected }) => rejected > 0);
-    setDeciding({ decision, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), rerun: false, about, mayRerun, findings });
+    setDeciding({ choice, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), about, findings });
   };
   const close = (done?: Decided) => {
     setDeciding(null);
     if (done) onSelect([]);
+    if (done?.state === "waiting-second") router.push("/approvals");
     if (done?.jobId && done.runs.length > 0) router.push(`/quarantine/jobs/${done.jobId}`);
   };
   return (
@@ -95,12 +106,17 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
       >
         {isAll ? "Select none" : "Select all"}
       </Button>
-      <Button size="sm" disabled={chosen.length === 0} onClick={() => open("release")}>
-        Release…
-      </Button>
-      <Button size="sm" look="danger" disabled={chosen.length === 0} onClick={() => open("confirm")}>
-        {chosen.length === 0 ? "Confirm attack" : confirmWords(findings)}…
-      </Button>
+      {(["run", "unblock", "reject", "block"] as const).map((choice) => (
+        <Button
+          key={choice}
+          size="sm"
+          look={choice === "block" ? "danger" : "secondary"}
+          disabled={chosen.length === 0 || (choice === "unblock" && !noneIsHeld)}
+          onClick={() => open(choice)}
+        >
+          {choiceTitle(choice, count)}…
+        </Button>
+      ))}
       {chosen.length > 0 && <span className="text-ink-soft text-xs">{plural(count, "request")} selected</span>}
       {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={close} />}
     </section>
@@ -109,13 +125,15 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
 
 interface GroupRowProps {
   group: QuarantineGroup;
+  filters: Filters;
   arrived: boolean;
   isSelected: boolean;
   onToggle: (() => void) | undefined;
 }
 
-function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
+function GroupRow({ group, filters, arrived, isSelected, onToggle }: GroupRowProps) {
   const { first, undecidedIds, clients } = group;
+  const { finding, operation, check } = first;
   return (
     <Row className={classes("hover:bg-hover/60", arrived && "row-arrived")}>
       <RowHeader className="min-w-56">
@@ -144,7 +162,17 @@ function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
         </span>
       </RowHeader>
       <Cell data-label="Requests" numeric>
-        {formatCount(group.total)}
+        {filters.by === "cause" && group.total > 1 ? (
+          <Link
+            href={`/quarantine${writeFilters({ ...filters, by: "payload", finding, operation, check })}`}
+            prefetch={false}
+            className="whitespace-nowrap text-accent underline underline-offset-2"
+          >
+            Show all {formatCount(group.total)}
+          </Link>
+        ) : (
+          formatCount(group.total)
+        )}
       </Cell>
       <Cell data-label="From" className="max-w-72 break-words">
         {listed(clients)}
@@ -152,12 +180,10 @@ function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
       </Cell>
       <Cell className="min-w-44">
         <span className="flex items-center gap-2">
-          {group.findings.map((finding) => findingTitles[finding]).join(", ")}
-          {first.severity === "high" && <Badge tone="bad">needs approval</Badge>}
+          {group.findings.map((each) => findingTitles[each]).join(", ")}
+          {first.severity === "high" && undecidedIds.length > 0 && <Badge tone="idle">two people</Badge>}
         </span>
-        <span className={note}>
-          {reasonTitles[first.reason]}: <span title={inert(first.check)}>{inert(checkWords(first))}</span>
-        </span>
+        <span className={note}>{inert(stopText(first))}</span>
       </Cell>
       <Cell className="whitespace-nowrap text-ink-soft">
         <Time iso={group.lastAt} />
@@ -177,7 +203,7 @@ function States({ group: { states, first } }: { group: QuarantineGroup }) {
       {present.map((state) => (
         <span key={state} className="block">
           <Status tone={stateTones[state]}>
-            {stateTitles[state]}
+            {reviewStateTitles[state]}
             {present.length > 1 && ` (${states[state]})`}
           </Status>
         </span>

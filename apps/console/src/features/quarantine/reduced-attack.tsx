@@ -28,8 +28,8 @@ export function ReducedAttack({ requestId, reduced, onRefresh }: ReducedAttackPr
   });
   if (!report && !isError) return null;
   return (
-    <section aria-label="Reduced attack" className="mt-4 flex flex-col items-start gap-2 *:max-w-full">
-      <h3 className="font-medium text-ink-soft text-xs">Reduced attack</h3>
+    <section aria-label="What triggers the failure" className="mt-4 flex flex-col items-start gap-2 *:max-w-full">
+      <h3 className="font-medium text-ink-soft text-xs">What triggers the failure</h3>
       {!report && <p className="text-ink-soft">It is not available while the traffic regulator is down.</p>}
       {report?.state === "queued" && <Status tone="idle">Waiting to be reduced</Status>}
       {report?.state === "running" && <Status tone="accent">Being reduced, {plural(report.runs, "run")} so far</Status>}
@@ -37,7 +37,7 @@ export function ReducedAttack({ requestId, reduced, onRefresh }: ReducedAttackPr
       {reduced && <Segments segments={reduced.segments} />}
       {report && report.guilty.length > 0 && (
         <>
-          <ul aria-label="Guilty fields" className="flex flex-col gap-1">
+          <ul aria-label="Triggering fields" className="flex flex-col gap-1">
             {(reduced ?? report).guilty.map(({ pointer, reason }) => (
               <li key={`${pointer} ${reason}`} className="break-words">
                 <code className="break-all font-mono text-bad text-xs">{inert(pointer || "whole input")}</code>{" "}

@@ -26,6 +26,7 @@ export function ReplayResult({ replay }: { replay: Replay }) {
   const { outcome, sentence, advice, executionServer, testers, durationMs, changes } = replay;
   return (
     <>
+      {replay.difference && <DifferenceTable difference={replay.difference} />}
       <Banner tone={tones[outcome]} title={<span className="break-words">{inert(sentence)}</span>}>
         Nothing took effect. {advice}
       </Banner>
@@ -39,6 +40,22 @@ export function ReplayResult({ replay }: { replay: Replay }) {
         </p>
       )}
     </>
+  );
+}
+
+export function DifferenceTable({ difference }: { difference: NonNullable<Replay["difference"]> }) {
+  const { field, expected, actual } = difference;
+  return (
+    <Table label="What the check found" stacks>
+      <Head titles={["Field", "Expected", "Actual"]} />
+      <tbody>
+        <Row>
+          <RowHeader className="[overflow-wrap:anywhere]">{inert(field)}</RowHeader>
+          <Value label="Expected" text={expected ?? "hidden"} />
+          <Value label="Actual" text={actual ?? "hidden"} />
+        </Row>
+      </tbody>
+    </Table>
   );
 }
 

@@ -1,11 +1,12 @@
 "use client";
+import { reviewStateTitles } from "@redoubt/shared";
 import Link from "next/link";
 import type { QuarantineItem } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
-import { stateTitles, stateTones } from "./words";
+import { stateTones } from "./words";
 
 /** Everybody who sent this payload. */
 export function SamePayload({ item }: { item: QuarantineItem }) {
@@ -29,7 +30,7 @@ export function SamePayload({ item }: { item: QuarantineItem }) {
               <Time iso={at} />
             </Cell>
             <Cell>
-              <Status tone={stateTones[state]}>{stateTitles[state]}</Status>
+              <Status tone={stateTones[state]}>{reviewStateTitles[state]}</Status>
             </Cell>
           </Row>
         ))}

@@ -1,5 +1,5 @@
 /** Labels and status colours for the reasons and states of quarantined requests. */
-import { checkTitle, type Finding, type QuarantineReason, type QuarantineState } from "@redoubt/shared";
+import type { Finding, QuarantineReason, QuarantineState } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";
 
@@ -16,15 +16,6 @@ export const reasonTitles: Record<QuarantineReason, string> = {
   "intrusion-detection": "Intrusion detection",
 };
 
-export const findingTitles: Record<Finding, string> = {
-  attack: "Attack",
-  bug: "Bug",
-  "poisoned-data": "Poisoned data",
-  rule: "Stopped by a rule",
-  unproved: "Cause not proved",
-  blameless: "No blame",
-};
-
 export const findingTones: Record<Finding, Tone> = {
   attack: "bad",
   bug: "warn",
@@ -34,38 +25,15 @@ export const findingTones: Record<Finding, Tone> = {
   blameless: "idle",
 };
 
-/** Confirming blocks the sender. For a request that no check has faulted, that is a rejection and not an attack's proof. */
-export const confirmWords = (findings: readonly Finding[]): string =>
-  findings.every((finding) => finding === "rule") ? "Reject and block" : "Confirm attack";
-
-/** Describes the failed check; a signature or rule is shown by its own name. */
-export function checkWords({ reason, check }: { reason: QuarantineReason; check: string }): string {
-  return reason === "signature" || reason === "rule" ? check : checkTitle(check);
-}
-
-export const stateTitles: Record<QuarantineState, string> = {
-  new: "New",
-  claimed: "Claimed",
-  "waiting-second": "Awaiting approval",
-  released: "Released",
-  confirmed: "Confirmed attack",
-  expired: "Expired",
-};
-
 export const stateTones: Record<QuarantineState, Tone> = {
   new: "warn",
   claimed: "accent",
   "waiting-second": "accent",
   released: "good",
+  rejected: "idle",
   confirmed: "bad",
   expired: "idle",
 };
-
-export const undecidedStates: readonly QuarantineState[] = ["new", "claimed", "waiting-second"];
-
-export function isDecided(state: QuarantineState): boolean {
-  return !undecidedStates.includes(state);
-}
 
 /** A held request runs when it is released, and that cannot be undone. */
 export const hasRun = ({ state, onQuarantine }: { state: QuarantineState; onQuarantine: string }): boolean =>

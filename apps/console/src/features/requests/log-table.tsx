@@ -26,7 +26,7 @@ export function LogTable({ page, label }: { page: LogPage; label: string }) {
         titles={["Request", "Operation", "Client", log !== "L2" && "Host", { figures: "Status" }, "Outcome", "Time"]}
       />
       <tbody>
-        {entries.map(({ number, requestId, operation, client, host, replyStatus, outcome, at }) => (
+        {entries.map(({ number, requestId, operation, client, host, replyStatus, summary, at }) => (
           <Row key={requestId ?? `${number} ${at}`} className="hover:bg-hover/60">
             <RowHeader className="whitespace-nowrap">
               {requestId === null ? (
@@ -54,7 +54,7 @@ export function LogTable({ page, label }: { page: LogPage; label: string }) {
             <Cell data-label="Status" numeric>
               {replyStatus ?? <span className="text-ink-faint">–</span>}
             </Cell>
-            <Cell className="min-w-40 text-ink-soft">{inert(outcome)}</Cell>
+            <Cell className="min-w-40 text-ink-soft">{inert(summary)}</Cell>
             <Cell>
               <Time iso={at} />
             </Cell>

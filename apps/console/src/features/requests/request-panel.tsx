@@ -1,4 +1,5 @@
 "use client";
+import { reviewStateTitles } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
@@ -50,7 +51,11 @@ export function RequestPanel({ requestId }: { requestId: string }) {
               <span className="text-ink-faint text-xs">
                 <AsOf iso={new Date(dataUpdatedAt).toISOString()} />
               </span>
-              <Badge tone={logTones[data.log]}>{logWords[data.log]}</Badge>
+              {data.log === "L1" && data.replyStatus === 202 ? (
+                <Badge tone="accent">L1, held</Badge>
+              ) : (
+                <Badge tone={logTones[data.log]}>{logWords[data.log]}</Badge>
+              )}
               <CancelRequest requestId={requestId} isPending={data.log === "L3"} />
             </>
           )
@@ -125,7 +130,7 @@ function History({ request }: { request: RequestHistory }) {
 }
 
 function RequestFacts({ request }: { request: RequestHistory }) {
-  const { client, host, receivedAt, state, outcome, quarantine } = request;
+  const { client, host, receivedAt, state, summary, replyStatus, quarantine } = request;
   return (
     <Facts
       facts={[
@@ -137,14 +142,17 @@ function RequestFacts({ request }: { request: RequestHistory }) {
           </span>,
         ],
         ["Received", <Time key="at" iso={receivedAt} />],
-        ["Outcome", state === null ? inert(outcome) : `pending, ${phaseOfState[state] ?? state}`],
+        [
+          "Outcome",
+          state === null || replyStatus !== null ? inert(summary) : `pending, ${phaseOfState[state] ?? state}`,
+        ],
         ...(quarantine === null
           ? []
           : ([
               [
-                "Quarantine",
+                "Review",
                 <span key="quarantine">
-                  {quarantine.state}
+                  {reviewStateTitles[quarantine.state]}
                   {quarantine.decidedBy !== null && ` by ${inert(quarantine.decidedBy)}`}
                   {quarantine.decidedAt !== null && (
                     <>

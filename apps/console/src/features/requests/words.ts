@@ -22,7 +22,7 @@ export const guiltWords: Record<NonNullable<RequestHistory["fault"]>["guilty"], 
   "acceptance-test-server": "An acceptance test server",
   "acceptance-test": "The acceptance test",
   network: "The network, or unattributable",
-  nobody: "Nobody",
+  nobody: "Nobody is blamed",
   undecided: "Not decided yet",
 };
 

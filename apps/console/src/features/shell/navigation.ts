@@ -14,6 +14,7 @@ export const sections = [
     title: "Quarantine",
     tabs: [
       { href: "/quarantine", title: "Review" },
+      { href: "/approvals", title: "Approvals" },
       { href: "/blocks", title: "Blocks" },
       { href: "/rules", title: "Rules" },
       { href: "/signatures", title: "Signatures" },

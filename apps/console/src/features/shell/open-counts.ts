@@ -1,7 +1,5 @@
 /** Inputs of the two queries behind the counts in the navigation. The layout uses the same ones for the first paint. */
-import type { QuarantineState } from "@redoubt/shared";
+import { undecidedStates } from "@redoubt/shared";
 
-const undecided: QuarantineState[] = ["new", "claimed", "waiting-second"];
-
-export const undecidedInput = { states: undecided, limit: 1 };
+export const undecidedInput = { states: [...undecidedStates], limit: 1 };
 export const openIncidentsInput = { openOnly: true, limit: 100, order: "urgent" as const };

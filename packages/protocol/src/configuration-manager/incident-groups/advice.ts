@@ -172,6 +172,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Run redoubt repair list to see its state and what to do.",
     path: "/history",
   },
+  "approval-needed": {
+    isDebounced: true,
+    did: "",
+    asks: "An approver must approve or decline it.",
+    path: "/approvals?id=%",
+  },
   "backup-failed": {
     did: "The backup is retried within five minutes. No older backup was deleted.",
     asks: "Fix the cause; redoubt backup status shows it.",

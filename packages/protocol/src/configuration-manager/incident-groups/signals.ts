@@ -4,9 +4,11 @@ import {
   type FeedEventKind,
   type FeedEventOf,
   type FeedSeverity,
-  isDrill,
+  isDecided,
   isServiceFault,
   type QuarantineState,
+  reviewStateTitles,
+  stopText,
 } from "@redoubt/shared";
 import { convictionWords, DEADLINE_PASSED } from "../fact-outcome.ts";
 import { OPERATION_FAULT } from "../operation-faults.ts";
@@ -70,14 +72,13 @@ export const plain = (text: string, lengthMax = 500): string => {
 type Signals = { readonly [Kind in FeedEventKind]: (event: FeedEventOf<Kind>) => Signal | null };
 
 const nothing = (): null => null;
-const decided: ReadonlySet<QuarantineState> = new Set(["released", "confirmed", "expired"]);
 
 const SIGNALS: Signals = {
   "quarantine.added": quarantined,
   "quarantine.changed": ({ requestId, to, by }) => {
     const thread = requestThread(requestId);
     const text = decisionText(to, plain(by));
-    return decided.has(to)
+    return isDecided(to)
       ? { threads: [thread], text, ends: thread, end: text, quietMs: 0 }
       : { threads: [thread], text };
   },
@@ -128,17 +129,15 @@ export function signalOf(event: FeedEvent): Signal | null {
 
 function decisionText(to: QuarantineState, by: string): string {
   if (to === "expired") return "not reviewed in time and rejected";
-  return `${to === "waiting-second" ? "release requested" : to} by ${by}`;
+  if (to === "new") return `returned to review by ${by}`;
+  return `${to === "waiting-second" ? "release requested" : reviewStateTitles[to].toLowerCase()} by ${by}`;
 }
 
 const requestThread = (requestId: string): string => REQUEST_THREAD + requestId;
 const serverThread = (server: string): string => `server:${server}`;
 
-/** Names the check instead of quoting what it demands, which would read as good news. */
 export function checkFailure({ reason, check }: Pick<FeedEventOf<"quarantine.added">, "reason" | "check">): string {
-  if (isDrill({ reason, check })) return "is a harmless drill";
-  if (reason === "signature") return "matched the signature of an earlier attack";
-  return `${reason === "rule" ? "matched the rule" : "failed the check"} "${plain(check, TITLE_MAX)}"`;
+  return stopText({ reason, check: plain(check, TITLE_MAX) });
 }
 
 function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
@@ -153,7 +152,7 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       text: `request from ${client} rejected: ${plain(event.title)} ${failure}`,
     };
   const isByRule = event.reason === "rule";
-  const state = isByRule ? "Held for review" : "Quarantined";
+  const state = isByRule || event.heldUntil !== undefined ? "Held for review" : "Quarantined";
   return {
     // Several requests of one client at once are one attack, and all that one rule holds are one review.
     threads: [
@@ -167,7 +166,7 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       title: `${state}: ${operation} from ${client} at ${host} ${failure}.`,
       summary: `${state}: ${operation} from ${client}`,
       did: "",
-      asks: `Review the request: release it or ${isByRule ? "reject it" : "confirm the attack"}.`,
+      asks: "Review the request: run it or reject it.",
       path: `/quarantine/${requestId}`,
       ...(isByRule && {
         several: {

@@ -19,7 +19,7 @@ export { onCancelRequest } from "./cancellation.ts";
 export { isAdmitting, replyResponse } from "./completion.ts";
 export { onPrimaryIs, onStream } from "./decisions.ts";
 export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
-export { quarantineAtAdmission, quarantineResponse } from "./quarantining.ts";
+export { quarantineAtAdmission, quarantineResponse, statusOf } from "./quarantining.ts";
 export { schedule } from "./timeouts/timers.ts";
 export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
 export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";

@@ -83,6 +83,7 @@ export function makePending(
     hasFailed: false,
     diagnosis: undefined,
     withheldFor: undefined,
+    withheldAs: undefined,
     fault: undefined,
     malformedAs: undefined,
     isCopyOfAttack: false,

@@ -1,5 +1,5 @@
 /** Moves a request to L1, with the sanction, the signature and the events that follow, and composes its response. */
-import { isCancellationCause, type RequestTraceSeen } from "@redoubt/shared";
+import { CLOSED_BEFORE, findingOf, isCancellationCause, type RequestTraceSeen } from "@redoubt/shared";
 import {
   applySanction,
   decideSanction,
@@ -41,10 +41,12 @@ function entryOf(regulator: LifecycleContext, request: PendingRequest, hold: Hol
   const { record, blame, requestId, attempt, diagnosis } = request;
   const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   const lane = laneOfFailure(regulator, request);
+  const withheld = blame ? undefined : request.withheldAs;
+  const found = blame ?? withheld?.blame;
   return {
     kind: "quarantined",
     requestId,
-    attempt: blame?.attempt ?? attempt,
+    attempt: found?.attempt ?? attempt,
     clientId,
     key,
     address,
@@ -52,14 +54,16 @@ function entryOf(regulator: LifecycleContext, request: PendingRequest, hold: Hol
     applicationVersion,
     inputText,
     inputDigest,
-    reason: blame?.reason ?? "acceptance-test",
-    check: blame?.check ?? "closed-before",
-    detail: blame?.detail ?? "the masters had closed this request id before",
-    executionServer: blame?.server ?? "",
+    reason: found?.reason ?? "acceptance-test",
+    check: found?.check ?? CLOSED_BEFORE,
+    detail: found?.detail ?? "the masters had closed this request id before",
+    executionServer: found?.server ?? "",
     blamed: request.blamed && blame !== undefined && request.internal === undefined,
     ...(typeof diagnosis === "object" ? { diagnosis } : {}),
     ...(lane === undefined ? {} : { lane }),
     ...(blame?.failure ? { failure: blame.failure } : {}),
+    ...(withheld ? { withheldStatus: withheld.status } : {}),
+    admittedAt: record.admittedAt,
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
   };
@@ -99,11 +103,15 @@ export function quarantineResponse(
   const { requestId, operation, blamed, check, hold } = entry;
   if (hold) return heldResponse({ requestId, operation, hold });
   if (!blamed && isCancellationCause(check)) return cancellationResponse(check, requestId);
-  if (blamed || check === "closed-before")
+  if (blamed || check === CLOSED_BEFORE || entry.withheldStatus !== undefined)
     return problemResponse("rejected", { requestId, ...rejectionNotice(regulator, entry) });
   if (entry.failure) return failureResponse(regulator, entry);
   return faultResponse(regulator, entry, NEVER_UNDER_THIS_KEY, { requestId, retryAfterSeconds: 60 });
 }
+
+/** The status that the request's client got. */
+export const statusOf = (regulator: LifecycleContext, entry: QuarantinedRecord): number =>
+  entry.withheldStatus ?? quarantineResponse(regulator, entry).status;
 
 const NEVER_UNDER_THIS_KEY =
   "The request was not executed, and this Idempotency-Key cannot be used again. Retry with a new key.";
@@ -118,6 +126,8 @@ export function quarantineRequest(
   if (entry.signature !== undefined) regulator.attribution.recognised.add(entry.clientId);
   regulator.logs.quarantine(entry);
   regulator.traffic.count(`quarantined.${entry.reason}`);
+  const status = statusOf(regulator, entry);
+  regulator.traffic.noteQuarantined(findingOf(entry), status);
   const { requestId, attempt, operation, clientId, address, reason, check, detail, executionServer, blamed } = entry;
   const { diagnosis, sanction, applicationVersion } = entry;
   reportEvent(regulator, {
@@ -136,6 +146,9 @@ export function quarantineRequest(
     ...(entry.hold ? { heldUntil: entry.hold.until } : {}),
     evidence: {
       blamed,
+      status,
+      admittedAt: entry.admittedAt ?? entry.at,
+      ...(entry.withheldStatus === undefined ? {} : { wasWithheld: true }),
       ...(entry.spared ? { spared: true } : {}),
       ...(diagnosis ? { diagnosis, applicationVersion } : {}),
       ...(sanction ? { sanction } : {}),

@@ -264,6 +264,8 @@ export interface PendingRequest {
   diagnosis: Diagnosis | "running" | undefined;
   /** The suspect check for which it waits without an attempt. */
   withheldFor: string | undefined;
+  /** What it had failed when it was withheld, and the status of that answer. Kept for its review. */
+  withheldAs: { readonly blame: Blame | undefined; readonly status: number } | undefined;
   /** A request with the same input that was malformed under an earlier application version. */
   malformedAs: RequestId | undefined;
   /** It has the payload of another client's attack, and no shadow run has passed it yet. */

@@ -4,6 +4,9 @@
 const PHRASES: Readonly<Record<string, string>> = {
   "applications.deploy": "Deploy application version %",
   "applications.rollback": "Roll the application back to %",
+  "approvals.approve": "Approve %",
+  "approvals.decline": "Decline %",
+  "approvals.withdraw": "Withdraw %",
   "audit.export": "Export the %",
   "clients.add": "Add client %",
   "clients.revoke": "Revoke client %",

@@ -1,5 +1,6 @@
 import { OUTBOX_PRINCIPAL } from "@redoubt/shared";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { Approvals } from "../../quarantine/approvals/approvals.ts";
 import type { Actor } from "../../api/actor.ts";
 import type { RepairsParts } from "./repairs.ts";
 import { ADMIN, TestRepairs } from "./testing/test-repairs.test-support.ts";
@@ -256,6 +257,19 @@ describe("applying", () => {
     expect(() => run.repairs.approve(1, "test", { ...APPROVER, name: ADMIN.name })).toThrow("another person");
     expect(balances()[0]).toEqual({ balance: 110 });
     expect((await run.outcomeOf(run.repairs.approve(1, "test", APPROVER))).state).toBe("applied");
+  });
+
+  test("shows its options in the inbox, and is a plan again once it is declined", async () => {
+    const { run, attack } = await attacked(() => ({ needsTwoPersons: () => true }));
+    const { id } = await run.plan([attack]);
+    await run.repairs.apply({ id, reason: "theft", includeLater: true, sendNewEffects: false }, ADMIN);
+    const approvals = new Approvals({ repairs: run.repairs, quarantine: { asks: { list: async () => [] } } as never });
+    const [asked] = await approvals.all();
+    expect(asked?.details.at(-1)).toContain("Includes later requests");
+    const order = { approvalId: asked?.approvalId ?? "", reason: "too broad" };
+    await approvals.answer("declined", order, APPROVER);
+    expect(run.repairs.list()).toMatchObject([{ state: "planned", requested: null }]);
+    await expect(approvals.answer("approved", order, APPROVER)).rejects.toThrow("nothing with this ID");
   });
 
   test("resumes after a crash, with requests paused from the start", async () => {

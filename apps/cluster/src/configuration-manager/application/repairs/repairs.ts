@@ -204,6 +204,16 @@ export class Repairs {
     return this.#begin(record, { approved: actOf(actor, reason) });
   }
 
+  get awaitingApproval(): readonly RepairRecord[] {
+    return this.#parts.store.records.filter(({ state }) => state === "awaiting-approval");
+  }
+
+  /** For a repair that awaits approval. Its plan stays. */
+  dropApproval(id: number, notice: string): Promise<void> {
+    const { store } = this.#parts;
+    return store.update(store.get(id), { state: "planned", requested: null, options: null, notice });
+  }
+
   async cancel(
     { id, reason, force }: { id: number; reason: string; force: boolean },
     actor: Actor,

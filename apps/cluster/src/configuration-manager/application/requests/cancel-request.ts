@@ -36,7 +36,7 @@ export async function cancelRequest(
   const { log, entry } = found;
   if (log === "L2")
     throw notCancelled(`it had already taken effect, and was answered with status ${String(entry.status)}`);
-  if (entry.hold) throw notCancelled("it is held for review. Release it or confirm the attack in the quarantine");
+  if (entry.hold) throw notCancelled("it is held for review. Run it or reject it in the quarantine");
   if (entry.blamed || !isCancellationCause(entry.check)) throw notCancelled("it was rejected, and had no effect");
   return { requestId, outcome: "cancelled" };
 }

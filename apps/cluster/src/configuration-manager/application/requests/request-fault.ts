@@ -2,8 +2,7 @@
  * Determines who was at fault for a request's failures, and on what evidence: attributions, hops, the quarantine record
  * and incidents. Pure.
  */
-import { causeSentence } from "@redoubt/protocol";
-import { checkTitle, type Diagnosis, isDrill, isServiceFault, type RequestHop } from "@redoubt/shared";
+import { checkTitle, type Finding, isDrill, type RequestHop } from "@redoubt/shared";
 import type { HopTone, RequestAttribution, RequestFault } from "./types.ts";
 
 /** The manager's records; each may be missing. */
@@ -12,9 +11,10 @@ export interface FaultSources {
   readonly log: "L1" | "L2" | "L3";
   readonly quarantined:
     | {
-        readonly blamed: boolean;
-        readonly diagnosis?: Diagnosis | undefined;
-        readonly reason?: string;
+        readonly finding: Finding;
+        /** As on the page of its review. */
+        readonly conclusion: string;
+        readonly reason: string;
         readonly check: string;
         readonly detail: string;
         readonly executionServer: string;
@@ -45,40 +45,14 @@ export function faultOf(sources: FaultSources): RequestFault | null {
   return { ...verdictOf(sources), evidence, incidents };
 }
 
-const BLAMELESS: ReadonlyMap<string, string> = new Map([
-  ["oversize", "The request exceeded a limit or would have stored a duplicate. Nobody is blamed or blocked."],
-  ["request-cancelled", "An administrator cancelled the request. It had no effect, and nobody is blamed."],
-  ["attempt-limit", "Too many of its attempts were interrupted. It had no effect, and nobody is blamed."],
-  ["thrown", "The application's handler threw an error. The client is blocked only if it keeps causing errors."],
-]);
-
 function verdictOf(sources: FaultSources): Verdict {
-  const { hops, log, quarantined, attributions } = sources;
-  const diagnosis = quarantined?.diagnosis;
-  if (quarantined && diagnosis && isServiceFault(diagnosis.cause)) {
-    const sentence = `It failed “${checkTitle(quarantined.check)}”. ${causeSentence(diagnosis)} Its sender is not sanctioned.`;
-    return { guilty: "nobody", sentence };
+  const { log, quarantined, attributions } = sources;
+  if (quarantined) {
+    const isAtFault = quarantined.finding === "attack" && !isDrill(quarantined);
+    return { guilty: isAtFault ? "request" : "nobody", sentence: quarantined.conclusion };
   }
-  if (quarantined?.reason === "rule")
-    return { guilty: "nobody", sentence: `The rule “${quarantined.check}” held it for review before it was executed.` };
-  if (quarantined?.reason === "signature")
-    return isDrill({ reason: quarantined.reason, check: quarantined.check })
-      ? { guilty: "nobody", sentence: "It is a drill: a test request that is never executed." }
-      : { guilty: "request", sentence: `It matched the signature ${quarantined.check} of an earlier attack.` };
-  if (quarantined?.blamed) {
-    const count = new Set(failuresOf(hops).map(({ server }) => server)).size;
-    const where = count > 1 ? ` on ${count} distinct servers` : "";
-    return {
-      guilty: "request",
-      sentence: `The request is malformed: it failed “${checkTitle(quarantined.check)}”${where}. Servers that failed with it are exonerated.`,
-    };
-  }
-  const sentence = quarantined && BLAMELESS.get(quarantined.check);
-  if (sentence) return { guilty: "nobody", sentence };
   const last = attributions.at(-1);
   if (last) return attributed(last);
-  if (quarantined)
-    return { guilty: "nobody", sentence: "It was not executed. Nobody was blocked and no signature was learned." };
   const convicted = convictedOf(sources);
   if (convicted.length > 0) return { guilty: "execution-server", sentence: wereAtFault(convicted) };
   if (log === "L3") return { guilty: "undecided", sentence: "Something failed; fault attribution is in progress." };
@@ -110,11 +84,6 @@ function convictedOf({ hops, incidents }: FaultSources): string[] {
   return [...new Set([...byHops, ...byIncidents])].sort();
 }
 
-const failuresOf = (hops: readonly RequestHop[]) =>
-  hops.flatMap((hop) =>
-    hop.kind === "failed" || (hop.kind === "shadowEnded" && hop.judgement === "malformed") ? [hop] : [],
-  );
-
 /** Uses the first available of: the regulator's hops, its attribution evidence, the manager's own records. */
 function evidenceOf({ hops, quarantined, attributions, incidents }: FaultSources): Evidence[] {
   const seen = hops.flatMap(evidenceOfHop);
@@ -124,8 +93,11 @@ function evidenceOf({ hops, quarantined, attributions, incidents }: FaultSources
   );
   if (ofRuns.length > 0) return ofRuns;
   const noted = incidents.flatMap(({ subject, lines }) => lines.map((text) => line(subject, text, "warn")));
-  if (!quarantined || quarantined.detail === "") return noted;
-  return [line(quarantined.executionServer, quarantined.detail, quarantined.blamed ? "bad" : "warn"), ...noted];
+  if (!quarantined || quarantined.detail === "" || quarantined.finding === "rule") return noted;
+  return [
+    line(quarantined.executionServer, quarantined.detail, quarantined.finding === "attack" ? "bad" : "warn"),
+    ...noted,
+  ];
 }
 
 function evidenceOfHop(hop: RequestHop): Evidence[] {

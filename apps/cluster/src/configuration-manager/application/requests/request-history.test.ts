@@ -134,7 +134,14 @@ test("the masters' slot is added to the hop of their decision, or is a hop of it
 
 describe("fault attribution", () => {
   const none = { hops: [], log: "L2" as const, quarantined: undefined, incidents: [], attributions: [] };
-  const quarantined = { blamed: true, check: "conserves", detail: "5 more", executionServer: "execution-server-2" };
+  const quarantined = {
+    finding: "attack" as const,
+    conclusion: "",
+    reason: "acceptance-test",
+    check: "conserves",
+    detail: "5 more",
+    executionServer: "execution-server-2",
+  };
   const incident: IncidentOfRequest = {
     incidentId: "i",
     title: "discarded",
@@ -160,7 +167,9 @@ describe("fault attribution", () => {
 
   test("blames a request in L1, nobody if the circuit was open, and nobody yet while in progress", () => {
     expect(faultOf({ ...none, log: "L1", quarantined })?.guilty).toBe("request");
-    expect(faultOf({ ...none, log: "L1", quarantined: { ...quarantined, blamed: false } })?.guilty).toBe("nobody");
+    expect(faultOf({ ...none, log: "L1", quarantined: { ...quarantined, finding: "unproved" } })?.guilty).toBe(
+      "nobody",
+    );
     expect(faultOf({ ...none, log: "L3", hops: failed.hops.slice(0, 3) })?.guilty).toBe("undecided");
   });
 

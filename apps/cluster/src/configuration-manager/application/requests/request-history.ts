@@ -5,7 +5,7 @@
  */
 import type { ContractJson } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
-import { isCancellationCause, type RequestId, type RequestTraceSeen } from "@redoubt/shared";
+import { isCancellationCause, type RequestId, type RequestTraceSeen, requestSummary, stopText } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import type { TrafficView } from "../../overview/health/traffic.ts";
 import type { HistorySearch } from "../history/search.ts";
@@ -61,7 +61,8 @@ export class Requests {
     const journalled = found.entry ? undefined : await this.#journalled(requestId, steps ?? []);
     if (found.entry === undefined && !journalled && !steps?.length && recorded.isEmpty)
       throw new AdministrationError("not-found", notFound(keptFrom) + dropped, "requestId");
-    const log = found.log ?? (recorded.quarantined ? "L1" : "L2");
+    const log = found.log ?? (recorded.quarantined && !recorded.quarantined.hasRun ? "L1" : "L2");
+    const review = log === "L1" ? recorded.quarantined : undefined;
     const entry = found.entry ?? journalled ?? {};
     const shown = toLogEntry(log, entry, 1);
     const trace = traceOf(entry) ?? recorded.trace;
@@ -75,7 +76,7 @@ export class Requests {
       objectsWritten(this.#parts.contract, verified, operation, inputText),
     );
     const names = { regulator: regulator.name, client: shown.client ?? "the client" };
-    const receivedAt = receivedAtOf(entry, trace, steps) ?? recorded.quarantined?.at ?? shown.at;
+    const receivedAt = recorded.quarantined?.at ?? receivedAtOf(entry, trace, steps) ?? shown.at;
     return {
       asOf: new Date().toISOString(),
       requestId,
@@ -86,7 +87,8 @@ export class Requests {
       log,
       state: log === "L3" ? text(entry.state) : null,
       outcome: found.entry ? outcomeOf(log, entry) : "decided by the masters",
-      replyStatus: shown.replyStatus,
+      summary: review?.summary ?? shown.summary,
+      replyStatus: review?.replyStatus ?? shown.replyStatus,
       attempts: trace ? attemptsOf(trace) : attemptsKnown(entry, verified, receivedAt, recorded.attributions),
       hops: withSlots(trace ? hopsOf(trace, names) : hopsKnown(log, entry, receivedAt, names), steps ?? []),
       tests: trace ? testsOf(trace) : [],
@@ -148,7 +150,16 @@ export class Requests {
       (internal || entry.operation !== GENESIS_OPERATION) &&
       // A regulator of the previous release ignores the filter.
       (client === undefined || entry.client === client);
-    return { log, total, entries: numbered.filter(isWanted).slice(0, limit) };
+    const page = numbered.filter(isWanted).slice(0, limit);
+    return { log, total, entries: log === "L1" ? await this.#withReviews(page) : page };
+  }
+
+  /** Only the manager knows every state of a review. The log stays readable while its database is down. */
+  async #withReviews(entries: LogEntry[]): Promise<LogEntry[]> {
+    const requestIds = entries.flatMap(({ requestId }) => requestId ?? []);
+    const rows = await this.#parts.database.answering((store) => store.quarantine.getAll(requestIds)).catch(() => []);
+    const summaries = new Map(rows.map((row) => [row.requestId, requestSummary(row)]));
+    return entries.map((entry) => ({ ...entry, summary: summaries.get(entry.requestId ?? "") ?? entry.summary }));
   }
 }
 
@@ -162,8 +173,19 @@ export function toLogEntry(log: string, entry: Readonly<Record<string, unknown>>
     host: text(entry.address) ?? "unknown",
     at: new Date(Number.isFinite(at) ? at : 0).toISOString(),
     outcome: outcomeOf(log, entry),
-    replyStatus: typeof entry.status === "number" ? entry.status : log === "L1" ? 403 : null,
+    summary: summaryOfEntry(log, entry),
+    // An older regulator reports no status for a quarantined request.
+    replyStatus: typeof entry.status === "number" ? entry.status : entry.hold ? 202 : entry.blamed ? 403 : null,
   };
+}
+
+function summaryOfEntry(log: string, entry: Entry): string {
+  if (log === "L2") return Number(entry.status) >= 400 ? "Refused by the application" : "Succeeded";
+  if (log === "L3")
+    return entry.withheldFor ? `Withheld: it ${stopText({ reason: "", check: String(entry.withheldFor) })}` : "Pending";
+  if (entry.kind === "unqualified") return `Refused at admission: ${text(entry.problem) ?? "invalid"}`;
+  const [reason, check] = [text(entry.reason) ?? "", text(entry.check) ?? "unknown"];
+  return requestSummary({ reason, check, state: text(entry.review) ?? "new", held: entry.hold !== undefined });
 }
 
 export function outcomeOf(log: string, entry: Readonly<Record<string, unknown>>): string {
@@ -257,13 +279,20 @@ function hopsKnown(
     tone: "plain",
   });
   const endedAt = typeof entry.at === "number" ? new Date(entry.at).toISOString() : undefined;
+  const stop = { reason: String(entry.reason), check: String(entry.check) };
+  const wasHeld = entry.hold !== undefined || stop.reason === "rule";
   return [
     hop(receivedAt, "received", `from ${client}`),
     ...(endedAt !== undefined && log === "L2"
       ? [{ ...hop(endedAt, "answered", `${String(entry.status ?? "")}, verified`), tone: "good" as const }]
       : []),
     ...(endedAt !== undefined && log === "L1"
-      ? [{ ...hop(endedAt, "rejected", outcomeOf(log, entry)), tone: "bad" as const }]
+      ? [
+          {
+            ...hop(endedAt, wasHeld ? "held" : "rejected", `it ${stopText(stop)}`),
+            tone: wasHeld ? "warn" : "bad",
+          } as const,
+        ]
       : []),
   ];
 }

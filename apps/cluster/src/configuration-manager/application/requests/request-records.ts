@@ -3,9 +3,16 @@
  * in-memory data.
  */
 import type { ManagerStore, QuarantineRow } from "@redoubt/database";
-import { diagnosisOf, quarantineReasonOf } from "@redoubt/protocol";
-import type { Diagnosis, QuarantineState, RequestId, RequestTraceSeen } from "@redoubt/shared";
-import { whoOf } from "../../quarantine/review/quarantine-item.ts";
+import { quarantineReasonOf } from "@redoubt/protocol";
+import {
+  type Finding,
+  type QuarantineState,
+  type RequestId,
+  type RequestTraceSeen,
+  requestSummary,
+} from "@redoubt/shared";
+import { conclusionOf, evidenceOf } from "../../quarantine/review/finding.ts";
+import { receivedAtOf, replyStatusOf, verdictSentence, whoOf } from "../../quarantine/review/quarantine-item.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { IncidentOfRequest } from "./request-fault.ts";
 import type { RequestAttribution, RequestHistory } from "./types.ts";
@@ -21,8 +28,12 @@ export interface Recorded {
         readonly client: string | null;
         readonly host: string;
         readonly at: string;
-        readonly blamed: boolean;
-        readonly diagnosis: Diagnosis | undefined;
+        readonly finding: Finding;
+        readonly conclusion: string;
+        readonly summary: string;
+        readonly replyStatus: number | null;
+        /** It was held and released, so it has left L1. */
+        readonly hasRun: boolean;
         readonly reason: string;
         readonly check: string;
         readonly detail: string;
@@ -45,7 +56,7 @@ export async function recordsOf(database: ManagerDatabase, requestId: RequestId)
   const found = await database.answering((store) => read(store, requestId)).catch(() => undefined);
   if (!found) return { ...NOTHING, isUnavailable: true };
   const { row, attributions, incidents } = found;
-  const evidence = evidenceOf(row);
+  const { evidence = {} } = (row?.detail ?? {}) as { evidence?: Entry };
   return {
     quarantined: row ? quarantinedOf(row) : undefined,
     trace: traceOf(evidence),
@@ -75,27 +86,29 @@ async function read(store: ManagerStore, requestId: RequestId) {
   return { row, attributions, incidents };
 }
 
-const detailOf = (row: QuarantineRow | null): Entry => (row?.detail ?? {}) as Entry;
-const evidenceOf = (row: QuarantineRow | null): Entry => (detailOf(row).evidence ?? {}) as Entry;
-
 function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]> {
-  const { detail, executionServer } = detailOf(row);
+  const evidence = evidenceOf(row);
+  const { check, detail, executionServer } = evidence;
+  const { finding, title } = conclusionOf(row);
   const { decidedBy, decidedAt, decisionReason } = whoOf(row);
   return {
     operation: row.operation,
     client: row.client,
     host: row.host,
-    at: row.at.toISOString(),
-    blamed: evidenceOf(row).blamed !== false,
-    diagnosis: diagnosisOf(evidenceOf(row)),
+    at: receivedAtOf(row),
+    finding,
+    conclusion: `${title} ${verdictSentence(row, evidence)}`,
+    summary: requestSummary({ ...row, check }),
+    replyStatus: replyStatusOf(row, null),
+    hasRun: row.held && row.state === "released",
     reason: row.reason,
-    check: row.check,
-    detail: text(detail) ?? "",
-    executionServer: text(executionServer) ?? "",
+    check,
+    detail,
+    executionServer,
     shown: {
       state: row.state as QuarantineState,
       reason: quarantineReasonOf(row.reason),
-      check: row.check,
+      check,
       decidedBy,
       decidedAt,
       decisionReason,

@@ -109,6 +109,8 @@ export interface RequestHistory {
   /** State of its attempt while it is in L3. */
   state: string | null;
   outcome: string;
+  /** Its state in one line, in the same words as in the quarantine. */
+  summary: string;
   replyStatus: number | null;
   attempts: RequestAttempt[];
   hops: DescribedHop[];
@@ -144,6 +146,7 @@ export interface LogEntry {
   host: string;
   at: string;
   outcome: string;
+  summary: string;
   replyStatus: number | null;
 }
 

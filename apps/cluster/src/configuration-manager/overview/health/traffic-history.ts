@@ -37,6 +37,8 @@ export class TrafficHistory {
   takeRecent(counters: Readonly<Record<string, number>>, now: number): void {
     const sample = this.#sampleAt(now);
     sample.attacks += counters["recent.attacks"] ?? 0;
+    sample.succeeded += counters["recent.held"] ?? 0;
+    sample.clientErrors += counters["recent.rejected"] ?? 0;
     sample.blocked += counters["recent.blocked"] ?? 0;
     sample.latencies = sample.latencies.map((count, bin) => count + (counters[`recent.latency.${bin}`] ?? 0));
   }

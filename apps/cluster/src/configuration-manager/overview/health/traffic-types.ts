@@ -18,7 +18,7 @@ export interface TrafficSummary {
   clientErrors: number;
   /** 5xx responses. */
   serverErrors: number;
-  /** Quarantined requests. */
+  /** Requests that were rejected or held for their unsafe input. */
   attacks: number;
   /** Requests of blocked senders, and repeats of quarantined requests. */
   blocked: number;

@@ -18,25 +18,27 @@ import {
 } from "@redoubt/protocol";
 import {
   type Diagnosis,
+  isDecided,
   type NumberedFact,
   type QuarantineReason,
   quarantineStateSchema,
+  quarantineStates,
   REPAIR_OPERATION,
   type RegulatorFact,
   type ServerName,
+  undecidedStates,
 } from "@redoubt/shared";
 import { z } from "zod";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
-import { classify } from "./finding.ts";
+import { classify, evidenceOf } from "./finding.ts";
 
 /** A sequence number that is still missing after this long was dropped by the regulator. */
 const GAP_TIMEOUT_MS = 2_000;
 const PAYLOAD_BYTES_MAX = 256 * 1024;
 const SETTING = "regulator.facts";
-const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
-const DECIDED = ["released", "confirmed", "expired"] as const;
+const DECIDED = quarantineStates.filter(isDecided);
 /** A reopened request is never held: its client already has the rejection. */
 const REOPENED = {
   to: "new",
@@ -243,7 +245,7 @@ export class FactIntake {
       client: clientId === "" ? null : clientId,
       host,
       reason,
-      check,
+      check: evidenceOf({ reason, check, detail: stored }).check,
       class: "malformed" as const,
       severity: severityOf(reason),
       detail: stored,
@@ -269,7 +271,7 @@ export class FactIntake {
     const changed =
       state === "new"
         ? await store.quarantine.transition(requestId, DECIDED, REOPENED)
-        : await store.quarantine.transition(requestId, UNDECIDED, decision);
+        : await store.quarantine.transition(requestId, undecidedStates, decision);
     if (!changed.ok || !from.success) return;
     const event = {
       kind: "quarantine.changed",

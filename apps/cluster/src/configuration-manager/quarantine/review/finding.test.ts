@@ -1,6 +1,6 @@
 import type { RequestHop } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { classify, conclusionOf } from "./finding.ts";
+import { classify, conclusionOf, evidenceOf } from "./finding.ts";
 import { coincidence } from "./quarantine-item.ts";
 
 const failed = (server: string): RequestHop => ({
@@ -44,13 +44,25 @@ test.each([
 test("a conclusion has its proof", () => {
   const diagnosis = { cause: "data", objects: [{ object: "article/1", number: 4 }] };
   expect(conclusionOf(caseOf({ trace, diagnosis }))).toMatchObject({
-    title: "Poisoned data: the sender is not at fault.",
+    title: "Stored data makes this request fail.",
     proof: [
       "It failed on 3 different servers: s1, s2, s3.",
       "Stored data is the cause, not its input.",
       "It read article/1 (version 4).",
     ],
   });
+});
+
+test("an input that causes a failure is not called an attack", () => {
+  const { title, advice, proof } = conclusionOf(caseOf(because("input")));
+  expect([title, advice, ...proof].join(" ")).not.toMatch(/attack/i);
+});
+
+test("the check of a request that an older regulator withheld is taken from its trace", () => {
+  const answered = { kind: "answered", status: 503, because: "withheld" };
+  const row = { ...caseOf({ blamed: false, trace: { hops: [failed("s1"), answered] } }), check: "closed-before" };
+  expect(evidenceOf(row)).toMatchObject({ check: "conserves", status: 503 });
+  expect(classify(row).finding).toBe("unproved");
 });
 
 describe("coincidence", () => {

@@ -1,8 +1,10 @@
 /** What a quarantined request turned out to be, and the proof. Pure. */
 import { causeSentence } from "@redoubt/protocol";
 import {
+  CLOSED_BEFORE,
   type Diagnosis,
   type Finding,
+  findingOf,
   isDrill,
   isLearnedSignatureId,
   type RequestHop,
@@ -11,11 +13,16 @@ import {
 import type { Conclusion } from "./types.ts";
 
 export interface Evidence {
+  readonly check: string;
   readonly detail: string;
   readonly executionServer: string;
   readonly blamed: boolean;
   readonly spared: boolean;
-  readonly hasThrown: boolean;
+  readonly failure: string | undefined;
+  readonly wasWithheld: boolean;
+  /** Of the client's first answer. Null if an older regulator did not record it. */
+  readonly status: number | null;
+  readonly admittedAt: number | undefined;
   readonly diagnosis: Diagnosis | undefined;
   /** The exact signature that stopped it, or the learned one in whose lane it failed. */
   readonly signature: string | null;
@@ -30,6 +37,9 @@ interface Stored {
     readonly blamed?: boolean;
     readonly spared?: boolean;
     readonly failure?: string;
+    readonly wasWithheld?: boolean;
+    readonly status?: number;
+    readonly admittedAt?: number;
     readonly diagnosis?: Diagnosis;
     readonly signature?: string;
     readonly lane?: string;
@@ -47,16 +57,34 @@ interface Case {
 export function evidenceOf(row: Case): Evidence {
   const { detail = "", executionServer = "", evidence = {} } = (row.detail ?? {}) as Stored;
   const learned = [evidence.lane, row.check].find((name) => name !== undefined && isLearnedSignatureId(name));
+  const hops = evidence.trace?.hops ?? [];
+  const answers = hops.filter((hop) => hop.kind === "answered");
+  const withheld = answers.find(({ because }) => because === "withheld");
+  // For a withheld request, an older regulator kept the failed check only in the trace.
+  const isLost = row.check === CLOSED_BEFORE || (withheld !== undefined && evidence.status === undefined);
+  const traced = isLost ? lastFailure(hops) : undefined;
   return {
-    detail,
+    check: traced?.check ?? row.check,
+    detail: traced?.detail ?? detail,
     executionServer,
     blamed: evidence.blamed !== false,
     spared: evidence.spared === true,
-    hasThrown: evidence.failure === "thrown",
+    failure: evidence.failure,
+    wasWithheld: evidence.wasWithheld ?? withheld !== undefined,
+    status: evidence.status ?? (withheld ?? answers.at(-1))?.status ?? null,
+    admittedAt: evidence.admittedAt ?? evidence.trace?.since,
     diagnosis: evidence.diagnosis,
     signature: evidence.signature ?? learned ?? null,
-    hops: evidence.trace?.hops ?? [],
+    hops,
   };
+}
+
+function lastFailure(hops: readonly RequestHop[]): Pick<Evidence, "check" | "detail"> | undefined {
+  for (const hop of hops.toReversed()) {
+    if (hop.kind === "failed") return hop;
+    if ("verdict" in hop && hop.verdict?.kind === "fail") return hop.verdict;
+  }
+  return undefined;
 }
 
 /** The servers on which it failed, in attempts and in shadow runs. */
@@ -67,68 +95,80 @@ export function failedOn(hops: readonly RequestHop[]): string[] {
   return [...new Set(servers)].sort();
 }
 
-function findingOf(row: Case): Finding {
-  const { diagnosis, blamed, spared, hasThrown, signature, hops } = evidenceOf(row);
-  if (row.reason === "rule") return "rule";
-  if (diagnosis?.cause === "data") return "poisoned-data";
-  if (diagnosis?.cause === "operation") return "bug";
-  if (diagnosis?.cause === "input" || row.reason === "signature") return "attack";
-  if (blamed && (!spared || signature !== null)) return "attack";
-  if (hasThrown) return "bug";
-  return blamed || failedOn(hops).length > 1 ? "unproved" : "blameless";
+export function classify(row: Case): { finding: Finding; signatureGroup: string | null } {
+  const evidence = evidenceOf(row);
+  const { hops, signature, wasWithheld } = evidence;
+  const isReproduced =
+    wasWithheld ||
+    failedOn(hops).length > 1 ||
+    hops.some((hop) => hop.kind === "shadowEnded" && hop.judgement === "malformed");
+  const finding = findingOf({ ...evidence, reason: row.reason, lane: signature ?? undefined, isReproduced });
+  return { finding, signatureGroup: signature };
 }
 
-export const classify = (row: Case): { finding: Finding; signatureGroup: string | null } => ({
-  finding: findingOf(row),
-  signatureGroup: evidenceOf(row).signature,
-});
+type Words = Pick<Conclusion, "title" | "advice">;
 
-const CONCLUSIONS: Readonly<Record<Finding, Pick<Conclusion, "title" | "advice">>> = {
+const CONCLUSIONS: Readonly<Record<Finding, Words>> = {
   attack: {
-    title: "An attack: the request is at fault.",
-    advice: "Confirm it. Release it only if the input is legitimate, and then correct the application first.",
+    title: "This input makes the application fail.",
+    advice:
+      "That does not show that its sender meant harm, so read the input. If it is ordinary, unblock the sender and correct the application. If it is crafted, reject and block.",
   },
   bug: {
-    title: "A bug of the application: the sender is not at fault.",
-    advice: "Correct the application, replay the request, and release it. Confirming it would block an honest sender.",
+    title: "The application has a bug.",
+    advice: "Correct the application, and run the request once its replay passes.",
   },
   "poisoned-data": {
-    title: "Poisoned data: the sender is not at fault.",
-    advice: "Its incident names who wrote the data. Confirming this request would block its victim.",
+    title: "Stored data makes this request fail.",
+    advice: "Its incident names who wrote the data. Correct the data, and run the request once its replay passes.",
   },
   rule: {
-    title: "A screening rule stopped it. No check has failed.",
-    advice: "Release it to run it, or confirm it to reject it for good and block its sender.",
+    title: "A screening rule held it before it ran.",
+    advice: "Run it or reject it. A replay shows what it would change.",
   },
   unproved: {
     title: "It fails repeatedly, but the cause is not proved.",
-    advice: "Read the payload and replay it before you decide.",
+    advice: "Read the input and replay it before you decide.",
   },
   blameless: {
-    title: "It was stopped without blame.",
-    advice: "Release it and run it again if its sender still needs it.",
+    title: "It ended without a result.",
+    advice: "Its sender may have sent it again. Run it only if it is still needed and its replay passes.",
   },
 };
+
+/** A signature also comes from a payload that a reviewer blocked, and that never failed. */
+const REPEATED: Words = {
+  title: "It repeats an input that was stopped before.",
+  advice: "Decide it together with the first request that had this input.",
+};
+
+const UNCOMPARED: Words = { ...CONCLUSIONS.attack, title: "The application fails on this request." };
 
 const DRILL: Conclusion = {
   finding: "attack",
   title: "A drill: this is how an attack appears.",
-  advice: "Confirm or release it to try a review. Neither blocks anybody.",
+  advice: "Reject it to try a review. No decision on a drill blocks anybody.",
   proof: ["An administrator sent this test request. It matches a built-in signature, and was not executed."],
 };
 
+function wordsOf(row: Case, finding: Finding, diagnosis: Diagnosis | undefined): Words {
+  if (finding !== "attack" || diagnosis?.cause === "input") return CONCLUSIONS[finding];
+  return row.reason === "signature" ? REPEATED : UNCOMPARED;
+}
+
 export function conclusionOf(row: Case): Conclusion {
   if (isDrill(row)) return DRILL;
-  const finding = findingOf(row);
-  const { diagnosis, hops, signature } = evidenceOf(row);
+  const { finding } = classify(row);
+  const { diagnosis, hops, signature, wasWithheld } = evidenceOf(row);
   const servers = failedOn(hops);
   const objects = diagnosis?.objects.map(({ object, number }) => `${object} (version ${number})`) ?? [];
   const proof = [
     servers.length > 1 && `It failed on ${servers.length} different servers: ${servers.join(", ")}.`,
     servers.length === 1 && `It failed on ${servers.join()}.`,
-    signature !== null && `It matches signature ${signature}, which was learned from an earlier attack.`,
+    signature !== null && `It matches signature ${signature}, which was learned from an earlier request.`,
+    wasWithheld && "The circuit breaker was open, so the cause was not looked for. It may be the input or the version.",
     diagnosis && causeSentence(diagnosis),
     objects.length > 0 && `It read ${objects.join(", ")}.`,
   ].filter((line) => typeof line === "string");
-  return { finding, ...CONCLUSIONS[finding], proof };
+  return { finding, ...wordsOf(row, finding, diagnosis), proof };
 }

@@ -22,6 +22,7 @@ const listInput = z.object({
   reasons: z.array(quarantineReasonSchema).max(20).optional(),
   finding: z.enum(findings).optional(),
   operation: nameInput.optional(),
+  check: z.string().min(1).max(2_000).optional(),
   client: nameInput.optional(),
   host: nameInput.optional(),
   payloadKey: z
@@ -43,7 +44,7 @@ const releaseInput = reasonedInput.extend({
 });
 
 const decisionInput = z.object({
-  decision: z.enum(["release", "confirm", "reopen"]),
+  decision: z.enum(["release", "reject", "confirm", "reopen"]),
   requestIds: z
     .array(requestIdInput)
     .min(1, "expected at least one request")
@@ -56,7 +57,7 @@ const twoPersonInput = z.object({ reasons: z.array(quarantineReasonSchema).max(2
 const decisionOf = ({ decision: kind, requestIds, rerun }: z.infer<typeof decisionInput>): RequestDecision =>
   kind === "release" ? { kind, requestIds, rerun } : { kind, requestIds };
 
-const VERBS = { release: "Release", confirm: "Confirm attack in", reopen: "Reopen" } as const;
+const VERBS = { release: "Release", reject: "Reject", confirm: "Reject and block", reopen: "Reopen" } as const;
 
 const requestsText = (ids: readonly string[]): string =>
   ids.length === 1 ? `request ${ids[0]?.slice(0, 12)}` : counted(ids.length, "request");
@@ -177,10 +178,7 @@ export const quarantineProcedures = (quarantine: Quarantine, replays: Replays) =
   release: change("quarantine.release", releaseInput, ofOne("release")).mutation(async ({ ctx, input }) => {
     const decision = decideRelease(await quarantine.item(input.requestId), ctx.actor);
     if (decision.kind === "refuse") throw new TRPCError({ code: "FORBIDDEN", message: decision.sentence });
-    if (decision.kind === "release")
-      return answerOf(ctx, "release", input.requestId, await quarantine.release(input, ctx.actor));
-    ctx.summarise(`Ask for the release of ${requestsText([input.requestId])}`);
-    return quarantine.requestRelease(input, ctx.actor);
+    return answerOf(ctx, "release", input.requestId, await quarantine.release(input, ctx.actor));
   }),
   confirm: change("quarantine.confirm", reasonedInput, ofOne("confirm")).mutation(async ({ ctx, input }) =>
     answerOf(ctx, "confirm", input.requestId, await quarantine.confirm(input, ctx.actor)),

@@ -2,9 +2,10 @@
 import { type ContractJson, evaluateAccess, operationOf } from "@redoubt/application";
 import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
-import { checkTitle, findings, type QuarantineState, type RequestHop } from "@redoubt/shared";
+import { findings, isDecided, type QuarantineState, type RequestHop, requestSummary, stopText } from "@redoubt/shared";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { StateLink } from "../../links/state-link.ts";
+import { differenceOf } from "./difference.ts";
 import { conclusionOf, type Evidence, evidenceOf, failedOn } from "./finding.ts";
 import type { QuarantineItem, QuarantineSummary, ReviewOutcome, SimilarRequest } from "./types.ts";
 
@@ -21,6 +22,7 @@ export function toSummary(row: QuarantineBrief): QuarantineSummary {
     check: row.check,
     at: row.at.toISOString(),
     state: row.state as QuarantineState,
+    summary: requestSummary(row),
     severity: row.severity === "high" ? "high" : "low",
     claimedBy: claimOf(row),
     onQuarantine: row.held ? "hold" : "reject",
@@ -32,9 +34,18 @@ export function toSummary(row: QuarantineBrief): QuarantineSummary {
 }
 
 const heldUntil = ({ held, expiresAt, state }: QuarantineBrief): string | null =>
-  held && state !== "released" && state !== "confirmed" && state !== "expired"
-    ? (expiresAt?.toISOString() ?? null)
-    : null;
+  held && !isDecided(state) ? (expiresAt?.toISOString() ?? null) : null;
+
+/** A hold ends with a rejection, or with the reply of the request's run. */
+export function replyStatusOf(row: QuarantineRow, statusOfRun: number | null): number | null {
+  if (row.held && row.state === "released") return statusOfRun;
+  if (row.held) return isDecided(row.state) ? 403 : 202;
+  const { status, blamed } = evidenceOf(row);
+  return blamed ? 403 : status;
+}
+
+export const receivedAtOf = (row: QuarantineRow): string =>
+  new Date(evidenceOf(row).admittedAt ?? row.at).toISOString();
 
 const claimOf = (row: QuarantineBrief): string | null =>
   row.claimedUntil !== null && row.claimedUntil.getTime() > Date.now() ? row.reviewer : null;
@@ -46,7 +57,7 @@ export interface ItemParts extends BaseParts<"cluster" | "database" | "registry"
 export async function quarantineItem(
   parts: ItemParts,
   row: QuarantineRow,
-): Promise<Omit<QuarantineItem, "consequences" | "samePayload">> {
+): Promise<Omit<QuarantineItem, "consequences" | "samePayload" | "isSanctioned">> {
   const { contract } = parts;
   const evidence = evidenceOf(row);
   const payload = await parts.database.answering((store) => store.quarantine.payload(row.requestId));
@@ -54,9 +65,11 @@ export async function quarantineItem(
   const operation = operationOf(contract, row.operation);
   const run = await parts.database.answering((store) => store.reviewJobs.runOf(row.requestId));
   return {
-    ...toSummary(row),
+    ...toSummary({ ...row, check: evidence.check }),
     asOf: new Date().toISOString(),
     conclusion: conclusionOf(row),
+    difference: differenceOf(evidence),
+    replyStatus: replyStatusOf(row, run?.replyStatus ?? null),
     run: run && { runsAs: run.runsAs, outcome: run.outcome as ReviewOutcome, replyStatus: run.replyStatus },
     verdict: {
       sentence: verdictSentence(row, evidence),
@@ -70,7 +83,7 @@ export async function quarantineItem(
       principal: row.client ?? "unknown",
       host: row.host,
       hostNote: hostNote(parts, row.host),
-      receivedAt: row.at.toISOString(),
+      receivedAt: receivedAtOf(row),
       sizeBytes: Buffer.byteLength(text),
       contentType: "application/json",
       idempotencyKey: null,
@@ -96,11 +109,10 @@ const failingTesters = ({ hops }: Evidence): string[] => [
   ),
 ];
 
-function verdictSentence(row: QuarantineRow, { detail }: Evidence): string {
-  const why = detail === "" ? "" : `: ${detail}`;
-  if (row.reason === "signature" || row.reason === "rule")
-    return `Quarantined because it matched ${row.reason} ${row.check}${why}`;
-  return `Quarantined because the check “${checkTitle(row.check)}” failed (${row.check})${why}`;
+export function verdictSentence({ reason }: QuarantineRow, { check, detail }: Evidence): string {
+  // For a rule, the detail is of interest only if its expression failed.
+  const why = detail === "" || detail.startsWith("held for review") ? "" : `: ${detail}`;
+  return `It ${stopText({ reason, check })}${why}`;
 }
 
 function hostNote({ cluster }: ItemParts, host: string): string | null {
@@ -178,7 +190,7 @@ export function versionsOfRequest(
 async function confidenceOf(
   { database, registry }: ItemParts,
   row: QuarantineRow,
-  { executionServer, hops, diagnosis }: Evidence,
+  { executionServer, hops, diagnosis, blamed }: Evidence,
 ): Promise<QuarantineItem["confidence"]> {
   const incidents = await database.answering((store) => store.incidents.list({ limit: 500, openOnly: false }));
   const failures = incidents.filter(
@@ -193,7 +205,7 @@ async function confidenceOf(
     overloaded: null,
     intrusionAlerts: null,
     acceptedElsewhere,
-    sentence: diagnosis ? [title, ...proof].join(" ") : sentence,
+    sentence: diagnosis || !blamed ? [title, ...proof].join(" ") : sentence,
   };
 }
 
@@ -254,7 +266,7 @@ async function historyOf({ database }: ItemParts, row: QuarantineRow): Promise<Q
 }
 
 /** The last conclusive shadow run. A request that a signature blocked has none. */
-function replayOf(row: QuarantineRow, { hops }: Evidence): QuarantineItem["replay"] {
+function replayOf(row: QuarantineRow, { hops, check }: Evidence): QuarantineItem["replay"] {
   const runs = hops.flatMap((hop) => (hop.kind === "shadowEnded" && hop.judgement !== "inconclusive" ? [hop] : []));
   const last = runs.at(-1);
   if (!last) return null;
@@ -264,7 +276,7 @@ function replayOf(row: QuarantineRow, { hops }: Evidence): QuarantineItem["repla
     at: row.at.toISOString(),
     outcome: last.judgement === "malformed" && row.reason === "crash" ? "crashed again" : outcome,
     executionServer: servers.join(", "),
-    check: last.judgement === "malformed" ? row.check : null,
+    check: last.judgement === "malformed" ? check : null,
     stateDifference: [],
     replyStatus: null,
     sentence: `Run again alone, on the same versions, on ${servers.join(" and ")}: ${words}. ${last.detail}`.trim(),
@@ -281,7 +293,7 @@ const SHADOW_OUTCOMES = {
 export function whoOf(row: QuarantineRow): QuarantineItem["who"] {
   const notes = Array.isArray(row.notes) ? (row.notes as { at?: unknown; by?: unknown; text?: unknown }[]) : [];
   const claimedBy = claimOf(row);
-  const decision = [...notes].reverse().find(({ text }) => /^(released|confirmed): /.test(String(text ?? "")));
+  const decision = [...notes].reverse().find(({ text }) => /^(released|rejected|confirmed): /.test(String(text ?? "")));
   return {
     claimedBy,
     claimedUntil: claimedBy === null ? null : (row.claimedUntil?.toISOString() ?? null),

@@ -184,9 +184,7 @@ test("the preview of 200 releases is a few sentences", () => {
     signatures: requestIds.map((signature) => ({ signature, operation: "pay", wasActive: false, isActive: false })),
   });
   expect(sentences).toEqual([
-    expect.stringMatching(/^Not blocked: client c0, .*client c9 and 190 more\.$/),
-    "No signature matches 200 of the payloads.",
-    expect.stringContaining("Runs 200 requests on hold"),
+    "Runs 200 requests. The client gets the reply if the acceptance test passes.",
     "The 200 requests run one after another, in their order of arrival.",
   ]);
 });

@@ -3,30 +3,25 @@
  * and applies each decision; the rows here are updated when its events arrive.
  */
 import { operationTitle, requestTitle } from "@redoubt/application";
-import type {
-  ManagerOpening,
-  ManagerStore,
-  QuarantineBrief,
-  QuarantineGrouping,
-  QuarantineGroupRows,
-} from "@redoubt/database";
+import type { ManagerOpening, QuarantineBrief, QuarantineGrouping } from "@redoubt/database";
 import {
-  type Finding,
-  findings,
+  isDecided,
   type QuarantineState,
   quarantineStates,
   type RequestId,
   REVIEW_REQUESTS_MAX,
+  undecidedStates,
 } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
-import { classify } from "./finding.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
+import { classifyOlderRows, countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
 import { confidentialNames, maskedInput, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
+import { askedRerun, idsOf, type ReleaseAsk, ReleaseAsks } from "./release-asks.ts";
 import { decideRelease } from "./release-policy.ts";
 import { ReviewJobs, type ReviewJobsParts } from "./review-jobs.ts";
 import { describeEffects, type RequestDecision } from "./review-sentences.ts";
@@ -36,7 +31,6 @@ import type {
   DecisionPreview,
   QuarantineDecision,
   QuarantineFilter,
-  QuarantineGroup,
   QuarantineGroups,
   QuarantineItem,
   QuarantinePage,
@@ -45,16 +39,17 @@ import type {
 } from "./types.ts";
 
 const CLAIM_MS = 30 * 60_000;
-const UNDECIDED: readonly QuarantineState[] = ["new", "claimed", "waiting-second"];
-const DECIDED = quarantineStates.filter((state) => !UNDECIDED.includes(state));
-const STATE_AFTER = { release: "released", confirm: "confirmed", reopen: "new" } as const;
-const NOTE_VERBS = { release: "released", confirm: "confirmed", reopen: "reopened" } as const;
-const WAITS_FOR_SECOND = "Nothing is released yet: a second person with the approver role must agree.";
+const DECIDED = quarantineStates.filter(isDecided);
+const STATE_AFTER = { release: "released", reject: "rejected", confirm: "confirmed", reopen: "new" } as const;
+const NOTE_VERBS = { ...STATE_AFTER, reopen: "reopened" } as const;
+const WAITS_FOR_SECOND = "It now awaits a second person with the approver role.";
 
 interface Reasoned {
   readonly reason: string;
   /** The ID of the preview that the user has read. */
   readonly previewId?: string | undefined;
+  /** The decision approves this, and is refused if its requests no longer wait for it. */
+  readonly approvalId?: string | undefined;
 }
 
 type OfOne = Reasoned & { readonly requestId: RequestId };
@@ -67,6 +62,7 @@ interface QuarantineParts extends BaseParts<"feed" | "regulator">, ItemParts, Re
 export class Quarantine {
   readonly jobs: ReviewJobs;
   readonly twoPersonRule: TwoPersonRule;
+  readonly asks: ReleaseAsks;
   readonly #parts: QuarantineParts;
   /** Requests with a decision in progress. */
   readonly #deciding = new Set<string>();
@@ -75,6 +71,7 @@ export class Quarantine {
     this.#parts = parts;
     this.jobs = new ReviewJobs(parts);
     this.twoPersonRule = new TwoPersonRule(parts.database);
+    this.asks = new ReleaseAsks(parts);
   }
 
   open(opening: Pick<ManagerOpening, "settings">): void {
@@ -119,12 +116,14 @@ export class Quarantine {
   async item(requestId: string): Promise<QuarantineItem> {
     const row = await this.#parts.database.answering((store) => store.quarantine.get(requestId));
     if (!row) throw notFound();
-    const [evidence, consequences, same] = await Promise.all([
+    const [evidence, consequences, same, release] = await Promise.all([
       quarantineItem(this.#parts, row),
       this.#consequences(row),
       this.#samePayload(row),
+      this.#parts.regulator.preview({ kind: "release", requestIds: idsOf([row]), rerun: false }).catch(() => undefined),
     ]);
-    return { ...evidence, consequences, samePayload: same.map(toSummary) };
+    const isSanctioned = row.finding === "attack" || (release?.senders.some(({ losesBlock }) => losesBlock) ?? false);
+    return { ...evidence, consequences, isSanctioned, samePayload: same.map(toSummary) };
   }
 
   async #samePayload(row: QuarantineBrief): Promise<QuarantineBrief[]> {
@@ -132,7 +131,7 @@ export class Quarantine {
     if (payloadKey === null) return [row];
     const found = await this.#parts.database.answering((store) =>
       Promise.all(
-        [UNDECIDED, DECIDED].map((states) =>
+        [undecidedStates, DECIDED].map((states) =>
           store.quarantine.oldest({ payloadKey, states, limit: REVIEW_REQUESTS_MAX }),
         ),
       ),
@@ -153,9 +152,10 @@ export class Quarantine {
         throw error;
       }
     };
-    const [release, rerun, confirm, reopen] = await Promise.all([
+    const [release, rerun, reject, confirm, reopen] = await Promise.all([
       sentencesOf({ kind: "release", requestIds, rerun: false }),
       sentencesOf({ kind: "release", requestIds, rerun: true }),
+      sentencesOf({ kind: "reject", requestIds }),
       sentencesOf({ kind: "confirm", requestIds }),
       sentencesOf({ kind: "reopen", requestIds }),
     ]);
@@ -163,7 +163,14 @@ export class Quarantine {
       row.held && row.expiresAt
         ? `It is held until ${row.expiresAt.toISOString()} and then rejected. Nothing is released automatically.`
         : "It stays quarantined. Nothing is released automatically.";
-    return { release, rerun: rerun.filter((each) => !release.includes(each)), confirm, reopen, nothing: [nothing] };
+    return {
+      release,
+      rerun: rerun.filter((each) => !release.includes(each)),
+      reject,
+      confirm,
+      reopen,
+      nothing: [nothing],
+    };
   }
 
   async payload({ requestId, unmask }: { requestId: string; unmask: boolean }): Promise<QuarantinePayload> {
@@ -192,58 +199,97 @@ export class Quarantine {
 
   async claim(requestId: string, actor: Actor): Promise<QuarantineDecision> {
     const claimedUntil = new Date(Date.now() + CLAIM_MS);
-    await this.#transition(requestId, ["new", "claimed"], actor, { to: "claimed", reviewer: actor.name, claimedUntil });
+    const { database, feed } = this.#parts;
+    const change = { to: "claimed", reviewer: actor.name, claimedUntil } as const;
+    const previous = await database.answering((store) => store.quarantine.get(requestId));
+    const changed = await database.answering((store) =>
+      store.quarantine.transition(requestId, ["new", "claimed"], change),
+    );
+    if (!changed.ok) {
+      if (changed.error.code === "not-found") throw notFound();
+      throw new AdministrationError("conflict", `This request is already ${changed.error.current.state}.`);
+    }
+    const [from, by] = [(previous?.state ?? "new") as QuarantineState, actor.name.slice(0, 200)];
+    void feed.record({ kind: "quarantine.changed", severity: "info", requestId, from, to: "claimed", by });
     const effects = ["You have claimed this request for 30 minutes; others see that."];
     return { requestId, state: "claimed", rerunRequestId: null, effects };
   }
 
-  /** Only records that a second person must decide; nothing is released. */
-  async requestRelease({ requestId, reason }: OfOne, actor: Actor): Promise<QuarantineDecision> {
-    await this.#transition(requestId, UNDECIDED, actor, { to: "waiting-second", releaseRequestedBy: actor.name });
-    await this.#addNote([requestId], actor, `asks for release: ${reason}`);
-    return { requestId, state: "waiting-second", rerunRequestId: null, effects: [WAITS_FOR_SECOND] };
-  }
-
   /** Changes nothing. It fails where the decision itself would. */
-  async preview(decision: RequestDecision, actor: Actor): Promise<DecisionPreview> {
-    const rows = await this.#decidable(decision);
+  async preview(wanted: RequestDecision, actor: Actor): Promise<DecisionPreview> {
+    const { decision, toAsk } = await this.#underRule(wanted, actor);
     const preview = describeEffects(decision, await this.#parts.regulator.preview(decision));
-    if (needingSecond(decision, rows, actor).length === 0) return preview;
-    const first = "This only requests the release. Once a second person with the approver role agrees, it does this:";
-    return { ...preview, sentences: [first, ...preview.sentences] };
+    if (toAsk.length === 0) return preview;
+    return { ...preview, needsApproval: true, sentences: [...preview.sentences, "An approver must agree first."] };
   }
 
   /** Applies to all of the requests or none. Resolves once the regulator has applied it and it is recorded. */
-  async decide(decision: RequestDecision, { reason, previewId }: Reasoned, actor: Actor): Promise<BulkDecision> {
-    const { requestIds, kind } = decision;
-    if (requestIds.some((requestId) => this.#deciding.has(requestId)))
-      throw new AdministrationError("conflict", "A decision on this request is in progress; try again in a moment.");
-    for (const requestId of requestIds) this.#deciding.add(requestId);
-    try {
-      const waiting = needingSecond(decision, await this.#decidable(decision), actor);
-      if (waiting.length > 0) return await this.#requestReleases(decision, waiting, reason, actor);
-      const effects = await this.#parts.regulator.decide(decision, actor.name, previewId);
+  decide(wanted: RequestDecision, { reason, previewId, approvalId }: Reasoned, actor: Actor): Promise<BulkDecision> {
+    const { regulator, database } = this.#parts;
+    const { requestIds, kind } = wanted;
+    return this.#exclusively(requestIds, async () => {
+      if (approvalId !== undefined) await this.#checkWaiting(approvalId, requestIds);
+      const { decision, toAsk } = await this.#underRule(wanted, actor);
+      if (decision.kind === "release" && toAsk.length > 0) {
+        const effects = await regulator.preview(decision);
+        await this.asks.add(toAsk, decision.rerun, reason, actor);
+        const none = { senders: [], moreSenders: 0, signatures: [], runs: [], jobId: null };
+        return { ...effects, ...none, sentences: [WAITS_FOR_SECOND], state: "waiting-second" };
+      }
+      // An older regulator would block the sender. It computes another ID, and so does nothing.
+      const guard = kind === "reject" ? (await regulator.preview(decision)).previewId : undefined;
+      const effects = await regulator.decide(decision, actor.name, previewId ?? guard);
       if (effects.requestIds.length === 0) throw new AdministrationError("conflict", ALREADY_RUN);
       // The decision is in force now, so a slow database must not turn it into an error.
       const note = { at: new Date(), by: actor.name, text: `${NOTE_VERBS[kind]}: ${reason}` };
       const jobId = await this.jobs.start(kind, actor.name, effects);
-      await this.#parts.database.persistently((store) => store.quarantine.addNote(effects.requestIds, note));
+      await database.persistently((store) => store.quarantine.addNote(effects.requestIds, note));
       return { ...describeEffects(decision, effects), state: STATE_AFTER[kind], jobId };
+    });
+  }
+
+  /** Declines or withdraws it. */
+  dropAsk(ask: ReleaseAsk, note: string, actor: Actor): Promise<void> {
+    return this.#exclusively(idsOf(ask.rows), async () => {
+      await this.#checkWaiting(ask.id, idsOf(ask.rows));
+      await this.asks.drop(ask, note, actor);
+    });
+  }
+
+  async #checkWaiting(approvalId: string, requestIds: readonly string[]): Promise<void> {
+    const [ask] = await this.asks.list(requestIds);
+    if (ask?.id !== approvalId || ask.rows.length !== requestIds.length)
+      throw new AdministrationError("conflict", "What was asked has changed meanwhile. Review it again.");
+  }
+
+  async #exclusively<Result>(requestIds: readonly string[], work: () => Promise<Result>): Promise<Result> {
+    if (requestIds.some((requestId) => this.#deciding.has(requestId)))
+      throw new AdministrationError("conflict", "A decision on this request is in progress; try again in a moment.");
+    for (const requestId of requestIds) this.#deciding.add(requestId);
+    try {
+      return await work();
     } finally {
       for (const requestId of requestIds) this.#deciding.delete(requestId);
     }
   }
 
-  async #requestReleases(
-    decision: RequestDecision,
-    requestIds: RequestId[],
-    reason: string,
+  /** Applies the two-person rule. If one request needs approval, all wait, so that they still run in their order. */
+  async #underRule(
+    wanted: RequestDecision,
     actor: Actor,
-  ): Promise<BulkDecision> {
-    const effects = await this.#parts.regulator.preview(decision);
-    for (const requestId of requestIds) await this.requestRelease({ requestId, reason }, actor);
-    const none = { senders: [], moreSenders: 0, signatures: [], runs: [] };
-    return { ...effects, ...none, requestIds, sentences: [WAITS_FOR_SECOND], state: "waiting-second", jobId: null };
+  ): Promise<{ decision: RequestDecision; toAsk: QuarantineBrief[] }> {
+    const rows = await this.#decidable(wanted);
+    if (wanted.kind !== "release") return { decision: wanted, toAsk: [] };
+    const unasked = rows.filter(({ state }) => state !== "waiting-second");
+    if (needsSecond(rows, actor)) return { decision: { ...wanted, requestIds: idsOf(unasked) }, toAsk: unasked };
+    const approved = idsOf(rows.filter(({ severity }) => severity === "high"));
+    const rerun = approved.length === 0 ? wanted.rerun : askedRerun(await this.asks.list(approved), wanted.rerun);
+    if (rerun !== wanted.rerun && unasked.some(({ held }) => !held))
+      throw new AdministrationError(
+        "conflict",
+        "A run was asked for only some of these requests. Approve those first.",
+      );
+    return { decision: { ...wanted, rerun }, toAsk: [] };
   }
 
   release(order: OfOne & { readonly rerun: boolean }, actor: Actor): Promise<BulkDecision> {
@@ -271,34 +317,6 @@ export class Quarantine {
     }
     return rows;
   }
-
-  async #addNote(requestIds: readonly string[], actor: Actor, text: string): Promise<void> {
-    const note = { at: new Date(), by: actor.name, text };
-    await this.#parts.database.answering((store) => store.quarantine.addNote(requestIds, note));
-  }
-
-  async #transition(
-    requestId: string,
-    from: readonly QuarantineState[],
-    actor: Actor,
-    change: { to: QuarantineState; reviewer?: string; claimedUntil?: Date; releaseRequestedBy?: string },
-  ): Promise<void> {
-    const { database, feed } = this.#parts;
-    const previous = await database.answering((store) => store.quarantine.get(requestId));
-    const changed = await database.answering((store) => store.quarantine.transition(requestId, from, change));
-    if (!changed.ok) {
-      if (changed.error.code === "not-found") throw notFound();
-      throw new AdministrationError("conflict", `This request is already ${changed.error.current.state}.`);
-    }
-    void feed.record({
-      kind: "quarantine.changed",
-      severity: "info",
-      requestId,
-      from: (previous?.state ?? "new") as QuarantineState,
-      to: change.to,
-      by: actor.name.slice(0, 200),
-    });
-  }
 }
 
 const ALREADY_RUN = "This held request was released and has run, which cannot be undone. Block its client instead.";
@@ -306,72 +324,19 @@ const ALREADY_RUN = "This held request was released and has run, which cannot be
 const notFound = (): AdministrationError =>
   new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
 
-const isUndecided = ({ state }: QuarantineBrief): boolean => UNDECIDED.includes(state as QuarantineState);
-
 /** Why this decision is not allowed for this request; undefined if it is allowed. */
 function obstacleTo({ kind }: RequestDecision, row: QuarantineBrief): string | undefined {
-  if (isUndecided(row)) return kind === "reopen" ? "This request has no decision to reopen." : undefined;
+  if (!isDecided(row.state)) return kind === "reopen" ? "This request has no decision to reopen." : undefined;
   const hasRun = row.held && row.state === "released";
   if (kind === "reopen") return hasRun ? ALREADY_RUN : undefined;
   const by = row.decidedBy === null ? "" : ` by ${row.decidedBy}`;
   return `This request was already ${row.state}${by}; a decision is taken once${hasRun ? "" : ", unless it is reopened"}.`;
 }
 
-/** The requests that need a second person's approval for release. Throws if the two-person rule refuses. */
-function needingSecond({ kind }: RequestDecision, rows: readonly QuarantineBrief[], actor: Actor): RequestId[] {
-  if (kind !== "release") return [];
-  return rows.flatMap((row) => {
-    const verdict = decideRelease({ ...toSummary(row), who: row }, actor);
+/** Whether the release must first be put to a second person. Throws if the two-person rule refuses. */
+function needsSecond(rows: readonly QuarantineBrief[], actor: Actor): boolean {
+  const verdicts = rows.map((row) => decideRelease({ ...toSummary(row), who: row }, actor));
+  for (const verdict of verdicts)
     if (verdict.kind === "refuse") throw new AdministrationError("refused", verdict.sentence);
-    return verdict.kind === "request-second" ? [row.requestId as RequestId] : [];
-  });
-}
-
-async function countsOf(store: ManagerStore): Promise<Record<QuarantineState, number>> {
-  const counts = await store.quarantine.counts("malformed");
-  return Object.fromEntries(quarantineStates.map((state) => [state, counts[state] ?? 0])) as Record<
-    QuarantineState,
-    number
-  >;
-}
-
-async function undecidedOf(store: ManagerStore): Promise<Record<Finding, number>> {
-  const counts = Object.fromEntries(findings.map((finding) => [finding, 0])) as Record<Finding, number>;
-  for (const { finding, count } of await store.quarantine.findings(UNDECIDED))
-    counts[(finding as Finding | null) ?? "unproved"] += count;
-  return counts;
-}
-
-const CLASSIFIED_AT_ONCE = 200;
-
-async function classifyOlderRows({ quarantine }: ManagerStore): Promise<void> {
-  for (let count = CLASSIFIED_AT_ONCE; count === CLASSIFIED_AT_ONCE; ) {
-    const rows = await quarantine.unclassified(CLASSIFIED_AT_ONCE);
-    for (const row of rows) await quarantine.classify(row.requestId, classify(row));
-    count = rows.length;
-  }
-}
-
-function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {
-  if (!rows[0]) return [];
-  const first = toSummary(rows[0]);
-  const states: QuarantineGroup["states"] = {};
-  for (const row of rows) states[row.state as QuarantineState] = (states[row.state as QuarantineState] ?? 0) + 1;
-  return [
-    {
-      key,
-      payloadKey: first.payloadKey,
-      first,
-      total,
-      requestIds: rows.map(({ requestId }) => requestId),
-      undecidedIds: rows.filter(isUndecided).map(({ requestId }) => requestId),
-      rejected: rows.filter((row) => isUndecided(row) && !row.held).length,
-      findings: [...new Set(rows.map((row) => toSummary(row).finding))],
-      clients: [...new Set(rows.map(({ client }) => client ?? "unknown"))],
-      hosts: [...new Set(rows.map(({ host }) => host))],
-      states,
-      signatureId: rows.find(({ signatureId }) => signatureId !== null)?.signatureId ?? null,
-      lastAt: lastAt.toISOString(),
-    },
-  ];
+  return verdicts.some(({ kind }) => kind === "request-second");
 }

@@ -3,6 +3,7 @@
  * request and a different user with the approver role. Administrators and the CLI are not exempt.
  */
 
+import { isDecided } from "@redoubt/shared";
 import type { Actor } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import type { QuarantineItem } from "./types.ts";
@@ -13,7 +14,7 @@ export function decideRelease(
   item: Pick<QuarantineItem, "severity" | "state"> & { who: Pick<QuarantineItem["who"], "releaseRequestedBy"> },
   actor: Pick<Actor, "name" | "role">,
 ): ReleaseDecision {
-  if (item.state === "released" || item.state === "confirmed" || item.state === "expired") {
+  if (isDecided(item.state)) {
     return {
       kind: "refuse",
       sentence: `This request was already ${item.state}; a decision is taken once, unless it is reopened.`,

@@ -22,6 +22,13 @@ export interface ObjectChange {
   fields: FieldChange[];
 }
 
+/** What a failed check compared. Values are null where only a replay shows them. */
+export interface Difference {
+  field: string;
+  expected: string | null;
+  actual: string | null;
+}
+
 /** What the request would have done. */
 export interface ReplayChanges {
   /** `body` is JSON text. */
@@ -45,6 +52,7 @@ export interface QuarantineReplay {
   outcome: DryRunVerdict["kind"];
   /** The failed check; null unless the outcome is a failure. */
   check: string | null;
+  difference: Difference | null;
   /** The verdict in words. */
   sentence: string;
   /** What the verdict means for the decision. */

@@ -41,7 +41,7 @@ export function verdictAdvice(verdict: DryRunVerdict, { role }: ReplayVersion): 
   if (verdict.kind === "failed") return "This version would not release the reply or keep the changes.";
   if (verdict.kind !== "passed")
     return "Only the execution server reports this. If it surprises you, replay the request again.";
-  if (role === "current") return "If it is released and run again, it does this unless the state changes first.";
+  if (role === "current") return "If you run it, it does this unless the state changes first.";
   const next = role === "candidate" ? "deploy the candidate" : "roll back to this version";
   return `A released request runs on the current version, so ${next} before you run it again.`;
 }

@@ -1,8 +1,9 @@
 /** Replays a quarantined request on a loaded application version, as a dry run, and notes the verdict on the request. */
-import type { RequestId } from "@redoubt/shared";
+import { type RequestId, splitMismatch } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
+import { differenceOf, shownMismatch } from "./difference.ts";
 import { describeChanges } from "./replay-changes.ts";
 import type { QuarantineReplay, ReplayVersion } from "./replay-types.ts";
 import { verdictAdvice, verdictSentence, verdictSummary, versionName } from "./replay-verdict.ts";
@@ -49,13 +50,16 @@ export class Replays {
     const version = this.#versionOf(order.version ?? applications.current);
     const { contracts } = applications;
     const { operation } = row;
-    const outcome = await regulator.replay({
+    const answer = await regulator.replay({
       requestId,
       operation,
       inputText: Buffer.from(payload).toString("utf8"),
       principal: row.client ?? "",
       applicationVersion: version.hash,
     });
+    const { detail, mismatch } = splitMismatch(answer.kind === "failed" ? answer.detail : "");
+    const outcome = answer.kind === "failed" ? { ...answer, detail } : answer;
+    const described = outcome.kind === "failed" ? differenceOf(outcome) : null;
     const at = new Date();
     const summary = `on ${versionName(version)}: ${verdictSummary(outcome)}`;
     await database.answering(({ quarantine }) =>
@@ -69,6 +73,7 @@ export class Replays {
       version,
       outcome: outcome.kind,
       check: "check" in outcome ? outcome.check : null,
+      difference: mismatch ? shownMismatch(mismatch, contracts, unmask) : described,
       sentence: verdictSentence(outcome, version),
       advice: verdictAdvice(outcome, version),
       executionServer: outcome.server === "" ? null : outcome.server,

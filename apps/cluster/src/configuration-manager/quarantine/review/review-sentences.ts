@@ -1,14 +1,13 @@
 /** The effects of a decision in sentences. Every sentence is derived from what the regulator computed. Pure. */
-import type { ReviewDecision, ReviewEffects, SenderEffect, SignatureEffect } from "@redoubt/shared";
+import type { ReviewDecision, ReviewEffects, SenderEffect } from "@redoubt/shared";
 import type { DecisionPreview } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-/** The answer's `senders` and `signatures` have them all. */
+/** The answer's `senders` has them all. */
 const NAMES_SHOWN_MAX = 10;
-const SIGNATURES_SHOWN_MAX = 2;
 
 const listed = (all: readonly string[], max: number): string =>
   all.slice(0, max).join(", ") + (all.length > max ? ` and ${all.length - max} more` : "");
@@ -19,91 +18,69 @@ function durationText(ms: number): string {
   return ms % HOUR_MS === 0 ? `for ${counted(ms / HOUR_MS, "hour")}` : `for ${counted(Math.ceil(ms / 1000), "second")}`;
 }
 
-function headingOf({
-  wasBlocked,
-  isBlocked,
-  losesBlock,
-  isExempt,
-  isShared,
-  isIndirect,
-  blockMs,
-}: SenderEffect): string {
+/** Undefined if nothing changes for the sender, unless the decision's name would suggest otherwise. */
+function headingOf(decision: ReviewDecision["kind"], sender: SenderEffect): string | undefined {
+  const { kind, wasBlocked, isBlocked, losesBlock, isExempt, isShared, isIndirect, blockMs } = sender;
   const why = isIndirect ? " (sent the same payload)" : "";
   if (isBlocked && !wasBlocked) return `Blocks ${durationText(blockMs)}${why}`;
   if (wasBlocked && !isBlocked) return `Unblocks${why}`;
+  if (isBlocked && decision === "confirm") return "Confirms the block of";
   if (isBlocked) return losesBlock ? "Stays blocked for another reason" : "Stays blocked";
-  if (isShared && !isExempt) return "Not blocked (other callers use this address)";
-  return isExempt ? "Not blocked (on the allow list, or an address of the cluster)" : "Not blocked";
+  if (decision !== "confirm" || kind === "address") return undefined;
+  if (isExempt) return "Cannot block (on the allow list, or an address of the cluster)";
+  return isShared ? "Cannot block (other callers use this address)" : undefined;
 }
 
-function senderSentences({ senders, moreSenders }: ReviewEffects): string[] {
+function senderSentences({ kind }: ReviewDecision, { senders, moreSenders }: ReviewEffects): string[] {
   const byHeading = new Map<string, string[]>();
   for (const sender of senders) {
-    const heading = headingOf(sender);
-    byHeading.set(heading, [...(byHeading.get(heading) ?? []), `${sender.kind} ${sender.name}`]);
+    const heading = headingOf(kind, sender);
+    if (heading) byHeading.set(heading, [...(byHeading.get(heading) ?? []), `${sender.kind} ${sender.name}`]);
   }
   const sentences = [...byHeading].map(([heading, names]) => `${heading}: ${listed(names, NAMES_SHOWN_MAX)}.`);
   return moreSenders === 0 ? sentences : [...sentences, `${moreSenders} more clients and addresses are affected.`];
 }
 
-function signatureSentence({ signature, operation, wasActive, isActive }: SignatureEffect): string {
-  if (isActive)
-    return `${wasActive ? "Keeps" : "Adds"} signature ${signature}: whoever sends this payload to ${operation} is rejected and blocked.`;
-  return wasActive
-    ? `Removes signature ${signature}: this payload is no longer rejected on arrival.`
-    : `No signature matches this payload of ${operation}.`;
-}
-
-/** Many signatures with the same change are one sentence. */
 function signatureSentences({ signatures, withdrawn = [] }: ReviewEffects): string[] {
-  const summaries: [boolean, boolean, (count: number) => string][] = [
-    [false, true, (count) => `Adds ${count} signatures: whoever sends one of these payloads is rejected and blocked.`],
-    [true, true, (count) => `Keeps ${count} signatures.`],
-    [true, false, (count) => `Removes ${count} signatures: these payloads are no longer rejected on arrival.`],
-    [false, false, (count) => `No signature matches ${count} of the payloads.`],
-  ];
+  const added = signatures.filter(({ wasActive, isActive }) => isActive && !wasActive).length;
+  const removed = signatures.filter(({ wasActive, isActive }) => wasActive && !isActive).length + withdrawn.length;
   return [
-    ...summaries.flatMap(([wasActive, isActive, summary]) => {
-      const alike = signatures.filter((each) => each.wasActive === wasActive && each.isActive === isActive);
-      return alike.length > SIGNATURES_SHOWN_MAX ? [summary(alike.length)] : alike.map(signatureSentence);
-    }),
-    ...(withdrawn.length > SIGNATURES_SHOWN_MAX
-      ? [`Removes ${withdrawn.length} signatures that were learned from these requests.`]
-      : withdrawn.map((id) => `Removes signature ${id}, which was learned from it.`)),
-  ];
+    added > 0 && `Adds ${counted(added, "signature")}: whoever sends the same payload is rejected and blocked.`,
+    removed > 0 && `Removes ${counted(removed, "signature")}, so that such input is admitted again.`,
+  ].filter((sentence) => sentence !== false);
 }
 
 function requestSentences(decision: ReviewDecision, effects: ReviewEffects): string[] {
   const { requestIds, runs, rejected, skipped, evicted } = effects;
   const held = runs.filter(({ requestId, runsAs }) => requestId === runsAs).length;
-  const reruns = runs.length - held;
-  const unchanged = requestIds.length - runs.length - rejected.length;
-  const noRerun = decision.kind === "release" && decision.rerun ? " (already rerun, or no longer runnable)" : "";
+  const others = requestIds.length - runs.length - rejected.length;
+  const isRun = decision.kind === "release" && decision.rerun;
+  const isReopening = decision.kind === "reopen";
   const parts: [number, (requests: string) => string][] = [
-    [
-      held,
-      (requests) => `Runs ${requests} on hold once more; the client gets the reply if the acceptance test passes.`,
-    ],
-    [reruns, (requests) => `Runs ${requests} again under a new ID, at most once and with the acceptance test.`],
+    [held, (requests) => `Runs ${requests}. The client gets the reply if the acceptance test passes.`],
+    [runs.length - held, (requests) => `Runs ${requests} again under a new ID, with the acceptance test.`],
     [
       runs.length > 1 ? runs.length : 0,
       (requests) => `The ${requests} run one after another, in their order of arrival.`,
     ],
-    [rejected.length, (requests) => `Permanently rejects ${requests} on hold.`],
-    [unchanged, (requests) => `Leaves ${requests} rejected${noRerun}.`],
+    [rejected.length, (requests) => `Rejects ${requests}. The client gets 403.`],
+    [isRun ? others : 0, (requests) => `Cannot run ${requests}: already run, or no longer runnable.`],
+    [isRun ? 0 : others, (requests) => `${isReopening ? "Reopens" : "Closes"} the review of ${requests}.`],
     [skipped.length, (requests) => `Skips ${requests} that already left the quarantine and ran.`],
-    [evicted.length, (requests) => `Cannot block or rerun ${requests} that the regulator's log no longer holds.`],
+    [
+      decision.kind === "confirm" || isReopening ? evicted.length : 0,
+      (requests) => `Cannot block the senders of ${requests} that the regulator's log no longer holds.`,
+    ],
   ];
   return parts.filter(([count]) => count > 0).map(([count, sentence]) => sentence(counted(count, "request")));
 }
 
 export function describeEffects(decision: ReviewDecision, effects: ReviewEffects): DecisionPreview {
-  const sentences = [
-    ...senderSentences(effects),
-    ...signatureSentences(effects),
-    ...requestSentences(decision, effects),
-  ];
-  return { ...effects, sentences };
+  const requests = requestSentences(decision, effects);
+  const sanctions = [...senderSentences(decision, effects), ...signatureSentences(effects)];
+  // What the decision is named after comes first.
+  const isAboutRequests = effects.runs.length + effects.rejected.length > 0 || decision.kind === "reject";
+  return { ...effects, sentences: isAboutRequests ? [...requests, ...sanctions] : [...sanctions, ...requests] };
 }
 
 /** The changes alone, for the audit log: "unblocked mallory, 198.51.100.7; removed 1 signature". */

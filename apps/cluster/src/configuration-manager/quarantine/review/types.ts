@@ -1,5 +1,6 @@
 /** Plain data about quarantined requests (L1): the list and the eight evidence blocks an administrator decides on. */
 import type { Finding, QuarantineReason, QuarantineState, ReviewEffects } from "@redoubt/shared";
+import type { Difference } from "./replay-types.ts";
 
 export interface QuarantineSummary {
   requestId: string;
@@ -13,6 +14,8 @@ export interface QuarantineSummary {
   check: string;
   at: string;
   state: QuarantineState;
+  /** Its state and why it was stopped, in one line. */
+  summary: string;
   severity: "low" | "high";
   claimedBy: string | null;
   /** A held request is still waiting for a decision; a rejected one already had its 403. */
@@ -63,6 +66,8 @@ export interface QuarantineGroups {
 export interface DecisionPreview extends ReviewEffects {
   /** The same effects, described in sentences. */
   sentences: string[];
+  /** Set in a preview: the decision only asks a second person. */
+  needsApproval?: true;
 }
 
 export interface BulkDecision extends DecisionPreview {
@@ -85,7 +90,7 @@ export interface ReviewRun {
 
 export interface ReviewJobSummary {
   jobId: string;
-  decision: "release" | "confirm" | "reopen";
+  decision: "release" | "reject" | "confirm" | "reopen";
   by: string;
   at: string;
   total: number;
@@ -111,6 +116,7 @@ export interface QuarantineFilter {
   states?: QuarantineState[] | undefined;
   reasons?: QuarantineReason[] | undefined;
   operation?: string | undefined;
+  check?: string | undefined;
   client?: string | undefined;
   host?: string | undefined;
   payloadKey?: string | undefined;
@@ -172,6 +178,11 @@ export interface ShadowRun {
 export interface QuarantineItem extends QuarantineSummary {
   asOf: string;
   conclusion: Conclusion;
+  difference: Difference | null;
+  /** Its sender is blocked or slowed for it, or its payload has a signature. */
+  isSanctioned: boolean;
+  /** The status of its client's answer; null if that is unknown, or if it is running. */
+  replyStatus: number | null;
   /** What happened when it ran after a release. */
   run: ReviewRun | null;
   /** Block 1: one sentence that says what failed and where it came from. */
@@ -230,6 +241,7 @@ export interface QuarantineItem extends QuarantineSummary {
   consequences: {
     release: string[];
     rerun: string[];
+    reject: string[];
     confirm: string[];
     /** Empty unless it is decided and can be reopened. */
     reopen: string[];

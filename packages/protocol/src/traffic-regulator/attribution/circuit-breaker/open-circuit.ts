@@ -105,6 +105,7 @@ export function withhold(regulator: AttributionContext, request: PendingRequest,
   if (request.internal || withheld.size >= WITHHELD_MAX || ofClient >= WITHHELD_PER_CLIENT_MAX) return false;
   withheld.add(request);
   request.withheldFor = check;
+  request.withheldAs = { blame: request.blame, status: withheldResponse(regulator, request).status };
   request.hasFailed = true;
   request.blame = undefined;
   request.strikes.clear();
@@ -172,6 +173,7 @@ function passOn(regulator: AttributionContext, request: PendingRequest): void {
 function serve(regulator: AttributionContext, request: PendingRequest): void {
   regulator.attribution.withheld.delete(request);
   request.withheldFor = undefined;
+  request.withheldAs = undefined;
   request.fault = undefined;
   request.hasPassedShadowRun = false;
   request.failures = 0;

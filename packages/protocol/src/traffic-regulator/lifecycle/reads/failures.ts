@@ -68,6 +68,7 @@ function entryOf(
     executionServer: "",
     blamed: false,
     ...(check === "oversize" ? { failure: check } : { failure: "thrown", diagnosis: { cause: "operation", objects } }),
+    admittedAt: record.admittedAt,
     at: Math.trunc(step.wall),
   };
 }

@@ -1,0 +1,40 @@
+/** `redoubt approval`: the releases and repairs that await a second person. */
+import type { Command } from "commander";
+import { administer } from "../../administration.ts";
+import { print, printJson, shortened } from "../../output.ts";
+import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+
+const ANSWERS = [
+  ["approve", "carry out exactly what was asked; needs the approver role"],
+  ["decline", "refuse what was asked; needs the approver role"],
+  ["withdraw", "take back what you asked for"],
+] as const;
+
+export function registerApproval(program: Command): void {
+  const approval = program
+    .command("approval")
+    .description("answer the releases and repairs that await a second person");
+  withCommonOptions(approval.command("list").description("list what awaits approval, oldest first")).action(list);
+  for (const [answer, description] of ANSWERS)
+    withCommonOptions(approval.command(`${answer} <approvalId>`).description(description))
+      .requiredOption("--reason <text>", "reason to record in the audit log")
+      .action(async (approvalId: string, { data, json, reason }: CommonOptions & { reason: string }) => {
+        const done = await administer(data, ({ approvals }) => approvals[answer].mutate({ approvalId, reason }));
+        if (json) return printJson(done);
+        print(done.sentence);
+        if (done.jobId !== null) print(`Results: redoubt quarantine job ${done.jobId} --wait`);
+        else if (answer === "approve") print(`Progress: redoubt repair show ${done.repairId}`);
+      });
+}
+
+async function list({ data, json }: CommonOptions): Promise<void> {
+  const waiting = await administer(data, ({ approvals }) => approvals.list.query());
+  if (json) return printJson(waiting);
+  if (waiting.length === 0) print("Nothing awaits approval.");
+  for (const each of waiting) {
+    print(`${each.approvalId}: ${each.title}\n  asked by ${each.by} at ${each.at}: ${each.reason}`);
+    for (const line of [...each.details, each.notice ?? []].flat()) print(`  ${line}`);
+    for (const { requestId, title, client } of each.kind === "release" ? each.requests : [])
+      print(`  ${shortened(requestId)} ${title}, from ${client}`);
+  }
+}

@@ -1,0 +1,41 @@
+import type { ContractJson } from "@redoubt/application";
+import { splitMismatch, withMismatch } from "@redoubt/shared";
+import { expect, test } from "vitest";
+import { differenceOf, shownMismatch } from "./difference.ts";
+import { MASK } from "./quarantine-payload.ts";
+
+const contracts = [{ objects: { user: { confidential: [{ field: "card" }] } } }] as unknown as ContractJson[];
+const values = { expected: '"Smith&Sons"', actual: '"Smith&amp;Sons"' };
+
+test.each([
+  [
+    "conserves",
+    "the sum over account objects must be 2, not 52",
+    { field: "sum over account objects", expected: "2", actual: "52" },
+  ],
+  [
+    "results-in",
+    "field name of user/7 does not have the expected value",
+    { field: "name of user/7", expected: null, actual: null },
+  ],
+  ["own-check", "name must not change", null],
+])("the detail of %s", (check, detail, difference) => {
+  expect(differenceOf({ check, detail })).toEqual(difference);
+});
+
+test.each([
+  ["user/7", ["name"], false, "name of user/7", values.actual],
+  ["user/7", ["card", "4111"], false, "card of user/7", MASK],
+  ["user/7", ["card"], true, "card of user/7", values.actual],
+  ["reply", ["text"], false, "text of reply", MASK],
+  ["$credential/7", [], true, "$credential/7", MASK],
+])("a mismatch in %s at %j, unmasked: %s", (object, path, unmask, field, actual) => {
+  expect(shownMismatch({ object, path, ...values }, contracts, unmask)).toMatchObject({ field, actual });
+});
+
+test("no value stays in a detail, even if the mismatch was truncated", () => {
+  const mismatch = { object: "user/7", path: ["name"], ...values };
+  const text = withMismatch("wrong", mismatch);
+  expect(splitMismatch(text)).toEqual({ detail: "wrong", mismatch });
+  expect(splitMismatch(text.slice(0, -3))).toEqual({ detail: "wrong" });
+});

@@ -1,0 +1,40 @@
+/** What a failed check found: the field, its expected value and its actual value. Pure. */
+import { ACCOUNT_PART, type ContractJson } from "@redoubt/application";
+import { hasSecretValue, type Mismatch } from "@redoubt/shared";
+import { confidentialNames, MASK } from "./quarantine-payload.ts";
+import type { Difference } from "./replay-types.ts";
+
+/** The details of the built-in checks. Deployed bundles contain these texts, so they do not change. */
+const DETAILS: ReadonlyMap<string, RegExp> = new Map([
+  ["conserves", /^the (?<field>sum over \S+ objects) must be (?<expected>-?\d+), not (?<actual>-?\d+)/],
+  ["results-in", /^(?:field )?(?<field>.+?) does not have the expected value/],
+  ["only-changes", /^field (?<field>.+?) must not change/],
+  ["unchanged", /^(?<field>.+?) must not change/],
+  ["reply-derived", /^the (?<field>reply) does not match/],
+]);
+
+/** As much as every role may see. */
+export function differenceOf({
+  check,
+  detail,
+}: {
+  readonly check: string;
+  readonly detail: string;
+}): Difference | null {
+  const { field, expected = null, actual = null } = DETAILS.get(check)?.exec(detail)?.groups ?? {};
+  return field === undefined ? null : { field, expected, actual };
+}
+
+/** Masked like the rest of a replay. */
+export function shownMismatch(mismatch: Mismatch, contracts: readonly ContractJson[], unmask: boolean): Difference {
+  const { object, path, expected, actual } = mismatch;
+  const names = confidentialNames(contracts);
+  // A reply or an internal object can hold a confidential value under any name.
+  const isOpaque = object.startsWith("$") || (object === "reply" && names.size > 0);
+  const isSecret = hasSecretValue(object) || path.includes(ACCOUNT_PART);
+  const confidentialAt = unmask ? -1 : path.findIndex((name) => names.has(name));
+  const shown = confidentialAt < 0 ? path : path.slice(0, confidentialAt + 1);
+  const field = shown.length === 0 ? object : `${shown.join(".")} of ${object}`;
+  const isHidden = isSecret || confidentialAt >= 0 || (isOpaque && !unmask);
+  return isHidden ? { field, expected: MASK, actual: MASK } : { field, expected, actual };
+}

@@ -1,0 +1,64 @@
+/** The counts and groups of the quarantine's lists. */
+import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoubt/database";
+import {
+  type Finding,
+  findings,
+  isDecided,
+  type QuarantineState,
+  quarantineStates,
+  undecidedStates,
+} from "@redoubt/shared";
+import { classify } from "./finding.ts";
+import { toSummary } from "./quarantine-item.ts";
+import type { QuarantineGroup } from "./types.ts";
+
+const isUndecided = ({ state }: QuarantineBrief): boolean => !isDecided(state);
+
+export async function countsOf(store: ManagerStore): Promise<Record<QuarantineState, number>> {
+  const counts = await store.quarantine.counts("malformed");
+  return Object.fromEntries(quarantineStates.map((state) => [state, counts[state] ?? 0])) as Record<
+    QuarantineState,
+    number
+  >;
+}
+
+export async function undecidedOf(store: ManagerStore): Promise<Record<Finding, number>> {
+  const counts = Object.fromEntries(findings.map((finding) => [finding, 0])) as Record<Finding, number>;
+  for (const { finding, count } of await store.quarantine.findings(undecidedStates))
+    counts[(finding as Finding | null) ?? "unproved"] += count;
+  return counts;
+}
+
+const CLASSIFIED_AT_ONCE = 200;
+
+export async function classifyOlderRows({ quarantine }: ManagerStore): Promise<void> {
+  for (let count = CLASSIFIED_AT_ONCE; count === CLASSIFIED_AT_ONCE; ) {
+    const rows = await quarantine.unclassified(CLASSIFIED_AT_ONCE);
+    for (const row of rows) await quarantine.classify(row.requestId, classify(row));
+    count = rows.length;
+  }
+}
+
+export function toGroup({ key, rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {
+  if (!rows[0]) return [];
+  const first = toSummary(rows[0]);
+  const states: QuarantineGroup["states"] = {};
+  for (const row of rows) states[row.state as QuarantineState] = (states[row.state as QuarantineState] ?? 0) + 1;
+  return [
+    {
+      key,
+      payloadKey: first.payloadKey,
+      first,
+      total,
+      requestIds: rows.map(({ requestId }) => requestId),
+      undecidedIds: rows.filter(isUndecided).map(({ requestId }) => requestId),
+      rejected: rows.filter((row) => isUndecided(row) && !row.held).length,
+      findings: [...new Set(rows.map((row) => toSummary(row).finding))],
+      clients: [...new Set(rows.map(({ client }) => client ?? "unknown"))],
+      hosts: [...new Set(rows.map(({ host }) => host))],
+      states,
+      signatureId: rows.find(({ signatureId }) => signatureId !== null)?.signatureId ?? null,
+      lastAt: lastAt.toISOString(),
+    },
+  ];
+}

@@ -1,0 +1,34 @@
+"use client";
+import { useSearchParams } from "next/navigation";
+import { Banner } from "@/ui/banner";
+import { CommandLine } from "@/ui/hash";
+import { Empty, PageHeader } from "@/ui/page";
+import { Unavailable } from "@/ui/unavailable";
+import { TwoPersonRule } from "../quarantine/two-person-rule";
+import { ApprovalCard, useApprovals } from "./approval-card";
+
+export function ApprovalsPanel() {
+  const { data, error } = useApprovals();
+  // The one that a mail links to comes first.
+  const id = useSearchParams().get("id");
+  const approvals = data?.toSorted((one, other) => Number(other.approvalId === id) - Number(one.approvalId === id));
+  return (
+    <>
+      <PageHeader title="Approvals" sentence="Releases and repairs that await a second person." />
+      <div className="mb-8 flex flex-col gap-4">
+        {approvals === undefined && <Unavailable error={error} what="the approvals" />}
+        {approvals && id !== null && approvals[0]?.approvalId !== id && (
+          <Banner tone="idle" title="The approval of this link has been answered or withdrawn, or has expired." />
+        )}
+        {approvals?.length === 0 && <Empty title="Nothing awaits approval" />}
+        {approvals?.map((approval) => (
+          <ApprovalCard key={approval.approvalId} approval={approval} />
+        ))}
+      </div>
+      <TwoPersonRule />
+      <div className="mt-6 max-w-md">
+        <CommandLine command="npx redoubt approval list" />
+      </div>
+    </>
+  );
+}
