@@ -95,14 +95,14 @@ async function takeAll(page: Page, cluster: LocalCluster, started: Json) {
     // The scrub repairs it while the next pictures are taken.
     const object = `account/${SHOWN_CUSTOMER}`;
     await cluster.redoubt("state", "corrupt", "--server", "state-replica-2", "--object", object);
-    await openLive(page, `${started.console.url}/quarantine`);
+    await openLive(page, `${started.console.url}/quarantine?by=payload`);
     await page
       .getByRole("row", { name: /ledger-sync/ })
       .getByRole("link")
       .click();
     await page.getByRole("button", { name: "Claim" }).click();
     await page.getByText(/^Claimed by/).waitFor();
-    await openLive(page, `${started.console.url}/quarantine?state=all`);
+    await openLive(page, `${started.console.url}/quarantine?by=payload&state=all`);
     await page.getByRole("row", { name: /kiosk-12/ }).waitFor();
     await pause(SETTLE_MS);
     await take(page, "quarantine");

@@ -4,6 +4,7 @@ import { confirm } from "../support/confirm.ts";
 import { openLive } from "../support/log-in.ts";
 import { openMessenger } from "../support/messenger.ts";
 import { open } from "../support/navigation.ts";
+import { decide } from "../support/review.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.ts";
 
@@ -19,9 +20,7 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   await page.getByRole("button", { name: "Acknowledge" }).click();
   await expect(page.getByText(/^Acknowledged by/)).toBeVisible();
   await page.goto(request);
-  const decision = page.getByRole("complementary", { name: "Decision" });
-  await decision.getByLabel("Reason").fill("told by a message");
-  await decision.getByRole("button", { name: "Confirm" }).click();
+  await decide(page, "Reject and block", "told by a message");
   await expect.poll(stages).toEqual(["opened", "over"]);
 }
 

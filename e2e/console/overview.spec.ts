@@ -46,7 +46,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
   const operations = page.getByRole("table", { name: "Operations" });
   await expect(operations.getByRole("row", { name: /^transfer [1-9].* \d[\d.]* m?s$/ })).toBeVisible();
   // The cursor of one chart shows the values of that moment in all four, and stays while new data arrives.
-  await figure("Attacks").locator(".u-over").hover();
+  await figure("Unsafe inputs").locator(".u-over").hover();
   await expect(page.locator("[data-values]:visible")).toHaveText([/all requests/, /5xx/, /p99/, /quarantined/]);
   await load.finish();
   await page.waitForResponse(/trafficHistory/);

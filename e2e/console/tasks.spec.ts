@@ -95,20 +95,25 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
   },
   async "find out why a request was quarantined, and release it"(operator) {
     await operator.open("Quarantine");
+    await operator.choose("Group by", "Payload");
+    await expect(operator.page.getByRole("link", { name: /^Show all/ })).toHaveCount(0);
     await operator.click(operator.row("Quarantine", "tomas").getByRole("link"));
-    await expect(operator.page.getByRole("region", { name: "Verdict" })).toContainText("Quarantined because");
+    await expect(operator.page.getByRole("region", { name: "Verdict" })).toContainText("failed the check");
     await operator.type("Reason", "an exercise");
-    await operator.press("Release…");
-    await operator.pressInDialog("Release");
+    await operator.press("Unblock sender…");
+    await operator.pressInDialog("Unblock sender");
     await expect(operator.page.getByText(/^Decided by/)).toBeVisible();
   },
   async "confirm an attack"(operator) {
     await operator.open("Quarantine");
+    await operator.choose("Group by", "Payload");
+    await expect(operator.page.getByRole("link", { name: /^Show all/ })).toHaveCount(0);
     await operator.click(operator.row("Quarantine", "tessa").getByRole("link"));
     // The list has a filter that is also called Reason.
     await expect(operator.page.getByRole("region", { name: "Verdict" })).toBeVisible();
     await operator.type("Reason", "crafted metadata");
-    await operator.press("Confirm attack");
+    await operator.press("Reject and block…");
+    await operator.pressInDialog("Reject and block");
     await expect(operator.page.getByText(/^Decided by/)).toBeVisible();
   },
 };

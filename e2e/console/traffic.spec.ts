@@ -13,7 +13,7 @@ async function countsOn(page: Page) {
   return {
     serverErrors: await count("Error rate", /([\d,]+) server error/),
     clientErrors: await count("Error rate", /, ([\d,]+) client error/),
-    attacks: Number(await figure(page, "Attacks").getByRole("definition").first().textContent()),
+    attacks: Number(await figure(page, "Unsafe inputs").getByRole("definition").first().textContent()),
   };
 }
 
@@ -38,12 +38,10 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   await page.reload();
   expect(await countsOn(page)).toEqual(after);
 
-  const banner = page.getByRole("status").filter({ hasText: /unreviewed attack/ });
+  const banner = page.getByRole("status").filter({ hasText: /unsafe inputs? to review/ });
   await expect(banner).toContainText(/open incident/);
   await expectAccessible(page, "the Overview with its banner");
-  // Earlier tests may have left failed requests that are no attacks.
-  const review = (await banner.textContent())?.includes("failed request") ? "Review requests" : "Review attacks";
-  await expect(banner.getByRole("link", { name: review })).toHaveAttribute("href", "/quarantine");
+  await expect(banner.getByRole("link", { name: "Review requests" })).toHaveAttribute("href", "/quarantine");
   await banner.getByRole("link", { name: "View incidents" }).click();
   const state = page.getByRole("combobox", { name: "State" });
   await expect(state).toHaveValue("open");

@@ -1,7 +1,10 @@
 /** The real regulator core on a scripted stage, joined to the manager's review with its real database. */
 import type { FeedEvent, ReviewDecision, ToConfigurationManager } from "@redoubt/shared";
+import { onTestFinished } from "vitest";
 import type { Actor } from "../../apps/cluster/src/configuration-manager/api/actor.ts";
 import { Requests } from "../../apps/cluster/src/configuration-manager/application/requests/request-history.ts";
+import { systemClock } from "../../apps/cluster/src/configuration-manager/cluster/jobs/clock.ts";
+import { TestJobs } from "../../apps/cluster/src/configuration-manager/testing/test-jobs.test-support.ts";
 import { FactIntake } from "../../apps/cluster/src/configuration-manager/quarantine/review/facts.ts";
 import { Quarantine } from "../../apps/cluster/src/configuration-manager/quarantine/review/quarantine.ts";
 import type { TestDatabase } from "../../apps/cluster/src/configuration-manager/testing/manager-database.ts";
@@ -40,7 +43,10 @@ export class ReviewDesk {
 
   constructor({ database }: TestDatabase, stage = new Stage()) {
     this.stage = stage;
+    const jobs = new TestJobs(undefined, systemClock);
+    onTestFinished(() => jobs.close());
     const parts = {
+      jobs,
       database,
       contract,
       feed: this.feed,

@@ -7,6 +7,7 @@ import { attack } from "../../support/attack.ts";
 import { logIn } from "../../support/log-in.ts";
 import { openMailServer, type StandInMailServer } from "../../support/mail-server.ts";
 import { open } from "../../support/navigation.ts";
+import { decide } from "../../support/review.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 import { openWebhookReceiver } from "../../support/webhook-receiver.ts";
 
@@ -81,9 +82,7 @@ async function setUpHeartbeat(page: Page, url: string): Promise<void> {
 }
 
 async function confirmAttack(page: Page): Promise<void> {
-  const decision = page.getByRole("complementary", { name: "Decision" });
-  await decision.getByLabel("Reason").fill("reviewed on the first day");
-  await button(decision, "Confirm attack").click();
+  await decide(page, "Reject and block", "reviewed on the first day");
   await expect(page.getByText(/^Decided by/)).toBeVisible();
 }
 

@@ -39,15 +39,14 @@ test("@long 200 held requests are released in their order, each with its result"
   await expect(page.getByText(`${count} requests stopped by a rule`)).toBeVisible();
 
   await openLive(page, "/quarantine?finding=rule");
-  await page.getByLabel("Group by").selectOption("Cause");
   const rows = page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: "payroll" });
   await expect(rows).toHaveText([/200.*Stopped by a rule.*held until/]);
   await page.getByRole("button", { name: "Select all" }).click();
-  await page.getByRole("button", { name: "Release…" }).click();
+  await page.getByRole("button", { name: "Run them…" }).click();
   await expect(dialog).toContainText("The 200 requests run one after another");
-  await expect(dialog.getByRole("listitem")).toHaveCount(5);
+  await expect(dialog.getByRole("listitem")).toHaveCount(2);
   await dialog.getByLabel("Reason").fill("the payroll is honest");
-  await dialog.getByRole("button", { name: "Release" }).click();
+  await dialog.getByRole("button", { name: "Run them" }).click();
 
   await expect(page.getByRole("heading", { name: "Release of 200 requests" })).toBeVisible({ timeout: 60_000 });
   await expect(page.getByText("Finished, 1 without success")).toBeVisible({ timeout: 480_000 });

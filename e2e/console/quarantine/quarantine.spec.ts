@@ -4,6 +4,7 @@ import type { LocalCluster } from "../../harness/local-cluster.ts";
 import { attack, endTrialOfImports, reworded } from "../../support/attack.ts";
 import { tabTo } from "../../support/keyboard.ts";
 import { openLive } from "../../support/log-in.ts";
+import { decide } from "../../support/review.ts";
 import { expect, test } from "../../support/test.ts";
 
 const shownLimitMs = 2_000;
@@ -26,7 +27,7 @@ test("@quick an attack is on the open quarantine page within two seconds of its 
 }) => {
   const client = "mallory";
   await forgetPatterns(cluster);
-  await openLive(page, "/quarantine");
+  await openLive(page, "/quarantine?by=payload");
   await page.evaluate(() => Reflect.set(window, "loadedOnce", true));
 
   const row = rowOf(page, client);
@@ -46,8 +47,7 @@ test("@quick an attack is on the open quarantine page within two seconds of its 
   const listed = await cluster.redoubt("quarantine", "list");
   const { check } = listed.find((entry: { client: string }) => entry.client === client);
   expect(check, "the failed check is named").toMatch(/[a-z]{3}/);
-  await expect(row).toContainText("Acceptance test");
-  await expect(row.getByTitle(check), "the failed check in words").toHaveText(/^[a-z ]{3,}$/);
+  await expect(row).toContainText(`failed the check "${check}"`);
   const pages = page.getByRole("navigation", { name: "Pages", exact: true });
   await expect(pages.getByRole("link", { name: "Quarantine" })).toContainText(/[1-9]\d* open/);
 
@@ -75,7 +75,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
       const reply = await attack(cluster, { client, address, body: reworded(`${client} ${hostile}`) });
       expect(reply.status, reply.text).toBe(403);
     }
-    await page.goto("/quarantine");
+    await page.goto("/quarantine?by=payload");
     await rowOf(page, "trudy").getByRole("link").click();
     await expect(page.getByRole("region", { name: "Verdict" })).toBeVisible();
     await expect(page).toHaveTitle(/^Quarantined request/);
@@ -84,13 +84,13 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
 
   await test.step("every block of evidence is there", async () => {
     await expect(page.getByRole("region", { name: "Verdict" })).toContainText(
-      /An attack: the request is at fault\.Quarantined because .+ failed.*It failed on 3 different servers/,
+      /Unsafe input.*ExpectedActualsum over account objects.*It failed the check.*It failed on 3 different servers/,
     );
     for (const name of ["Request", "Execution", "History", "Shadow run"]) {
       await expect(page.getByRole("region", { name, exact: true })).toContainText(/\w{3}/);
     }
-    for (const consequence of ["If you release", "If you confirm", "If you do nothing"]) {
-      await expect(decision.getByRole("heading", { name: consequence })).toBeVisible();
+    for (const name of ["Run it…", "Unblock sender…", "Reject…", "Reject and block…"]) {
+      await expect(decision.getByRole("button", { name })).toBeVisible();
     }
   });
 
@@ -98,7 +98,7 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
     await page.getByRole("link", { name: "Request trace" }).click();
     await expect(page).toHaveURL(/\/requests\//);
     const fault = page.getByRole("region", { name: "Fault attribution" });
-    await expect(fault).toContainText("The request is malformed");
+    await expect(fault).toContainText(/The request.*It failed the check "conserves"/);
     const attempts = page.getByRole("table", { name: "Attempts" });
     const servers = await attempts.getByRole("link", { name: /^execution-server-\d/ }).allTextContents();
     expect(new Set(servers).size, servers.join()).toBe(3);
@@ -131,22 +131,22 @@ test("a payload is displayed inertly; a confirmation and a release appear live a
   });
 
   const list = await context.newPage();
-  await openLive(list, "/quarantine?state=all");
+  await openLive(list, "/quarantine?by=payload&state=all");
   await test.step("a confirmation shows on the other page without a reload", async () => {
     await decision.getByLabel("Reason").clear();
-    await decision.getByRole("button", { name: "Confirm attack" }).click();
-    await expect(page.getByText("Expected a reason of at least 3 characters.")).toBeVisible();
-    await decision.getByLabel("Reason").fill("a real attack");
-    await decision.getByRole("button", { name: "Confirm" }).click();
+    const dialog = page.getByRole("dialog");
+    await decision.getByRole("button", { name: "Reject and block…" }).click();
+    await dialog.getByRole("button", { name: "Reject and block" }).click();
+    await expect(dialog.getByText("Expected a reason of at least 3 characters.")).toBeVisible();
+    await dialog.getByLabel("Reason").fill("a real attack");
+    await dialog.getByRole("button", { name: "Reject and block" }).click();
     await expect(decision).toContainText("Decided by");
-    await expect(rowOf(list, "trudy")).toContainText("Confirmed");
+    await expect(rowOf(list, "trudy")).toContainText("Rejected and blocked");
   });
   await test.step("and so does a release", async () => {
-    await page.goto("/quarantine");
+    await page.goto("/quarantine?by=payload");
     await rowOf(page, "oscar").getByRole("link").click();
-    await decision.getByLabel("Reason").fill("a colleague's exercise");
-    await decision.getByRole("button", { name: "Release" }).click();
-    await page.getByRole("dialog", { name: "Release this request?" }).getByRole("button", { name: "Release" }).click();
+    await decide(page, "Unblock sender", "a colleague's exercise");
     await expect(decision).toContainText("Released");
     await expect(rowOf(list, "oscar")).toContainText("Released");
   });
@@ -209,16 +209,22 @@ test("a request is reviewed and a version is rolled back with the keyboard alone
     page.getByRole("navigation", { name: "Pages", exact: true }).getByRole("link", { name: /^Quarantine/ }),
   );
   await page.keyboard.press("Enter");
+  await tabTo(page, page.getByLabel("Group by"));
+  await page.keyboard.press("End");
+  await expect(page.getByRole("link", { name: /^Show all/ })).toHaveCount(0);
   await tabTo(page, rowOf(page, client).getByRole("link"));
   await page.keyboard.press("Enter");
   await expect(page).toHaveURL(/\/quarantine\/[0-9a-f]{64}$/);
   await tabTo(page, decision.getByLabel("Reason"));
   await page.keyboard.type("found and judged by keyboard");
-  await expect(decision.getByRole("button", { name: "Confirm attack" })).toBeEnabled();
-  await tabTo(page, decision.getByRole("button", { name: "Confirm attack" }));
+  await tabTo(page, decision.getByRole("button", { name: "Reject and block…" }));
+  await page.keyboard.press("Enter");
+  const submit = page.getByRole("dialog").getByRole("button", { name: "Reject and block" });
+  await expect(submit).toBeEnabled();
+  await tabTo(page, submit);
   await page.keyboard.press("Enter");
   await expect(decision).toContainText("found and judged by keyboard");
-  await expect(decision).toContainText("Confirmed");
+  await expect(decision).toContainText("Rejected and blocked");
   await rollBackByKeyboard(page, cluster);
 });
 
@@ -230,15 +236,12 @@ test("held requests show their deadline; one is rejected, and one is released an
   const folders = new ApplicationFolders();
   const decision = page.getByRole("complementary", { name: "Decision" });
   const list = await context.newPage();
-  const decide = async (client: string, button: "Confirm" | "Release") => {
-    await page.goto("/quarantine");
+  const review = async (client: string, choice: string) => {
+    await page.goto("/quarantine?by=payload");
     await rowOf(page, client).getByRole("link").click();
     await expect(decision).toContainText(/Held until .+: its client waits\. Then it is rejected for good\./);
-    await expect(decision).toContainText(/It is held until .+ and then rejected\. Nothing is released automatically\./);
-    await expect(decision.getByRole("checkbox"), "a held one always runs when it is released").toHaveCount(0);
-    await decision.getByLabel("Reason").fill(`${client} was asked`);
-    await decision.getByRole("button", { name: button }).click();
-    if (button === "Release") await page.getByRole("dialog").getByRole("button", { name: button }).click();
+    await expect(decision, "a held one always runs when it is released").not.toContainText("Unblock sender");
+    await decide(page, choice, `${client} was asked`);
   };
   try {
     await test.step("two requests are held", async () => {
@@ -251,23 +254,22 @@ test("held requests show their deadline; one is rejected, and one is released an
         const reply = await attack(cluster, { client, address, body: reworded(client) });
         expect(reply.status, reply.text).toBe(202);
       }
-      await openLive(list, "/quarantine?state=all");
+      await openLive(list, "/quarantine?by=payload&state=all");
       for (const client of ["peggy", "victor"]) await expect(rowOf(list, client)).toContainText(/New.*held until \d/);
     });
     await test.step("a confirmed request is no longer shown as held on either page", async () => {
-      await decide("peggy", "Confirm");
-      await expect(decision).toContainText("Confirmed");
+      await review("peggy", "Reject and block");
+      await expect(decision).toContainText("Rejected and blocked");
       await expect(decision).not.toContainText("Held until");
-      await expect(rowOf(list, "peggy")).toContainText("Confirmed");
+      await expect(rowOf(list, "peggy")).toContainText("Rejected and blocked");
       await expect(rowOf(list, "peggy")).not.toContainText("held until");
     });
     await test.step("a released request runs, fails again, and returns for review as rejected", async () => {
-      await decide("victor", "Release");
+      await review("victor", "Run it");
       await expect(rowOf(list, "victor")).not.toContainText("held until");
       await expect(rowOf(list, "victor")).toContainText("New");
-      await expect(decision).toContainText("It stays quarantined. Nothing is released automatically.");
       await expect(decision).not.toContainText("Held until");
-      await expect(decision.getByRole("checkbox", { name: "Run again" })).toBeVisible();
+      await expect(decision.getByRole("button", { name: "Unblock sender…" })).toBeVisible();
     });
   } finally {
     folders.remove();

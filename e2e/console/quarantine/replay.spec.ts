@@ -6,6 +6,7 @@ import { balance } from "../../load/bank.ts";
 import { attack, reworded } from "../../support/attack.ts";
 import { confirm } from "../../support/confirm.ts";
 import { openLive } from "../../support/log-in.ts";
+import { decide } from "../../support/review.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
 const customer = 431;
@@ -77,10 +78,7 @@ test("@long a quarantined request is replayed on a corrected version without eff
     expect(await observe(cluster), "nothing took effect").toEqual({ ...before, statusFromItsAddress: 403 });
     await test.step("after the deployment, the release does what the replay showed", async () => {
       await cluster.redoubt("app", "deploy", corrected);
-      await decision.getByLabel("Reason").fill("harmless on the corrected version");
-      await decision.getByLabel("Run again").check();
-      await decision.getByRole("button", { name: "Release…" }).click();
-      await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
+      await decide(page, "Run it", "harmless on the corrected version");
       await expect(decision).toContainText("Released");
       const moved = { customer, checking: before.balance.checking - 2_500, savings: before.balance.savings + 2_500 };
       await expect.poll(() => observe(cluster)).toMatchObject({ balance: moved, statusFromItsAddress: 200 });

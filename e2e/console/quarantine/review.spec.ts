@@ -2,6 +2,7 @@ import { call } from "../../harness/http.ts";
 import type { LocalCluster } from "../../harness/local-cluster.ts";
 import { attack, reworded } from "../../support/attack.ts";
 import { openLive } from "../../support/log-in.ts";
+import { decide } from "../../support/review.ts";
 import { expect, expectAccessible, test } from "../../support/test.ts";
 
 const statusesFrom = (cluster: LocalCluster, addresses: string[]) =>
@@ -27,7 +28,7 @@ test("one payload from four clients is one review and one incident: released, re
     await dialog.getByRole("button", { name: action }).click();
     await expect(dialog).toHaveCount(0);
   };
-  await openLive(page, "/quarantine");
+  await openLive(page, "/quarantine?by=payload");
   await expect(row).toContainText(clients.join(", "));
   const incidents = async () => {
     const all: { subjects: string[] }[] = await cluster.api.incidents.groups.query({ limit: 100 });
@@ -40,11 +41,11 @@ test("one payload from four clients is one review and one incident: released, re
   await test.step("releasing the first alone names the other three, and unblocks them", async () => {
     await row.getByRole("link").click();
     await decision.getByLabel("Apply to all 4 undecided requests with this payload").uncheck();
-    await decision.getByRole("button", { name: "Release…" }).click();
+    await decision.getByRole("button", { name: "Unblock sender…" }).click();
     await expect(dialog).toContainText(
       "Unblocks (sent the same payload): client ben-shop, client cem-shop, client dia-shop",
     );
-    await send("Release");
+    await send("Unblock sender");
     expect(await statusesFrom(cluster, addresses)).toEqual([200, 200, 200, 200]);
   });
   await test.step("on a phone, reopening is in reach without scrolling and blocks all four again", async () => {
@@ -55,20 +56,20 @@ test("one payload from four clients is one review and one incident: released, re
     await bar.getByRole("button", { name: "Reopen…" }).click();
     await send("Reopen");
     expect(await statusesFrom(cluster, addresses)).toEqual([403, 403, 403, 403]);
-    await expect(bar.getByRole("button", { name: "Confirm attack…" })).toBeInViewport({ ratio: 1 });
+    await expect(bar.getByRole("button", { name: "Reject and block…" })).toBeInViewport({ ratio: 1 });
     await expectAccessible(page, "a review on a phone");
   });
   await test.step("one decision confirms all four", async () => {
-    await openLive(page, "/quarantine?state=all");
+    await openLive(page, "/quarantine?by=payload&state=all");
     await row.getByRole("checkbox").check();
-    await page.getByRole("button", { name: "Confirm attack…" }).click();
-    await expect(dialog).toContainText("Confirm attack in 4 requests?");
-    await expect(dialog).toContainText("Keeps signature exact-");
-    await send("Confirm attack");
-    await expect(row).toContainText("Confirmed attack");
+    await page.getByRole("button", { name: "Reject and block…" }).click();
+    await expect(dialog).toContainText("Reject 4 requests and block their senders?");
+    await expect(dialog).toContainText("Confirms the block of: client ana-shop");
+    await send("Reject and block");
+    await expect(row).toContainText("Rejected and blocked");
     await expect(row).not.toContainText("New");
   });
-  const filters = ["--action", "quarantine.release", "--text", "Release for the four"];
+  const filters = ["--action", "quarantine.release", "--text", "Unblock sender for the four"];
   const entries = await cluster.redoubt("audit", "list", ...filters);
   expect(entries).toMatchObject([
     { outcome: "succeeded", summary: expect.stringMatching(/unblocked ana-shop, ben-shop.*removed 1 signature/) },
@@ -89,13 +90,12 @@ test("@long confirming the rerun of a released attack blocks the attacker, as th
   expect(released.effects).toEqual(preview.sentences);
 
   const decision = page.getByRole("complementary", { name: "Decision" });
-  await page.goto("/quarantine");
+  await page.goto("/quarantine?by=payload");
   await page.getByRole("row").filter({ hasText: "rita" }).getByRole("link").click();
   await expect(page).toHaveURL(`/quarantine/${released.rerunRequestId}`);
   await expect(decision).toContainText(`Blocks for 7 days: client rita, address ${address}.`);
   expect(await statusesFrom(cluster, [address])).toEqual([200]);
-  await decision.getByLabel("Reason").fill("it failed again");
-  await decision.getByRole("button", { name: "Confirm attack" }).click();
+  await decide(page, "Reject and block", "it failed again");
   await expect(decision).toContainText("Decided by");
   expect(await statusesFrom(cluster, [address])).toEqual([403]);
   const signatures = await cluster.redoubt("signatures");
