@@ -25,7 +25,7 @@ export { fencedUrl, LeaseStore } from "./manager/lease/lease.ts";
 export { type ManagerOpening, readManagerOpening } from "./manager/opening.ts";
 export * from "./manager/outbox.ts";
 export * from "./manager/quarantine.ts";
-export * from "./manager/review-jobs.ts";
+export * from "./manager/review/review-jobs.ts";
 export type { RuleEdit, RuleRow, RuleWrite, StoredRule } from "./manager/rules.ts";
 export * from "./manager/screening.ts";
 export * from "./manager/settings.ts";

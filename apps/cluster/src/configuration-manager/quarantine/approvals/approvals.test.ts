@@ -1,12 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  DATABASE_START_MS,
-  startTestDatabase,
-  type TestDatabase,
-} from "../../apps/cluster/src/configuration-manager/testing/manager-database.ts";
-import { Approvals } from "../../apps/cluster/src/configuration-manager/quarantine/approvals/approvals.ts";
-import { ApprovalNotices } from "../../apps/cluster/src/configuration-manager/quarantine/approvals/notices.ts";
-import { person, ReviewDesk } from "./review-desk.test-support.ts";
+import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
+import { Approvals } from "./approvals.ts";
+import { ApprovalNotices } from "./notices.ts";
+import { person, ReviewDesk } from "../../../../fixtures/review-desk.test-support.ts";
 
 let manager: TestDatabase;
 beforeAll(async () => {

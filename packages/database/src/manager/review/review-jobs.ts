@@ -1,7 +1,7 @@
 /** Decisions on quarantined requests, each with a result for every request. */
-import type { ReviewJob, ReviewResult } from "../generated/manager/client.ts";
-import { Repository } from "./repository.ts";
-import { storableText } from "./storable.ts";
+import type { ReviewJob, ReviewResult } from "../../generated/manager/client.ts";
+import { Repository } from "../repository.ts";
+import { storableText } from "../storable.ts";
 
 export type ReviewResultRow = ReviewResult;
 export type ReviewJobRow = ReviewJob & { readonly results: ReviewResult[] };

@@ -1,20 +1,12 @@
 /** For each way in which a request can end, what its client got is compared with all that an administrator sees of it. */
-import type { Finding, RequestId } from "@redoubt/shared";
+import type { FeedEvent, Finding, RequestId } from "@redoubt/shared";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  DATABASE_START_MS,
-  startTestDatabase,
-  type TestDatabase,
-} from "../../apps/cluster/src/configuration-manager/testing/manager-database.ts";
-import { TrafficHistory } from "../../apps/cluster/src/configuration-manager/overview/health/traffic-history.ts";
-import { ResponseCounts } from "../../apps/cluster/src/traffic-regulator/response-counts.ts";
-import { signalOf } from "../../packages/protocol/src/configuration-manager/incident-groups/signals.ts";
-import {
-  configurationOf,
-  type Dispatched,
-  PASS,
-} from "../../packages/protocol/src/traffic-regulator/stage.test-support.ts";
-import { MANAGER, person, ReviewDesk } from "./review-desk.test-support.ts";
+import { DATABASE_START_MS, startTestDatabase, type TestDatabase } from "./testing/manager-database.ts";
+import { TrafficHistory } from "./overview/health/traffic-history.ts";
+import { ResponseCounts } from "../traffic-regulator/response-counts.ts";
+import { IncidentGrouping } from "@redoubt/protocol";
+import { configurationOf, type Dispatched, PASS } from "@redoubt/protocol/stage";
+import { MANAGER, person, ReviewDesk } from "../../fixtures/review-desk.test-support.ts";
 
 let manager: TestDatabase;
 beforeAll(async () => {
@@ -103,8 +95,7 @@ function watchTraffic({ stage }: ReviewDesk) {
     const effects = step(input);
     for (const effect of effects) {
       if (effect.kind === "respond") responses.count(effect);
-      if (effect.kind === "send" && effect.message.kind === "traffic")
-        history.takeRecent(effect.message.counters, 0);
+      if (effect.kind === "send" && effect.message.kind === "traffic") history.takeRecent(effect.message.counters, 0);
     }
     return effects;
   };
@@ -113,6 +104,11 @@ function watchTraffic({ stage }: ReviewDesk) {
     history.takeResponses({ of: (name: keyof typeof responses.totals) => responses.totals[name] } as never, 0);
     return (await history.show("15m", 0)).total;
   };
+}
+
+function incidentOf(events: readonly FeedEvent[]) {
+  const grouping = new IncidentGrouping([], () => false);
+  return events.flatMap((event, number) => [...grouping.take({ ...event, number }, 0, () => null).changed])[0];
 }
 
 async function expectInLogAndTrace({ requests }: ReviewDesk, requestId: RequestId | undefined, shown: object) {
@@ -149,7 +145,7 @@ test.each(ENDINGS)("%s", async (_name, scene, replyStatus, summary, finding = un
   const { items, undecided } = await quarantine.list({ limit: 100 });
   expect(items.filter((item) => item.requestId === requestId)).toMatchObject(finding ? [{ summary, finding }] : []);
   const alerts = desk.events.filter((event) => event.kind === "quarantine.added" && event.requestId === requestId);
-  const titles = alerts.map((event) => signalOf(event)?.headline?.title.replace(/\w+ from \w+ at \S+/, "it"));
+  const titles = alerts.map((event) => incidentOf([event])?.headline.title.replace(/\w+ from \w+ at \S+/, "it"));
   expect(titles).toEqual(finding && scene !== cancelled ? [`${summary}.`] : []);
   if (!finding) return;
 
@@ -185,7 +181,7 @@ test.each([
   await expectInLogAndTrace(desk, requestId, { replyStatus, summary });
   const page = { replyStatus, heldUntil: null, summary: kind === "release" ? `Released: ${RULE}` : summary };
   await expect.poll(() => quarantine.item(requestId)).toMatchObject(page);
-  expect(desk.events.filter((event) => event.kind === "quarantine.changed").map(signalOf)).toMatchObject([{ end }]);
+  expect(incidentOf(desk.events)).toMatchObject({ end, holds: [] });
   expect(stage.core.isBlocked({ principal: "alice" })).toBe(isBlocked);
   expect(stage.factsOf("signatureLearned")).toHaveLength(Number(isBlocked));
 });

@@ -1,8 +1,8 @@
 /** Releases that await a second person. Each request's row holds what was asked, so an expiry or a rejection ends that too. */
 import type { QuarantineState } from "@redoubt/shared";
-import type { QuarantineRow } from "./quarantine.ts";
-import { Repository } from "./repository.ts";
-import { storableJson } from "./storable.ts";
+import type { QuarantineRow } from "../quarantine.ts";
+import { Repository } from "../repository.ts";
+import { storableJson } from "../storable.ts";
 
 export class ReleaseApprovalRepository extends Repository {
   /** Marks those of the requests that are still open as awaiting approval. The note says what was asked. */
