@@ -1,6 +1,6 @@
 /** A feed event as a message: one sentence and a link. Metadata only, like the feed itself. */
 import { checkFailure, convictionWords, incidentPath, subjectLine } from "@redoubt/protocol";
-import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes } from "@redoubt/shared";
+import { type FeedEvent, formatDuration, pageOfEvent, withReadableTimes, reviewStateTitles } from "@redoubt/shared";
 
 export interface AlertText {
   readonly subject: string;
@@ -30,9 +30,9 @@ function headline(event: FeedEvent): string {
     case "storage.damage":
       return `${event.server}: journal corruption ${event.state} at record ${event.record}${event.object === null ? "" : ` (${event.object}, version ${event.version})`}`;
     case "quarantine.added":
-      return `Request quarantined: ${event.title} from ${event.client} at ${event.host} ${checkFailure(event)}`;
+      return `Request ${event.heldUntil ? "held for review" : "quarantined"}: ${event.title} from ${event.client} at ${event.host} ${checkFailure(event)}`;
     case "quarantine.changed":
-      return `Quarantined request is ${event.to} (was ${event.from}), by ${event.by}`;
+      return `Quarantined request is ${reviewStateTitles[event.to].toLowerCase()}${event.to === "expired" ? "" : ` (${event.by})`}`;
     case "host.blocked":
       return event.client === null || event.client === event.host
         ? `${event.host} is blocked`
