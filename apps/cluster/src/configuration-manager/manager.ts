@@ -16,7 +16,7 @@ import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-pro
 import { takeAgentMessage } from "./agent-messages.ts";
 import type { Alerts } from "./alerts/delivery/alerts.ts";
 import { alertsOf } from "./alerts-wiring.ts";
-import { objectNames } from "./application/data-export/object-names.ts";
+import { objectNames, objectsOf } from "./application/data-export/object-names.ts";
 import { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { IndexBuildParts } from "./application/versions/index-builds.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
@@ -211,7 +211,7 @@ export class Manager {
     this.rotation = new Rotation(this);
     const request: IndexBuildParts["request"] = (order) => this.effects.requests.request(order);
     const folder = layout.applications;
-    const objects = () => ({ names: objectNames(this.state), history: this.storedData.history });
+    const objects = (type: string) => objectsOf(type, objectNames(this.state), this.storedData.history);
     this.applications = new ApplicationVersions({ ...common, folder, regulator, state: this.state, request, objects });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: () => neverBlocked(cluster) });
     this.rules = new Rules(this);

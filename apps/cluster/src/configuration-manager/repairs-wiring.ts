@@ -4,7 +4,7 @@ import { StoredData } from "@redoubt/application";
 import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
 import { AdministrationError } from "./api/actor.ts";
-import { currentValues } from "./application/data-export/current-values.ts";
+import { currentValues } from "./application/versions/current-values.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
 import { RepairStore } from "./application/repairs/repair-store.ts";
 import { Repairs } from "./application/repairs/repairs.ts";

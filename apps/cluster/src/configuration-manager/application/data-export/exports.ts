@@ -4,7 +4,7 @@ import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/app
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { History, HistoryCursor } from "../history/stream-types.ts";
 import type { Timeline } from "../history/timeline.ts";
-import { currentValues } from "./current-values.ts";
+import { currentValues } from "../versions/current-values.ts";
 import { type ExportFormat, ExportRows, withoutVerifiers } from "./export-rows.ts";
 import type { ObjectNames } from "./object-names.ts";
 import { OpenSnapshots } from "./open-snapshots.ts";

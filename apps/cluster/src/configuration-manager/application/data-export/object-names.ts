@@ -1,9 +1,9 @@
 /** Lists object names from a master whose database has everything up to a cursor, so that no object is missed. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { VersionsAt } from "@redoubt/shared";
+import { isAbsent, type VersionsAt } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { parseCursor } from "../history/cursor.ts";
-import type { HistoryCursor } from "../history/stream-types.ts";
+import type { History, HistoryCursor } from "../history/stream-types.ts";
 import type { ObjectHeadEntry, StateLink } from "../../links/state-link.ts";
 
 const QUERY_TIMEOUT_MS = 10_000;
@@ -46,4 +46,16 @@ export async function* namePages(
     after = listed[NAMES_PER_QUERY - 1];
     if (page.length >= (after === undefined ? 1 : length)) yield page.splice(0);
   }
+}
+
+/** The bytes of a deleted object are null. */
+export async function* objectsOf(
+  type: string,
+  names: ObjectNames,
+  history: Pick<History, "end" | "valuesAt">,
+): AsyncGenerator<readonly [object: string, bytes: string | null], void> {
+  const cursor = await history.end();
+  for await (const page of namePages(names, `${type}/`, cursor))
+    for (const [object, { bytes }] of await history.valuesAt(page, cursor))
+      yield [object, bytes === null || isAbsent(bytes) ? null : bytes];
 }

@@ -7,7 +7,7 @@ import { parseStored } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { HistoryCursor } from "../history/stream-types.ts";
 import { titleOf } from "../versions/bundle-store.ts";
-import { Upgrader } from "./current-values.ts";
+import { Upgrader } from "../versions/current-values.ts";
 import { chosenTypes, type ExportParts } from "./exports.ts";
 import { namePages } from "./object-names.ts";
 import { OpenSnapshots } from "./open-snapshots.ts";

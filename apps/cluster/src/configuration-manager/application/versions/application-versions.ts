@@ -44,7 +44,7 @@ type Action = "deployed" | "rolled-back";
 export interface ApplicationVersionsParts extends IndexBuildParts {
   readonly cluster: Pick<ClusterFile, "application" | "createdAt" | "development">;
   readonly folder: string;
-  readonly objects: () => StoredObjects;
+  readonly objects: StoredObjects;
   readonly memory: Pick<MemoryFile, "value" | "write">;
   readonly membership: Pick<Membership, "version" | "applicationsChanged">;
   readonly registry: Pick<Registry, "node" | "nodes" | "servers">;

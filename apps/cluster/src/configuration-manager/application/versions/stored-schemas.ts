@@ -1,9 +1,7 @@
 /** Judges a version against every schema in which objects may be stored, including those of versions that were rolled back. */
 import { join } from "node:path";
 import { type ContractJson, isReserved, type ObjectContract, storedProblems } from "@redoubt/application";
-import { isAbsent, parseStored, RecentlyUsed } from "@redoubt/shared";
-import { namePages, type ObjectNames } from "../data-export/object-names.ts";
-import type { History } from "../history/stream-types.ts";
+import { parseStored, RecentlyUsed } from "@redoubt/shared";
 import type { ApplicationCheck } from "./types.ts";
 import { type Side, type Trial, tryUpgrades } from "./upgrade-trials.ts";
 
@@ -11,10 +9,8 @@ import { type Side, type Trial, tryUpgrades } from "./upgrade-trials.ts";
 const SCHEMA_SEARCH_MAX = 10_000;
 const TRIALS_KEPT = 1_000;
 
-export interface StoredObjects {
-  readonly names: ObjectNames;
-  readonly history: Pick<History, "end" | "valuesAt">;
-}
+/** The current objects of a type. The bytes of a deleted one are null. */
+export type StoredObjects = (type: string) => AsyncIterable<readonly [object: string, bytes: string | null]>;
 
 /** An uploaded bundle. */
 export interface Source {
@@ -35,10 +31,10 @@ interface Finding {
 
 export class StoredSchemas {
   readonly #folder: string;
-  readonly #objects: () => StoredObjects;
+  readonly #objects: StoredObjects;
   readonly #trials = new RecentlyUsed<string, Trial>(TRIALS_KEPT);
 
-  constructor(folder: string, objects: () => StoredObjects) {
+  constructor(folder: string, objects: StoredObjects) {
     this.#folder = folder;
     this.#objects = objects;
   }
@@ -124,15 +120,10 @@ export class StoredSchemas {
 
   /** Undefined if no object is stored in this schema. */
   async #search({ type, version }: ObjectContract): Promise<string | undefined> {
-    const { names, history } = this.#objects();
-    const cursor = await history.end();
     let searched = 0;
-    for await (const page of namePages(names, `${type}/`, cursor)) {
-      if (searched >= SCHEMA_SEARCH_MAX) return `may have stored ${type} objects`;
-      for (const [object, { bytes }] of await history.valuesAt(page, cursor))
-        if (bytes !== null && !isAbsent(bytes) && parseStored(bytes).schemaVersion === version)
-          return `has stored ${object}`;
-      searched += page.length;
+    for await (const [object, bytes] of this.#objects(type)) {
+      if (++searched > SCHEMA_SEARCH_MAX) return `may have stored ${type} objects`;
+      if (bytes !== null && parseStored(bytes).schemaVersion === version) return `has stored ${object}`;
     }
     return undefined;
   }

@@ -3,7 +3,7 @@
  * should mean the same to a version whether or not the other one has stored it in between.
  */
 import { fieldNamesOf, jsonEqual, type ObjectContract, sampleObjects } from "@redoubt/application";
-import { Upgrader } from "../data-export/current-values.ts";
+import { Upgrader } from "./current-values.ts";
 
 export interface Side {
   /** The folder of the version. */

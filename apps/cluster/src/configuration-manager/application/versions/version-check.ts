@@ -15,7 +15,7 @@ export interface CheckOptions {
 export interface VersionCheckParts {
   readonly bundles: BundleStore;
   readonly folder: string;
-  readonly objects: () => StoredObjects;
+  readonly objects: StoredObjects;
   /** The active version last. */
   readonly deployed: () => readonly string[];
   /** The versions of pending requests. */
