@@ -1,7 +1,7 @@
 /** A payment service on a seeded walk through its life. docs/internals/tests.md describes the variables. */
 import { strict as assert } from "node:assert";
 import { afterAll, test } from "vitest";
-import { seededRandom } from "../../packages/simulator/src/random.ts";
+import { seededRandom } from "@redoubt/simulator";
 import { countFrom, useStoppedCluster } from "../harness/suite.ts";
 import { checkAll } from "./checks.ts";
 import { Service } from "./service.ts";

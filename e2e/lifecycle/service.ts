@@ -1,6 +1,6 @@
 /** The payment service's callers. Each request is sent to the cluster and entered in the model. */
 import { expect } from "vitest";
-import type { SeededRandom } from "../../packages/simulator/src/random.ts";
+import type { SeededRandom } from "@redoubt/simulator";
 import { callUntilAnswered } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { until } from "../harness/wait.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { seededRandom } from "../../packages/simulator/src/random.ts";
+import { seededRandom } from "@redoubt/simulator";
 import { allPairs, shardOf } from "./walk.ts";
 
 const STEPS = [..."abcdefghijklmno"];

@@ -1,5 +1,5 @@
 /** The order of the steps. */
-import type { SeededRandom } from "../../packages/simulator/src/random.ts";
+import type { SeededRandom } from "@redoubt/simulator";
 
 export function shuffled<Step>(steps: readonly Step[], random: SeededRandom): Step[] {
   const left = [...steps];

@@ -34,7 +34,6 @@ export default defineContract({
     },
   },
   effects: {
-    // biome-ignore lint/suspicious/noThenProperty: it names the follow-up
     charge: { kind: "call", ...charge, then: "charged" },
     notice: { kind: "webhook", payload: z.strictObject({ id }) },
   },

@@ -9,5 +9,6 @@
  *   worlds/       scenarios that stress one protocol rule each
  */
 
+export { type SeededRandom, seededRandom } from "./random.ts";
 export { type AdversaryMix, runSeed, type SeedOptions, type SeedResult } from "./scenario.ts";
 export { WORLDS } from "./worlds/index.ts";
