@@ -170,6 +170,9 @@ const refused = check("duplicates abort the deployment and are listed", [seeded]
   expect(state).toBe("failed");
   const pairs = duplicates.map(({ objects }) => objects.toSorted().join()).sort();
   expect(pairs).toEqual(["item/item-1,item/item-2", "item/item-3,item/item-9"]);
+  await until("the failure is an incident", LIMIT_MS, async () =>
+    (await cluster.incidents()).some(({ title }) => title === "The index build of application version 2 failed"),
+  );
   await put([1, 3].map(itemOf));
   await cleaned();
 });

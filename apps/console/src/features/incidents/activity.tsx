@@ -1,7 +1,7 @@
 "use client";
 /** The notes on an incident, and who was notified of it. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { type FormEvent, useState } from "react";
+import type { FormEvent } from "react";
 import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useRefresh } from "@/live/refresh";
@@ -17,6 +17,7 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
 import { deliveryTones } from "../alerts/deliveries-table";
+import { useDraft } from "../shell/use-draft";
 import { usePermission } from "../shell/use-permission";
 
 export function Activity({ incidentId }: { incidentId: string }) {
@@ -50,7 +51,7 @@ export function Activity({ incidentId }: { incidentId: string }) {
 
 function NewNote({ incidentId }: { incidentId: string }) {
   const trpc = useTRPC();
-  const [text, setText] = useState("");
+  const [text, setText] = useDraft(`note ${incidentId}`, "");
   const add = useMutation(
     trpc.incidents.addNote.mutationOptions(useRefresh(trpc.incidents.pathKey(), () => setText(""))),
   );

@@ -13,7 +13,7 @@ test("held requests are one message with their count, the first deadline and the
     {
       subject: '[warning] 3 requests held for review by the rule "large"',
       text: '3 requests held for review by the rule "large".\nReview the 3 undecided requests. Without a decision, the first is rejected on 2 Mar 2026 at 15:52 UTC.\n',
-      path: "/quarantine?reason=rule",
+      path: "/quarantine?check=large",
     },
   ]);
 });

@@ -171,7 +171,7 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
       ...(isByRule && {
         several: {
           title: `requests held for review by the rule "${plain(event.check, TITLE_MAX)}"`,
-          path: "/quarantine?reason=rule",
+          path: `/quarantine?check=${encodeURIComponent(event.check)}`,
         },
       }),
     },
