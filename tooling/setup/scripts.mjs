@@ -102,7 +102,7 @@ export const scripts = {
       flags: resumable,
     },
   },
-  simulate: { prepares: "no-console", program: [redoubt, "simulate"] },
+  simulate: { prepares: "no-console", program: [redoubt, "test", "simulate"] },
   mutants: {
     prepares: "packages",
     program: ["tooling/mutants/run.mjs"],

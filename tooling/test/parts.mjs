@@ -33,6 +33,7 @@ export const fullParts = [
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
   { name: "remote", minutes: 10, e2e: "access/remote" },
+  { name: "support", minutes: 6, e2e: "access/support" },
   { name: "users", minutes: 10, e2e: "access/users" },
   { name: "backup", minutes: 16, e2e: "backup/backup", aliases: ["recovery"] },
   { name: "backup-layouts", minutes: 30, e2e: "backup/backup-layouts" },

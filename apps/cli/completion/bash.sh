@@ -1,5 +1,5 @@
 # Completes the redoubt command in bash. In every shell's file, _redoubt_words PLACE tells what may stand at a place:
-#   "redoubt up" its commands, "redoubt up -" its options, "redoubt up --app" that option's value, "redoubt log #1" its first argument
+#   "redoubt up" its commands, "redoubt up -" its options, "redoubt up --app" that option's value, "redoubt new #1" its first argument
 # and fails where there is nothing of that name.
 
 # Where a service has redoubt among its packages only.

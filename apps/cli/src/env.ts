@@ -74,6 +74,9 @@ export function isOutputJournal(): boolean {
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
 }
 
+/** Of the shell in which the user typed the command or the npm script. */
+export const readShell = () => ({ path: process.env.PATH ?? "", folder: process.env.INIT_CWD ?? process.cwd() });
+
 export const isAdminPasswordGiven = (): boolean => process.env.REDOUBT_ADMIN_PASSWORD !== undefined;
 
 /** For the launcher: URLs and tokens are secret, and the arguments of a process can be read by every user. */

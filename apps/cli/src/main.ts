@@ -1,6 +1,7 @@
 /** Entry point of the `redoubt` command. Exit codes: 0 success, 1 refused or failed, 2 invalid usage. */
 import { CommanderError } from "commander";
 import { CommandFailure } from "./failure.ts";
+import { noteInvocation } from "./invocation.ts";
 import { note, outputClosed } from "./output.ts";
 import { buildProgram } from "./program.ts";
 
@@ -12,7 +13,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 process.stderr.on("error", () => undefined);
 
 try {
-  await buildProgram().parseAsync();
+  await buildProgram().hook("preAction", noteInvocation).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 2;
   else {

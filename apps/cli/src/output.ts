@@ -1,9 +1,10 @@
 /** Command output: one line of JSON with `--json`, otherwise tables and text with terminal escape sequences removed. */
 
-import { inert, withManualPaths } from "@redoubt/shared";
+import { inert, withManualPaths, withRunnableCommands } from "@redoubt/shared";
 import Table from "cli-table3";
 import pc from "picocolors";
 import { INSTALLATION_ROOT } from "./installation-root.ts";
+import { currentInvocation } from "./invocation.ts";
 
 let isNeededUnread = false;
 /** Keeps a command that others depend on running after its output is closed. */
@@ -18,10 +19,11 @@ export function outputClosed(): void {
 const write = (text: string): void => void process.stdout.write(`${text}\n`);
 /** Sanitises the text, so that a client-chosen name cannot inject terminal escape sequences. */
 export const print = (text: string): void => write(inert(text));
-export const note = (text: string): void =>
-  void process.stderr.write(`${inert(withManualPaths(text, INSTALLATION_ROOT))}\n`);
-/** For Redoubt's own text that refers to the manual. */
-export const printAdvice = (text: string): void => print(withManualPaths(text, INSTALLATION_ROOT));
+/** Completes the references to the manual and the suggested commands in Redoubt's own text. Not for stored values. */
+const asAdvice = (text: string): string =>
+  withRunnableCommands(withManualPaths(text, INSTALLATION_ROOT), currentInvocation());
+export const note = (text: string): void => void process.stderr.write(`${inert(asAdvice(text))}\n`);
+export const printAdvice = (text: string): void => print(asAdvice(text));
 export const printJson = (value: unknown): void => write(JSON.stringify(value));
 export const printResult = (json: boolean, value: unknown, text: string): void =>
   json ? printJson(value) : print(text);

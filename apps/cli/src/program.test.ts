@@ -54,11 +54,19 @@ describe("every command", () => {
   });
 });
 
+test("the help groups the commands, and a former name shows the help of the current one", async () => {
+  const { output } = await run("--help");
+  expect(output).toMatch(/\nCluster:\n {2}node /);
+  expect(output).not.toMatch(/^(Commands:| {2}(nodes|hosts) )/m);
+  for (const line of ["help hosts unblock", "hosts help unblock", "hosts unblock --help"])
+    expect((await run(...line.split(" "))).output).toContain("Usage: redoubt block remove");
+});
+
 describe("invalid usage is reported with the valid alternatives", () => {
   test.each([
     [["up", "--profil", "basic"], "unknown option '--profil'", "(Did you mean --profile?)"],
     [["statsu"], "unknown command 'statsu'", "(Did you mean status?)"],
-    [["hosts", "blok", "x"], "unknown command 'blok'", "unblock"],
+    [["hosts", "blok", "x"], "unknown command 'blok'", "remove"],
     [["status", "--data", ""], "--data", "a folder expected"],
     [["up", "--port-base", "many"], "--port-base", "a whole number from 0 expected"],
     [["up", "--degree", "5"], "--degree", "component=N expected"],
@@ -73,7 +81,7 @@ describe("invalid usage is reported with the valid alternatives", () => {
     [["state", "list", "--from", "yesterday"], "--from", "a time with its zone"],
     [["state", "list", "--to", "2026-03-01T12:00"], "--to", "a time with its zone"],
     [["placement", "--all"], "unknown option '--all'", "--help"],
-    [["masters", "stats"], "unknown command 'stats'", "(Did you mean status?)"],
+    [["masters", "lsit"], "unknown command 'lsit'", "(Did you mean list?)"],
     [["client", "add"], "missing required argument", "name"],
     [["request", "show", "all"], "requestId", "64 hex digits, or the first 6 or more"],
     [["quarantine", "release", "12"], "requestId", "64 hex digits, or the first 6 or more"],

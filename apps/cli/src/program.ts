@@ -1,9 +1,11 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
 import { DATA_FORMAT, PRODUCT_VERSION } from "@redoubt/shared";
 import { type Command, CommanderError } from "commander";
+import { addFormerFlags } from "./arguments/former-names.ts";
 import { guardPaths } from "./arguments/paths.ts";
 import { RootCommand } from "./arguments/root-command.ts";
 import { registerClients } from "./commands/access/clients.ts";
+import { registerEndUsers } from "./commands/access/end-users.ts";
 import { registerPeople } from "./commands/access/people.ts";
 import { registerTokens } from "./commands/access/tokens.ts";
 import { registerChannel } from "./commands/alerts/channel.ts";
@@ -15,7 +17,9 @@ import { registerApp } from "./commands/application/app.ts";
 import { registerDev } from "./commands/application/dev.ts";
 import { registerEffects } from "./commands/application/effects.ts";
 import { registerNew } from "./commands/application/new.ts";
-import { registerBackup } from "./commands/cluster/backup.ts";
+import { registerBackup, registerDatabase } from "./commands/cluster/backup.ts";
+import { registerRequest } from "./commands/records/request.ts";
+import { registerAudit } from "./commands/security/audit.ts";
 import { registerRotate } from "./commands/security/rotate.ts";
 import { registerConfig } from "./commands/cluster/config.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
@@ -26,11 +30,11 @@ import { registerNode } from "./commands/cluster/node.ts";
 import { registerRejuvenate } from "./commands/cluster/rejuvenate.ts";
 import { registerRetention } from "./commands/cluster/retention.ts";
 import { registerServer } from "./commands/cluster/server.ts";
-import { registerStatus } from "./commands/cluster/status.ts";
+import { registerAgents, registerStatus } from "./commands/cluster/status.ts";
 import { registerUp } from "./commands/cluster/up.ts";
 import { registerData } from "./commands/data/data.ts";
 import { registerHistory } from "./commands/history/history.ts";
-import { registerRecords } from "./commands/records/records.ts";
+import { registerIncidents, registerLog } from "./commands/records/records.ts";
 import { registerRepair } from "./commands/records/repair.ts";
 import { registerState } from "./commands/records/state.ts";
 import { registerAttempts } from "./commands/security/attempts.ts";
@@ -41,7 +45,7 @@ import { registerIsolate } from "./commands/security/isolate.ts";
 import { registerApproval } from "./commands/security/approval.ts";
 import { registerQuarantine } from "./commands/security/quarantine.ts";
 import { registerRule } from "./commands/security/rule.ts";
-import { registerSignatures } from "./commands/security/signatures.ts";
+import { registerSignatures, registerSwitches } from "./commands/security/signatures.ts";
 import { registerBench } from "./commands/tools/bench.ts";
 import { registerCompletion } from "./commands/tools/completion.ts";
 import { registerDrill } from "./commands/tools/drill.ts";
@@ -49,6 +53,88 @@ import { registerSimulate } from "./commands/tools/simulate.ts";
 import { note, print } from "./output.ts";
 import { addRemoteOptions } from "./remote/options.ts";
 import { requestIdText } from "./request-id.ts";
+
+type Register = (parent: Command) => unknown;
+
+const noun =
+  (name: string, description: string): Register =>
+  (parent) =>
+    parent.command(name).description(description);
+
+/** Adds commands below the one that `first` registers. */
+const nested =
+  (first: Register, ...children: Register[]): Register =>
+  (parent) => {
+    first(parent);
+    for (const register of children) register(parent.commands.at(-1) as Command);
+  };
+
+/** By their headings in the help. A command that is renamed or moved needs a line in arguments/former-names.ts. */
+const COMMANDS: Readonly<Record<string, readonly Register[]>> = {
+  "Start and stop": [registerNew, registerDev, registerUp, registerJoin, registerStatus],
+  Cluster: [
+    nested(registerNode, registerAgents, registerMaintenance),
+    nested(
+      registerServer,
+      registerRejuvenate,
+      registerIsolate,
+      registerConvictions,
+      registerAttempts,
+      registerDatabase,
+    ),
+    registerDegree,
+    registerConfig,
+    registerBackup,
+    registerJob,
+  ],
+  Application: [
+    registerApp,
+    registerEffects,
+    nested(registerRequest, registerLog),
+    nested(registerState, registerMasters),
+    nested(registerHistory, registerRetention),
+    registerData,
+    registerRepair,
+  ],
+  Defence: [
+    nested(registerQuarantine, registerSwitches),
+    registerApproval,
+    registerHosts,
+    registerRule,
+    registerSignatures,
+  ],
+  Monitoring: [
+    nested(noun("incident", "list incidents, and connect intrusion detectors"), registerIncidents, registerDetectors),
+    nested(
+      noun("alert", "manage subscriptions, channels, silences and the heartbeat"),
+      registerSubscription,
+      registerChannel,
+      registerSilence,
+      registerHeartbeat,
+    ),
+  ],
+  Access: [
+    registerClients,
+    registerEndUsers,
+    registerPeople,
+    registerTokens,
+    nested(noun("secret", "rotate the cluster's keys and certificates"), registerRotate),
+    registerAudit,
+  ],
+  Tools: [
+    nested(
+      noun("test", "run attack drills, simulations and benchmarks"),
+      registerDrill,
+      registerSimulate,
+      registerBench,
+    ),
+    registerCompletion,
+  ],
+};
+
+const CONVENTIONS = `
+Most nouns take the verbs list, show, add and remove. A command waits for its
+result unless you give --no-wait. Durations look like 90s, 6h or 7d.`;
 
 /** Scripts read the version alone from standard output. */
 function printVersion(): never {
@@ -66,56 +152,17 @@ export function buildProgram(): Command {
     .showHelpAfterError("(add --help for usage)")
     .showSuggestionAfterError()
     .configureHelp({ showGlobalOptions: true });
-  for (const register of [
-    registerNew,
-    registerDev,
-    registerUp,
-    registerJoin,
-    registerNode,
-    registerConfig,
-    registerRotate,
-    registerBackup,
-    registerRetention,
-    registerStatus,
-    registerJob,
-    registerAttempts,
-    registerApp,
-    registerEffects,
-    registerClients,
-    registerQuarantine,
-    registerApproval,
-    registerSignatures,
-    registerHosts,
-    registerRule,
-    registerPeople,
-    registerTokens,
-    registerRecords,
-    registerState,
-    registerHistory,
-    registerData,
-    registerRepair,
-    registerMasters,
-    registerDegree,
-    registerServer,
-    registerIsolate,
-    registerConvictions,
-    registerSubscription,
-    registerChannel,
-    registerSilence,
-    registerMaintenance,
-    registerHeartbeat,
-    registerDetectors,
-    registerRejuvenate,
-    registerDrill,
-    registerSimulate,
-    registerBench,
-    registerCompletion,
-  ])
-    register(program);
+  for (const [heading, commands] of Object.entries(COMMANDS)) {
+    program.commandsGroup(`${heading}:`);
+    for (const register of commands) register(program);
+  }
+  program.helpCommand("help [command]", "show the help of a command").addHelpText("after", CONVENTIONS);
+  addFormerFlags(program);
   addRemoteOptions(program);
   inheritSettings(program);
-  allowWords(program, "hosts", "list");
-  allowWords(program, "signatures", "list");
+  allowWords(program, "block", "list");
+  allowWords(program, "signature", "list");
+  program.configureHelp({ subcommandTerm: (command) => command.name() });
   checkRequestIds(program);
   guardPaths(program);
   return program;

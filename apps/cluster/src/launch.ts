@@ -8,7 +8,7 @@
  */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { shellWord, withManualPaths } from "@redoubt/shared";
+import { type Invocation, shellWord, withManualPaths, withRunnableCommands } from "@redoubt/shared";
 import { tryOr } from "./adapters/try-or.ts";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
@@ -55,6 +55,7 @@ interface Request extends BackupRequest {
   readonly command: "up" | "join" | "status" | "down" | "backup" | "verify" | "restore" | "accept";
   readonly options?: object;
   readonly debug?: boolean;
+  readonly invocation?: Invocation;
   /** For `join`: HOST:PORT. */
   readonly manager?: string;
   /** Standard input is a pipe that closes when the calling command exits. */
@@ -62,7 +63,12 @@ interface Request extends BackupRequest {
 }
 
 const INSTALLATION_ROOT = resolve(import.meta.dirname, "..", "..", "..");
-const print = (line: string): void => void process.stderr.write(`${withManualPaths(line, INSTALLATION_ROOT)}\n`);
+const requested = JSON.parse(process.argv[2] ?? "{}") as Request;
+
+function print(line: string): void {
+  const text = withManualPaths(line, INSTALLATION_ROOT);
+  process.stderr.write(`${requested.invocation ? withRunnableCommands(text, requested.invocation) : text}\n`);
+}
 
 const hostCommand = ({ data, debug }: Request, interrupted: AbortSignal): HostCommand => ({
   data: resolve(data),
@@ -222,13 +228,12 @@ function interruption({ isAttached }: Request): AbortSignal {
 // Writes to a closed terminal fail, which must not abort a stop.
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 
-const request = JSON.parse(process.argv[2] ?? "{}") as Request;
 try {
-  const interrupted = interruption(request);
-  const result = await COMMANDS[request.command](request, interrupted);
+  const interrupted = interruption(requested);
+  const result = await COMMANDS[requested.command](requested, interrupted);
   process.stdout.write(`${JSON.stringify(result)}\n`);
 } catch (error) {
-  print(systemFailure(error, resolve(request.data)) ?? (error instanceof Error ? error.message : String(error)));
+  print(systemFailure(error, resolve(requested.data)) ?? (error instanceof Error ? error.message : String(error)));
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }
 process.stdin.destroy();

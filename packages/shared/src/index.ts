@@ -61,6 +61,7 @@ export * from "./result.ts";
 export * from "./separation.ts";
 export * from "./text/bytes.ts";
 export * from "./text/check-titles.ts";
+export * from "./text/command-hints.ts";
 export * from "./text/csv-cells.ts";
 export * from "./text/duration.ts";
 export * from "./text/inert.ts";

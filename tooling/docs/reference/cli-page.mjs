@@ -53,7 +53,14 @@ const REMOTE = ["--url", "--token-file", "--ca-file"];
 const nameOf = (command) => (command.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name());
 
 /** @param {Command} command @returns {Command[]} */
-const descendantsOf = (command) => command.commands.flatMap((child) => [child, ...descendantsOf(child)]);
+const childrenOf = (command) =>
+  command
+    .createHelp()
+    .visibleCommands(command)
+    .filter((child) => child.name() !== "help");
+
+/** @param {Command} command @returns {Command[]} */
+const descendantsOf = (command) => childrenOf(command).flatMap((child) => [child, ...descendantsOf(child)]);
 
 /** @param {Argument} argument */
 function placeholderOf(argument) {
@@ -88,8 +95,7 @@ function extraHelpOf(command) {
 /** @param {Command} command @returns {string[]} */
 function sectionOf(command) {
   const heading = `${command.parent?.parent ? "###" : "##"} ${nameOf(command)}`;
-  const aliases = command.aliases().length > 0 ? ` Alias: ${command.aliases().map(code).join(", ")}.` : "";
-  const about = `${capitalised(plain(command.description()))}.${aliases}`;
+  const about = `${capitalised(plain(command.description()))}.`;
   const { options, registeredArguments } = command;
   if (command.commands.length > 0 && options.length === 0) return [heading, about];
   const hasCommon = COMMON.every((flag) => options.some(({ long }) => long === flag));
@@ -123,9 +129,9 @@ function scriptSectionOf(files, name) {
   const heading = `### npm run ${name}`;
   const script = scripts[name];
   if (script?.about) return [heading, codeBlock(helpOf(name, { ...script, about: script.about }))];
-  const [program, command] = script?.program ?? [];
+  const [program, ...words] = script?.program ?? [];
   if (program === "apps/cli/bin/redoubt.mjs")
-    return [heading, `Runs [\`redoubt ${command}\`](#redoubt-${command}) with the same flags.`];
+    return [heading, `Runs [\`redoubt ${words.join(" ")}\`](#redoubt-${words.join("-")}) with the same flags.`];
   const declaration = new RegExp(`^(?:export )?const (\\w+) = \`npm run ${name} `, "m");
   for (const file of files) {
     const constant = declaration.exec(file.text)?.[1];
@@ -150,14 +156,17 @@ ${table(
   ],
 )}
 
-A command takes these flags if its usage line shows them. The exit code is 0 for success, 1 if the command was refused or failed, and 2 for invalid usage. A request ID may be shortened to a unique prefix of at least 6 digits. [Configuration](configuration.md) lists the settings and environment variables.`;
+A command takes these flags if its usage line shows them. The exit code is 0 for success, 1 if the command was refused or failed, and 2 for invalid usage. A request ID may be shortened to a unique prefix of at least 6 digits. [Configuration](configuration.md) lists the settings and environment variables.
+
+A command is a noun and a verb, usually \`list\`, \`show\`, \`add\` or \`remove\`. It waits for its result, unless it offers \`--no-wait\` and you give that. \`up\` and \`join\` stay in the foreground unless you give \`--detach\`. Durations look like \`90s\`, \`6h\`, \`1h30m\` or \`7d\`, and ranges of time take \`--since\` and \`--until\`. The commands and flags of earlier releases still work, and their \`--help\` shows the current name.`;
 
 /** @param {Command} program @param {Source[]} files */
 export function cliPage(program, files) {
   const manifest = JSON.parse(files.find(({ path }) => path === "package.json")?.text ?? "{}");
   // npm runs `prepare` by itself, when the package is installed from git.
   const scriptNames = Object.keys(manifest.scripts).filter((name) => name !== "prepare");
-  const overview = program.commands.map((command) => [
+  const overview = program.commands.map((command, index, all) => [
+    command.helpGroup() === all[index - 1]?.helpGroup() ? "" : command.helpGroup().replace(":", ""),
     `[${code(command.name())}](#redoubt-${command.name()})`,
     capitalised(plain(command.description().split(/[;.] /)[0] ?? "")),
   ]);
@@ -165,7 +174,7 @@ export function cliPage(program, files) {
     "# Command line reference",
     GENERATED_NOTE,
     INTRODUCTION,
-    table(["Command", "Purpose"], overview),
+    table(["Group", "Command", "Purpose"], overview),
     "The [npm scripts](#npm-scripts) of a clone are at the end of this page.",
     ...descendantsOf(program).flatMap(sectionOf),
     "## npm scripts",

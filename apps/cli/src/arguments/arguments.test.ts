@@ -27,6 +27,11 @@ test.each([
   ["--data X --json status", { command: "status" }],
   ["--json --data=X state show account/1", { command: "show", args: ["account/1"] }],
   ["state --data X --json list --last", { command: "list", last: true }],
+  ["--data X --json -- hosts unblock -x", { command: "remove", args: ["-x"] }],
+  ["--data X --json app deploy shop", { wait: true }],
+  ["--data X --json app deploy shop --detach", { wait: false }],
+  ["--data X --json app deploy shop --no-wait", { wait: false }],
+  ["--data X --json up --setting blockMs=6h", { setting: { blockMs: "21600000" } }],
   ["--data X --json hosts", { command: "list" }],
   ["--data Y --json client add --data X -- --json", { command: "add", args: ["--json"] }],
 ])("redoubt %s", async (line, expected) => {
@@ -40,8 +45,8 @@ test("a misspelt command after --data is reported as one", async () => {
 test.each(["audit list", "audit export", "state list"])("%s takes dates, and no ambiguous ones", async (line) => {
   const words = line.split(" ");
   expect(await parse(...words, "--from", "2026-12-25", "--to", "2026-12-25")).toMatchObject({
-    from: "2026-12-25T00:00:00.000Z",
-    to: "2026-12-26T00:00:00.000Z",
+    since: "2026-12-25T00:00:00.000Z",
+    until: "2026-12-26T00:00:00.000Z",
   });
   await expect(parse(...words, "--from", "01/02/2026Z")).rejects.toThrow("--from");
 });

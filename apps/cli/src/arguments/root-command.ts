@@ -1,19 +1,23 @@
-/** The root command. It accepts the common options before the command's name too, as in `redoubt --data DIR status`. */
+/**
+ * The root command. It accepts former names, and the common options before the command's name, as in
+ * `redoubt --data DIR status`.
+ */
 import { Command, type ParseOptionsResult } from "commander";
 import { REMOTE_FLAGS } from "../remote/options.ts";
+import { commandAt, currentWords } from "./former-names.ts";
 
 const WITH_VALUE = ["--data", ...REMOTE_FLAGS];
 
 export class RootCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
-    return super.parseOptions(withCommonOptionsLast(this, args));
+    return super.parseOptions(normalised(this, args));
   }
 }
 
-/** Moves the options behind the command's words, where the command that declares them parses them. */
-function withCommonOptionsLast(root: Command, args: readonly string[]): string[] {
+/** Translates the command's words and moves the options behind them, where the command that declares them parses them. */
+function normalised(root: Command, args: readonly string[]): string[] {
   const rest = [...args];
-  const words: string[] = [];
+  let words: string[] = [];
   const options: string[] = [];
   let command: Command | undefined = root;
   while (command !== undefined && command.commands.length > 0) {
@@ -21,10 +25,14 @@ function withCommonOptionsLast(root: Command, args: readonly string[]): string[]
     if (WITH_VALUE.includes(next ?? "") && rest.length > 1) options.push(...rest.splice(0, 2));
     else if (next === "--json" || WITH_VALUE.some((flag) => next?.startsWith(`${flag}=`)))
       options.push(...rest.splice(0, 1));
+    else if (next === "--" && /^\w/.test(rest[1] ?? "")) rest.splice(0, 2, rest[1] as string, next);
     else if (next === undefined || next.startsWith("-")) break;
-    else {
-      words.push(...rest.splice(0, 1));
-      command = command.commands.find((each: Command) => each.name() === next || each.aliases().includes(next));
+    else if (next === "help" && commandAt(root, currentWords([...words, rest[1] ?? ""]))) {
+      rest.shift();
+      options.push("--help");
+    } else {
+      words = currentWords([...words, ...rest.splice(0, 1)]);
+      command = commandAt(root, words);
     }
   }
   // Without a command they mean nothing, and the help or the version is shown.

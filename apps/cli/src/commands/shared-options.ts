@@ -1,6 +1,7 @@
 /**
  * Flags and value parsers that the command folders share: access, alerts, application, cluster, records, security and tools.
  */
+import { parseDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { readEnvironment } from "../env.ts";
 
@@ -67,12 +68,9 @@ export const wholeNumber =
     throw new InvalidArgumentError(`a whole number from ${minimum}${end} expected`);
   };
 
-const UNITS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Milliseconds of "90s", "10m", "2h" or "7d"; at most a year. */
+/** Milliseconds of "90s", "10m", "2h" or "7d"; whole seconds, and at most a year. */
 export function duration(text: string): number {
-  const [, count = "", unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-  const ms = Number(count) * (UNITS[unit] ?? 0);
-  if (ms > 0 && ms <= 365 * 86_400_000) return ms;
+  const ms = parseDuration(text) ?? 0;
+  if (ms > 0 && ms % 1_000 === 0 && ms <= 365 * 86_400_000) return ms;
   throw new InvalidArgumentError("expected a duration such as 90s, 10m, 2h or 7d, at most 365d");
 }

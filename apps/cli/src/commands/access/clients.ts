@@ -1,7 +1,7 @@
 /** `redoubt client`: manages the clients of the protected service and their keys. */
 import { type Command, Option } from "commander";
 import { apiOf } from "../../administration.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, duration, subcommand } from "../shared-options.ts";
 
 export function registerClients(program: Command): void {
@@ -30,7 +30,7 @@ export function registerClients(program: Command): void {
   subcommand(client, "rotate <name>", "replace a client's key and print the new one, which is shown only once")
     .addOption(
       new Option(
-        "--keep <time>",
+        "--keep <duration>",
         "grace period in which the old key still works, such as 2h or 7d (default: none)",
       ).argParser(duration),
     )
@@ -45,6 +45,7 @@ export function registerClients(program: Command): void {
   subcommand(client, "revoke <name>", "revoke a client's key").action(async (name: string, options: CommonOptions) => {
     await apiOf(options.data).clients.revoke.mutate({ client: name });
     if (options.json) printJson({ client: name, revoked: true });
-    else print(`${name} is revoked and its key no longer works; existing blocks are unchanged (see redoubt hosts)`);
+    else
+      printAdvice(`${name} is revoked and its key no longer works; existing blocks are unchanged (see redoubt hosts)`);
   });
 }

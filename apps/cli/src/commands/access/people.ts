@@ -10,11 +10,11 @@ import { registerSignOn } from "./sign-on.ts";
 type Person = Awaited<ReturnType<Administration["people"]["list"]["query"]>>[number];
 type PasswordLink = Awaited<ReturnType<Administration["people"]["link"]["mutate"]>>;
 interface LinkOptions extends CommonOptions {
-  readonly valid?: number;
+  readonly validFor?: number;
 }
 
 export function registerPeople(program: Command): void {
-  const people = program.command("people").description("manage console users, their roles and sessions");
+  const people = program.command("user").description("manage console users, their roles and sessions");
   subcommand(people, "list", "list users with their role, second factor and sessions").action(
     async (options: CommonOptions) => {
       const all = await apiOf(options.data).people.list.query();
@@ -39,8 +39,10 @@ const rowOf = ({ email, name, role, state, linkUntil, hasSecondFactor, sessions 
 
 function registerLinks(people: Command): void {
   const validOption = () =>
-    new Option("--valid <time>", "how long the link is valid, such as 2h or 7d (default: 1d)").argParser(duration);
-  const validity = ({ valid }: LinkOptions) => (valid === undefined ? {} : { forMs: valid });
+    new Option("--valid-for <duration>", "how long the link is valid, such as 2h or 7d (default: 1d)").argParser(
+      duration,
+    );
+  const validity = ({ validFor }: LinkOptions) => (validFor === undefined ? {} : { forMs: validFor });
   subcommand(people, "invite <email>", "invite a user and print a link for setting their password")
     .addOption(new Option("--role <role>", "role of the user").choices([...roles]).default("viewer"))
     .option("--name <name>", "display name (default: the part of the address before the @)")

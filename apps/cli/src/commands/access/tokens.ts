@@ -8,15 +8,15 @@ const roles = ["viewer", "operator", "reviewer", "admin", "auditor"] as const;
 
 interface CreateOptions extends CommonOptions {
   readonly role: (typeof roles)[number];
-  readonly expires?: number | "never";
+  readonly validFor?: number | "never";
 }
 
 export function registerTokens(program: Command): void {
   const token = program.command("token").description("manage API tokens for scripts and monitoring");
-  subcommand(token, "create <name>", "create a token; it is shown only once")
+  subcommand(token, "add <name>", "create a token; it is shown only once")
     .addOption(new Option("--role <role>", "role of the token").choices(roles).default("viewer"))
     .addOption(
-      new Option("--expires <time>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
+      new Option("--valid-for <duration>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
         text === "never" ? text : duration(text),
       ),
     )
@@ -28,8 +28,8 @@ export function registerTokens(program: Command): void {
   });
 }
 
-async function create(name: string, { data, json, role, expires }: CreateOptions): Promise<void> {
-  const lifetime = expires === undefined ? {} : { lifetimeSeconds: expires === "never" ? null : expires / 1_000 };
+async function create(name: string, { data, json, role, validFor }: CreateOptions): Promise<void> {
+  const lifetime = validFor === undefined ? {} : { lifetimeSeconds: validFor === "never" ? null : validFor / 1_000 };
   const created = await apiOf(data).tokens.create.mutate({ name, role, ...lifetime });
   if (json) return printJson(created);
   print(created.token);

@@ -43,8 +43,8 @@ interface SmsOptions extends CommonOptions {
 const secretHelp = (what: string, variable: string): string =>
   `file with ${what}, or - for standard input (environment: ${variable}; default: keep the stored one)`;
 
-export function registerChannel(program: Command): void {
-  const group = program.command("channel").description("configure how alerts are sent by e-mail, XMPP and SMS");
+export function registerChannel(parent: Command): void {
+  const group = parent.command("channel").description("configure how alerts are sent by e-mail, XMPP and SMS");
   const command = (usage: string, description: string): Command => group.command(usage).description(description);
   withCommonOptions(command("list", "show each channel's settings and its last problem")).action(
     async (options: CommonOptions) => show(await administer(options.data, (api) => api.senders.show.query()), options),

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { urlFrom } from "../../arguments/input-files.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson } from "../../output.ts";
+import { print, printAdvice, printJson } from "../../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 type Status = Awaited<ReturnType<Administration["monitoring"]["heartbeat"]["query"]>>;
@@ -15,7 +15,7 @@ interface SetOptions extends CommonOptions {
 
 function show(status: Status, { json }: CommonOptions): void {
   if (json) printJson(status);
-  else if (status === null) print("no heartbeat is configured; set one with: redoubt heartbeat set URL");
+  else if (status === null) printAdvice("no heartbeat is configured; set one with: redoubt heartbeat set URL");
   else {
     print(`heartbeat to ${status.address} every ${status.intervalSeconds} s`);
     print(`last accepted: ${status.lastSentAt ?? "never"}`);
@@ -23,8 +23,8 @@ function show(status: Status, { json }: CommonOptions): void {
   }
 }
 
-export function registerHeartbeat(program: Command): void {
-  const heartbeat = program
+export function registerHeartbeat(parent: Command): void {
+  const heartbeat = parent
     .command("heartbeat")
     .description("send heartbeats to an external monitor, so that it notices a dead cluster");
   withCommonOptions(heartbeat.command("show").description("show the heartbeat URL and the last delivery")).action(
@@ -36,7 +36,7 @@ export function registerHeartbeat(program: Command): void {
       .command("set [url]")
       .description("save the URL and send the first heartbeat; exits with 1 if that fails")
       .option("--url-file <file>", "file with the URL, which usually contains a token, or - for standard input")
-      .option("--every <time>", "interval, from 5s to 1h (default: 1m)", duration),
+      .option("--every <duration>", "interval, from 5s to 1h (default: 1m)", duration),
   ).action(async (url: string | undefined, options: SetOptions) => {
     const address = urlFrom(url, options.urlFile);
     const interval = options.every === undefined ? {} : { intervalSeconds: options.every / 1_000 };

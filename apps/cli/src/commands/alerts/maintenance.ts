@@ -13,8 +13,8 @@ interface BeginOptions extends CommonOptions {
   readonly reason: string;
 }
 
-export function registerMaintenance(program: Command): void {
-  const maintenance = program
+export function registerMaintenance(parent: Command): void {
+  const maintenance = parent
     .command("maintenance")
     .description("suppress down alerts for a node and its servers during maintenance");
   subcommand(maintenance, "list", "list current and scheduled maintenance windows").action(
@@ -29,14 +29,14 @@ export function registerMaintenance(program: Command): void {
   );
   subcommand(
     maintenance,
-    "begin <node>",
+    "add <node>",
     "start or schedule a maintenance window; anything still down when it ends raises an alert",
   )
-    .option("--for <time>", "duration, such as 30m or 2h", duration, HOUR_MS)
-    .option("--in <time>", "delay before the window starts, such as 10m", duration)
+    .option("--for <duration>", "duration, such as 30m or 2h", duration, HOUR_MS)
+    .option("--in <duration>", "delay before the window starts, such as 10m", duration)
     .option("--reason <text>", "reason shown to other users and recorded in the audit log", "maintenance")
     .action(begin);
-  subcommand(maintenance, "end <node>", "end or cancel all maintenance windows of a node").action(end);
+  subcommand(maintenance, "remove <node>", "end or cancel all maintenance windows of a node").action(end);
 }
 
 async function begin(node: string, { data, json, reason, ...times }: BeginOptions): Promise<void> {

@@ -13,8 +13,8 @@ interface AddOptions extends CommonOptions {
   readonly reason: string;
 }
 
-export function registerSilence(program: Command): void {
-  const silence = program.command("silence").description("suppress alerts for a while");
+export function registerSilence(parent: Command): void {
+  const silence = parent.command("silence").description("suppress alerts for a while");
   withCommonOptions(silence.command("list").description("list the current silences")).action(list);
   withCommonOptions(
     silence
@@ -22,10 +22,10 @@ export function registerSilence(program: Command): void {
       .description("start a silence; an incident that is still open when it ends raises its alert then")
       .argument("[subject]", 'a server, node, client or operation, or "service" for outages')
       .option("--all", "silence all alerts", false)
-      .option("--for <time>", "duration, from 1m to 30d (default: 1h)", duration)
+      .option("--for <duration>", "duration, from 1m to 30d (default: 1h)", duration)
       .requiredOption("--reason <text>", "reason shown to other users and recorded in the audit log"),
   ).action(add);
-  withCommonOptions(silence.command("end <id>").description("end a silence early")).action(end);
+  withCommonOptions(silence.command("remove <id>").description("end a silence early")).action(end);
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {

@@ -55,7 +55,11 @@ const withSettings = (command: Command, environment = ""): Command =>
       .argument("[address]", "e-mail or XMPP address, telephone number, or a URL that contains no secret")
       .option("--address-file <file>", `file with the address, or - for standard input${environment}`)
       .addOption(new Option("--severity <level>", "minimum severity (at first: warning)").choices(feedSeverities))
-      .option("--after <time>", "only incidents that nobody has acknowledged after this time; 0 for no delay", minutes)
+      .option(
+        "--after <duration>",
+        "only incidents that nobody has acknowledged after this time; 0 for no delay",
+        minutes,
+      )
       .option(
         "--events <kinds>",
         'send these events instead of incidents, such as host.blocked,quarantine.added; "none" for incidents',
@@ -63,8 +67,8 @@ const withSettings = (command: Command, environment = ""): Command =>
       ),
   );
 
-export function registerSubscription(program: Command): void {
-  const group = program.command("subscription").description("subscribe to alerts, and check their delivery");
+export function registerSubscription(parent: Command): void {
+  const group = parent.command("subscription").description("subscribe to alerts, and check their delivery");
   const command = (usage: string, description: string): Command => group.command(usage).description(description);
   withCommonOptions(command("list", "list subscriptions; administrators see everybody's")).action(list);
   withSettings(
@@ -77,9 +81,9 @@ export function registerSubscription(program: Command): void {
     async (subscriptionId: string, code: string, options: CommonOptions) =>
       show(await administer(options.data, (api) => api.subscriptions.verify.mutate({ subscriptionId, code })), options),
   );
-  withSettings(
-    command("update <id>", "change a subscription; a new address gets a new ID and must be verified"),
-  ).action(update);
+  withSettings(command("edit <id>", "change a subscription; a new address gets a new ID and must be verified")).action(
+    update,
+  );
   withCommonOptions(command("test <id>", "send a test alert; exits with 1 unless it is accepted")).action(test);
   withCommonOptions(command("remove <id>", "delete a subscription")).action(remove);
   withCommonOptions(

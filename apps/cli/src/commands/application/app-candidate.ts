@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { whileFollowing } from "../../long-actions.ts";
-import { note, print, printJson, shortened } from "../../output.ts";
+import { note, print, printAdvice, printJson, shortened } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 import { lineOf, packed, type Upload } from "./app-bundle.ts";
 
@@ -30,7 +30,7 @@ export function registerAppCandidate(app: Command): void {
     if (json) return printJson(candidate);
     if (candidate === null) return print("no candidate is loaded");
     print(`version ${candidate.version} (${shortened(candidate.hash)}) is the candidate; it serves no requests`);
-    print("replay a quarantined request on it with: redoubt quarantine replay ID --on candidate");
+    printAdvice("replay a quarantined request on it with: redoubt quarantine replay ID --on candidate");
   });
 }
 

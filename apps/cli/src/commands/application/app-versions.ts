@@ -9,7 +9,7 @@ import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { whileFollowing } from "../../long-actions.ts";
-import { note, print, printJson, printTable, shortened } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable, shortened } from "../../output.ts";
 import { currentConnection } from "../../remote/options.ts";
 import { describeBuild, untilActive } from "./app-builds.ts";
 import { lineOf, pack, packed, type Problem } from "./app-bundle.ts";
@@ -19,7 +19,7 @@ export const TRIAL_REQUESTS = 1_000;
 
 interface DeployOptions extends CommonOptions {
   readonly trial: number;
-  readonly detach: boolean;
+  readonly wait: boolean;
   readonly reason: string;
 }
 
@@ -47,7 +47,7 @@ export function registerAppVersions(app: Command): void {
         wholeNumber(0),
         TRIAL_REQUESTS,
       )
-      .option("--detach", "do not wait for new indexes to be built; app versions shows their progress", false)
+      .option("--no-wait", "do not wait for new indexes to be built; app versions shows their progress")
       .option("--reason <text>", "reason to record in the audit log", "deployed from the command line")
       .description("deploy a new version without downtime; requests in flight finish on the version they started with"),
   ).action(deploy);
@@ -106,7 +106,7 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
     const request = { hash, trialRequests: options.trial, reason: options.reason };
     const deploying = administration.applications.deploy.mutate(request);
     const started = await whileFollowing(administration, ["deployment"], deploying);
-    return options.detach ? started : untilActive(administration, started);
+    return options.wait ? untilActive(administration, started) : started;
   });
   if (options.json) printJson(deployed);
   else {
@@ -153,7 +153,7 @@ async function versions(options: CommonOptions): Promise<void> {
     print(`\n${describeBuild(status.build)}`);
   if (status.candidate)
     print(`\ncandidate for replays: version ${status.candidate.version} (${shortened(status.candidate.hash)})`);
-  if (status.rollback) print(`\nredoubt app rollback: ${status.rollback.sentence}`);
+  if (status.rollback) printAdvice(`\nredoubt app rollback: ${status.rollback.sentence}`);
 }
 
 async function rollback(options: RollbackOptions): Promise<void> {

@@ -10,7 +10,7 @@ const SECRET_NOTE = "This is the signing secret. It is shown only once: give it 
 
 export function registerEffects(program: Command): void {
   const effects = program
-    .command("effects")
+    .command("effect")
     .description("manage the application's mail, webhooks, calls and scheduled operations");
   const command = (usage: string, description: string): Command =>
     withCommonOptions(effects.command(usage).description(description));
@@ -38,11 +38,11 @@ export function registerEffects(program: Command): void {
     .option("--url-file <file>", "file with the URL, if that contains a token, or - for standard input")
     .option("--credential-file <file>", "file with the header's value, such as 'Bearer KEY', or - for standard input")
     .option("--credential-header <name>", "header that carries the credential (default: Authorization)")
-    .option("--timeout <time>", "timeout of one attempt, at most 2m (default: 30s)", duration)
+    .option("--timeout <duration>", "timeout of one attempt, at most 2m (default: 30s)", duration)
     .action(setCall);
   command("secret <name>", "set or rotate the secret that verifies a provider's incoming webhooks")
     .requiredOption("--secret-file <file>", "file with the signing secret, or - for standard input")
-    .option("--overlap <time>", "how long the previous secret stays valid, or none (default: 24h)", (text) =>
+    .option("--overlap <duration>", "how long the previous secret stays valid, or none (default: 24h)", (text) =>
       text === "none" ? 0 : duration(text),
     )
     .action(setSecret);

@@ -5,7 +5,7 @@ import { type Administration, apiOf } from "../../administration.ts";
 import { localPath, pathOrS3Url } from "../../arguments/paths.ts";
 import { readLastingS3Access } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import {
   type CommonOptions,
   duration,
@@ -84,13 +84,13 @@ async function run<Result extends Outcome>(
   const result = (await launch(request, whenInterrupted(), database, postgres)) as Result;
   for (const warning of result.warnings) note(`warning: ${warning}`);
   if (json) printJson(result);
-  else print(describe(result));
+  else printAdvice(describe(result));
 }
 
 export function registerBackup(program: Command): void {
   const backup = program
     .command("backup")
-    .description("create, verify and schedule backups")
+    .description("create, verify, schedule and restore backups")
     .addHelpText("after", "\n`redoubt backup FILE` is short for `redoubt backup create FILE`.");
   withCommonOptions(
     backup
@@ -109,7 +109,7 @@ export function registerBackup(program: Command): void {
     .action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
   registerSchedule(backup);
   withCommonOptions(
-    withDatabases(program.command("restore"))
+    withDatabases(backup.command("restore"))
       .description("restore a backup into a new or empty data folder")
       .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
       .option("--key-file <file>", "the key of an encrypted backup", localPath)
@@ -122,7 +122,10 @@ export function registerBackup(program: Command): void {
   ).action((file: string, options: FileOptions) =>
     run("restore", file, options, options.only ? describeParts(options.only) : describeRestored),
   );
-  const database = program.command("database").description("recover the manager's or the login database");
+}
+
+export function registerDatabase(parent: Command): void {
+  const database = parent.command("database").description("recover the manager's or the login database");
   subcommand(database, "accept", "use an empty or older database that the cluster refuses, and give up what it lacks")
     .addArgument(new Argument("<name>", "the database").choices(["manager", "auth"]))
     .action((name: string, options: FileOptions) =>
@@ -149,7 +152,7 @@ const describeParts =
 
 function registerSchedule(backup: Command): void {
   subcommand(backup, "schedule", "back up regularly, starting now; replaces the previous schedule")
-    .addOption(new Option("--every <time>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
+    .addOption(new Option("--every <duration>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
     .option("--at <hh:mm>", "every day at this time, in UTC", timeOfDay)
     .option(
       "--folder <dir>",
@@ -170,9 +173,9 @@ function registerSchedule(backup: Command): void {
       const schedule = options.off ? null : scheduleOf(options);
       show(await apiOf(options.data).backups.setSchedule.mutate(schedule), options);
     });
-  subcommand(backup, "status", "show the schedule and the most recent backups")
-    .alias("list")
-    .action(async (options: CommonOptions) => show(await apiOf(options.data).backups.show.query(), options));
+  subcommand(backup, "list", "show the schedule and the most recent backups").action(async (options: CommonOptions) =>
+    show(await apiOf(options.data).backups.show.query(), options),
+  );
 }
 
 function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NewSchedule {
@@ -216,7 +219,7 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
       `schedule: ${when} into ${folder}, keeping ${keep}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}`,
     );
   }
-  print(describeBackups(status));
+  printAdvice(describeBackups(status));
   if (progress) {
     const { step, doneBytes, totalBytes, leftMs } = progress;
     print(`${step}: ${megabytes(doneBytes)} of ${megabytes(totalBytes)}${timeLeftClause(leftMs)}`);

@@ -36,7 +36,7 @@ export function parseSettings(words: readonly string[], isLocal: boolean): Value
 
 export function registerConfig(program: Command): void {
   const config = program.command("config").description("show and change the cluster's settings");
-  subcommand(config, "get", "show all settings, or print the value of one")
+  subcommand(config, "show", "show all settings, or print the value of one")
     .argument("[name]", "such as trust-proxy")
     .action(async (name: string | undefined, options: CommonOptions) => {
       const overview = await apiOf(options.data).config.show.query();
@@ -47,14 +47,16 @@ export function registerConfig(program: Command): void {
   subcommand(config, "set", "change settings together, and wait until the servers use them")
     .argument("<name=value...>", "repeat a name for a list; the value none restores the default")
     .option("--timeout <duration>", "how long to wait for the servers (default: 2m)", duration)
-    .action(async (words: string[], options: CommonOptions & { readonly timeout?: number }) => {
+    .option("--no-wait", "return once the settings are saved")
+    .action(async (words: string[], options: CommonOptions & { readonly timeout?: number; readonly wait: boolean }) => {
       const values = parseSettings(words, currentConnection().url === undefined);
       const { config } = apiOf(options.data);
-      const overview = await awaitServers(config, await config.set.mutate({ values }), options.timeout ?? WAIT_MS);
+      const saved = await config.set.mutate({ values });
+      const overview = options.wait ? await awaitServers(config, saved, options.timeout ?? WAIT_MS) : saved;
       const changed = overview.settings.filter(({ name }) => name in values);
       show(options.json ? overview : { ...overview, settings: changed }, options);
       notePending(overview);
-      if (overview.pending.some(({ state }) => state !== "absent"))
+      if (options.wait && overview.pending.some(({ state }) => state !== "absent"))
         throw new CommandFailure("the settings are saved, but not every running server uses them yet");
     });
 }

@@ -27,7 +27,7 @@ export function registerDegree(program: Command): void {
     .command("degree")
     .description("show and change replication degrees (the number of servers per component)");
   withCommonOptions(
-    degree.command("get").description("show each component's desired and live servers and its fault tolerance"),
+    degree.command("show").description("show each component's desired and live servers and its fault tolerance"),
   ).action(async (options: CommonOptions) => {
     const degrees = await administer(options.data, (administration) => administration.degrees.list.query());
     if (options.json) return printJson(degrees);
@@ -63,8 +63,9 @@ export function registerDegree(program: Command): void {
     degree
       .command("apply")
       .addArgument(componentArgument())
-      .description("apply a change and wait until the desired number of servers is live"),
-  ).action(async (name: ServerComponent, options: TargetOptions) => {
+      .description("apply a change and wait until the desired number of servers is live")
+      .option("--no-wait", "return once the change has started"),
+  ).action(async (name: ServerComponent, options: TargetOptions & { readonly wait: boolean }) => {
     const target = targetOf(options);
     const result = await administer(options.data, async (administration) => {
       const plan = await planFor(administration, name, target);
@@ -72,22 +73,23 @@ export function registerDegree(program: Command): void {
       if (blocker) throw new CommandFailure(`${blocker.sentence} ${blocker.remedy}`);
       if (!options.json) printPlan(plan);
       const change = await applyPlan(administration.degrees, plan);
-      return awaitChange(administration, change);
+      if (!options.wait) note("the change has started; follow it with: redoubt job list");
+      return options.wait ? awaitChange(administration, change) : change;
     });
     if (options.json) printJson(result);
     else print(`${name}: ${result.live} of ${result.wanted} live`);
   });
-  for (const action of ["stop", "rollback"] as const) {
+  for (const action of ["cancel", "rollback"] as const) {
     withCommonOptions(
       degree
         .command(`${action} <changeId>`)
         .description(
-          action === "stop"
+          action === "cancel"
             ? "stop a running change at the next consistent point"
             : "show a plan that reverses a change",
         ),
     ).action(async (changeId: string, options: CommonOptions) => {
-      if (action === "stop") {
+      if (action === "cancel") {
         const change = await administer(options.data, ({ degrees }) => degrees.stop.mutate({ changeId }));
         if (options.json) printJson(change);
         else print(`${change.component}: ${change.state}, ${change.live} of ${change.wanted} live; ${change.detail}`);

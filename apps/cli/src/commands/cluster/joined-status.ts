@@ -26,7 +26,7 @@ const headline = ({ node, cluster }: JoinedStatus): string =>
 export function presentJoined(status: JoinedStatus, json: boolean): void {
   if (json) printJson(status);
   else
-    print(`
+    printAdvice(`
   Node   ${headline(status)}
   Data   ${status.data}
 

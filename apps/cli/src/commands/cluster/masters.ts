@@ -10,8 +10,8 @@ import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const PERCENT = 100;
 
-export function registerMasters(program: Command): void {
-  const masters = program.command("masters").description("inspect the state masters");
+export function registerMasters(parent: Command): void {
+  const masters = parent.command("master").description("inspect the state masters");
   registerMastersStatus(masters);
   subcommand(
     masters,
@@ -43,7 +43,7 @@ export function registerMasters(program: Command): void {
 function registerMastersStatus(masters: Command): void {
   subcommand(
     masters,
-    "status",
+    "list",
     "show the leader, decided and applied slots, databases, learners and the replicas' scrub progress",
   ).action(async (options: CommonOptions) => {
     const status = await apiOf(options.data).masters.status.query();

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { follow, watchProgress } from "../../long-actions.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type Preview = Awaited<ReturnType<Administration["nodes"]["plan"]["query"]>>;
@@ -53,7 +53,7 @@ function move(name: string | undefined, { data, json, to, force, dryRun, wait }:
       : nodes.remove.mutate({ name, to, force, previewId }));
     const job = wait ? await awaitJob(administration, started) : started;
     if (json) printJson(job);
-    else if (!wait) print("The manager is moving the servers. Follow it with: redoubt node moves");
+    else if (!wait) printAdvice("The manager is moving the servers. Follow it with: redoubt node moves");
     else if (name !== undefined || job.moves.length > 0) print(job.detail);
   });
 }

@@ -68,7 +68,7 @@ async function revoke(name: string, { data, json, force }: CommonOptions & { rea
 }
 
 export function registerNode(program: Command): void {
-  const node = program.command("node").description("add hosts to the cluster, list them and remove them");
+  const node = program.command("node").description("add, list and remove hosts, and schedule maintenance");
   withCommonOptions(
     withRoleOptions(node.command("invite"), "all but manager")
       .description("print a token with which one host can join")

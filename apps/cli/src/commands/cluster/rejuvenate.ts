@@ -1,10 +1,10 @@
 /** `redoubt rejuvenate`: a rolling restart that gives each server a clean process. Returns when all have restarted. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
-import { type Administration, administer } from "../../administration.ts";
+import { administer, type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchProgress, whileFollowing } from "../../long-actions.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 /** If no server finishes or makes progress for this long, something is blocking the next restart. */
@@ -15,21 +15,28 @@ const ROUND_LIMIT_MS = 60_000;
 interface RejuvenateOptions extends CommonOptions {
   readonly reason: string;
   readonly list: boolean;
+  readonly wait: boolean;
 }
 
-export function registerRejuvenate(program: Command): void {
+export function registerRejuvenate(parent: Command): void {
   withCommonOptions(
-    program
+    parent
       .command("rejuvenate")
       .description("restart servers and node agents with clean processes, one at a time (rolling restart)")
       .argument("[servers...]", "servers or nodes, such as state-replica-2 or node-1 (default: all)")
       .option("--list", "only show when each process started, when it is due, and what delays its restart", false)
+      .option("--no-wait", "return once the restarts are scheduled")
       .option("--reason <text>", "reason to record in the audit log", "rejuvenation"),
   ).action(rejuvenate);
 }
 
-async function rejuvenate(servers: string[], { data, json, reason, list }: RejuvenateOptions): Promise<void> {
+async function rejuvenate(servers: string[], { data, json, reason, list, wait }: RejuvenateOptions): Promise<void> {
   if (list) return showAges({ data, json });
+  if (!wait) {
+    const scheduled = await apiOf(data).servers.renew.mutate({ servers, reason });
+    if (json) return printJson({ scheduled });
+    return printAdvice(`${scheduled.join(", ")} will restart; follow it with: redoubt job list`);
+  }
   const startedAt = performance.now();
   const { renewed, round } = await administer(data, async (administration) => {
     const before = await startTimes(administration);

@@ -1,5 +1,5 @@
 /** `redoubt retention`: limits on the history that a cluster keeps, and the growth of its disks. */
-import { describeTask, formatBytes, formatDuration } from "@redoubt/shared";
+import { describeTask, formatBytes, formatDuration, parseDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
 import { localPath } from "../../arguments/paths.ts";
@@ -17,7 +17,6 @@ interface SetOptions extends CommonOptions {
   readonly archive?: string | false;
 }
 
-const AGE_UNITS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const SIZE_UNITS: Readonly<Record<string, number>> = {
   mb: 1e6,
   gb: 1e9,
@@ -27,31 +26,31 @@ const SIZE_UNITS: Readonly<Record<string, number>> = {
   tib: 2 ** 40,
 };
 
-const limitIn =
-  (units: Readonly<Record<string, number>>, expected: string) =>
-  (text: string): number => {
-    if (text === "none") return 0;
-    const [, count = "", unit = ""] = /^(\d{1,6}(?:\.\d{1,3})?) ?([a-z]{1,3})$/.exec(text) ?? [];
-    const value = Math.round(Number(count) * (units[unit] ?? 0));
-    if (value > 0 && Number.isSafeInteger(value)) return value;
-    throw new InvalidArgumentError(`expected ${expected}, or none`);
-  };
+function sizeOf(text: string): number {
+  const [, count = "", unit = ""] = /^(\d{1,6}(?:\.\d{1,3})?) ?([a-z]{1,3})$/.exec(text) ?? [];
+  return Math.round(Number(count) * (SIZE_UNITS[unit] ?? 0));
+}
 
-/** Case matters: 6M could mean months. */
-export const ageLimit = limitIn(AGE_UNITS, "an age such as 36h or 90d");
+function limitOf(text: string, parse: (text: string) => number | undefined, expected: string): number {
+  if (text === "none") return 0;
+  const value = parse(text) ?? 0;
+  if (value > 0 && Number.isSafeInteger(value)) return value;
+  throw new InvalidArgumentError(`expected ${expected}, or none`);
+}
+
+export const ageLimit = (text: string): number => limitOf(text, parseDuration, "an age such as 36h or 90d");
 export const sizeLimit = (text: string): number =>
-  limitIn(SIZE_UNITS, "a size such as 500MiB, 20GiB or 1TB")(text.toLowerCase());
+  limitOf(text.toLowerCase(), sizeOf, "a size such as 500MiB, 20GiB or 1TB");
 
-export function registerRetention(program: Command): void {
-  const retention = program.command("retention").description("limit the history that the cluster keeps");
+export function registerRetention(parent: Command): void {
+  const retention = parent.command("retention").description("limit the history that the cluster keeps");
   withCommonOptions(
     retention
       .command("show", { isDefault: true })
-      .alias("status")
       .description("show the policy, the horizon, and how fast the disks fill"),
   ).action(async (options: CommonOptions) => show(await apiOf(options.data).retention.show.query(), options));
   subcommand(retention, "set", "drop history that exceeds either limit, for good; what is not given stays as it is")
-    .option("--max-age <time>", "age of history, such as 90d, or none", ageLimit)
+    .option("--max-age <duration>", "age of history, such as 90d, or none", ageLimit)
     .option("--max-size <size>", "size of each replica's uncompressed history, such as 20GiB, or none", sizeLimit)
     .option(
       "--archive <dir>",

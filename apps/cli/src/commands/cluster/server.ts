@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchProgress } from "../../long-actions.ts";
-import { print, printJson, printResult } from "../../output.ts";
+import { print, printAdvice, printJson, printResult } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 const DONE_LIMIT_MS = 30_000;
@@ -20,7 +20,9 @@ interface StopOptions extends ReasonOptions {
 }
 
 export function registerServer(program: Command): void {
-  const server = program.command("server").description("stop or start a single server, or read its log");
+  const server = program
+    .command("server")
+    .description("stop, start, rejuvenate and isolate servers, and read their logs");
   const withReason = (command: Command, usual: string): Command =>
     withCommonOptions(command.option("--reason <text>", "reason to record in the audit log", usual));
   withReason(
@@ -70,7 +72,7 @@ async function stop(server: string, { data, json, kill, force, reason }: StopOpt
     );
   });
   if (json) printJson({ server, state: "down" });
-  else print(`${server} is stopped; start it again with: redoubt server start ${server}`);
+  else printAdvice(`${server} is stopped; start it again with: redoubt server start ${server}`);
 }
 
 async function start(server: string, { data, json, reason }: ReasonOptions): Promise<void> {

@@ -1,6 +1,6 @@
 /** The part of `redoubt status` about disks, certificates, databases and what is wrong with them. */
 import type { Administration } from "../../administration.ts";
-import { print, printTable } from "../../output.ts";
+import { print, printAdvice, printTable } from "../../output.ts";
 
 type Health = Awaited<ReturnType<Administration["cluster"]["status"]["query"]>>["health"];
 
@@ -22,7 +22,7 @@ export function printHealth({ state, findings, disks, certificates, databases }:
       ...databases.map(({ name, problem }) => [`database ${name}`, problem === null ? "ok" : "down", ""]),
     ],
   );
-  print(`\nhealth: ${state}${state === "ok" ? "" : " (redoubt status --check lists every problem)"}`);
+  printAdvice(`\nhealth: ${state}${state === "ok" ? "" : " (redoubt status --check lists every problem)"}`);
   for (const { level, title, detail } of findings)
-    print(`  ${level === "warning" ? "warning: " : ""}${title}: ${detail}`);
+    printAdvice(`  ${level === "warning" ? "warning: " : ""}${title}: ${detail}`);
 }

@@ -133,30 +133,34 @@ export function registerStatus(program: Command): void {
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
     print(describeBackups(status.backup));
-    for (const action of status.actions ?? []) print(describeAction(action));
+    for (const action of status.actions ?? []) printAdvice(describeAction(action));
     for (const task of tasksOf(status.actions)) print(describeTask(task));
     if (status.development)
       print("development mode: clients see failed checks and error texts (docs/develop/versions.md#development-mode)");
-    for (const pause of status.paused ?? []) print(describePause(pause));
+    for (const pause of status.paused ?? []) printAdvice(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);
   });
-  withCommonOptions(
-    program.command("nodes").description("list nodes with their agents, slots and last heartbeat"),
-  ).action(async (options: CommonOptions) => {
-    const nodes = await administer(options.data, (administration) => administration.cluster.nodes.query());
-    if (options.json) return printJson(nodes);
-    printTable(
-      ["node", "address", "agent pid", "state", "slots used", "last heartbeat", "version"],
-      nodes.map((node) => [
-        node.name,
-        node.address,
-        node.pid ?? "–",
-        state(node.state),
-        `${node.slotsUsed}/${node.slots}`,
-        node.lastHeartbeatAt ?? "never",
-        node.version ?? "-",
-      ]),
-    );
-  });
+}
+
+export function registerAgents(node: Command): void {
+  const agent = node.command("agent").description("inspect the node agents");
+  withCommonOptions(agent.command("list").description("list nodes with their agents, slots and last heartbeat")).action(
+    async (options: CommonOptions) => {
+      const nodes = await administer(options.data, (administration) => administration.cluster.nodes.query());
+      if (options.json) return printJson(nodes);
+      printTable(
+        ["node", "address", "agent pid", "state", "slots used", "last heartbeat", "version"],
+        nodes.map((node) => [
+          node.name,
+          node.address,
+          node.pid ?? "–",
+          state(node.state),
+          `${node.slotsUsed}/${node.slots}`,
+          node.lastHeartbeatAt ?? "never",
+          node.version ?? "-",
+        ]),
+      );
+    },
+  );
 }

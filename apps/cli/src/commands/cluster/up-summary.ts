@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import { defaultClientKey } from "../../default-client.ts";
 import { isAdminPasswordGiven, isOutputJournal } from "../../env.ts";
-import { print, printJson } from "../../output.ts";
+import { printAdvice, printJson } from "../../output.ts";
 
 export interface Launched {
   readonly data: string;
@@ -50,7 +50,7 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
     const authorization = showsSecrets
       ? `'authorization: Bearer ${key}'`
       : `"authorization: Bearer $(cat ${shellWord(keyFile)})"`;
-    print(`
+    printAdvice(`
   Console   ${consoleUrl}
             ${email}${passwordNote}
   Clients   ${clientUrl}

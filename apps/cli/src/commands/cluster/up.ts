@@ -2,12 +2,14 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { settingValue } from "@redoubt/shared";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { joinedNode } from "../../data-folder.ts";
 import { environmentWith } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
+import { currentInvocation } from "../../invocation.ts";
 import { note, print, printJson, stayWithoutReader } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
 import { type AddressOptions, type RoleOptions, withAddressOptions, withRoleOptions } from "./host-options.ts";
@@ -48,9 +50,10 @@ function degree(text: string, previous: Record<string, number>): Record<string, 
 }
 
 function setting(text: string, previous: Record<string, string>): Record<string, string> {
-  const match = /^([A-Za-z]+)=(\d+)$/.exec(text);
-  if (!match) throw new InvalidArgumentError("name=N expected, such as scrubPeriodMs=5000");
-  return { ...previous, [match[1] as string]: match[2] as string };
+  const [, name = "", typed = ""] = /^([A-Za-z]+)=(.+)$/.exec(text) ?? [];
+  const value = settingValue(name, typed);
+  if (!/^\d+$/.test(value)) throw new InvalidArgumentError("name=N expected, such as scrubPeriodMs=5000 or blockMs=6h");
+  return { ...previous, [name]: value };
 }
 
 const several = (value: string, previous: readonly string[]): string[] => [...previous, value];
@@ -229,10 +232,14 @@ export function launch(
   const entry = join(INSTALLATION_ROOT, "apps", "cluster", "dist", "launch.js");
   return new Promise((done, failed) => {
     const isAttached = interrupted !== undefined;
-    const child = spawn(process.execPath, [entry, JSON.stringify({ ...request, isAttached })], {
-      stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
-      env: environmentWith(databases, postgres, joinToken),
-    });
+    const child = spawn(
+      process.execPath,
+      [entry, JSON.stringify({ ...request, isAttached, invocation: currentInvocation() })],
+      {
+        stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
+        env: environmentWith(databases, postgres, joinToken),
+      },
+    );
     const interrupt = (): void => void child.kill("SIGTERM");
     interrupted?.addEventListener("abort", interrupt);
     let output = "";

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printResult, printTable, shortened } from "../../output.ts";
+import { print, printAdvice, printJson, printResult, printTable, shortened } from "../../output.ts";
 import { packed } from "../application/app-bundle.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { objectsOf, readSince } from "./options.ts";
@@ -83,9 +83,9 @@ function printReport({ id, version, counts, failed, unjudged, durationMs, droppe
   );
   if (droppedBefore !== null) print(`retention has dropped the history before ${droppedBefore}`);
   if (counts.unjudged > 0)
-    print("the check is incomplete; read the changes that cannot be judged with: redoubt history show POSITION");
+    printAdvice("the check is incomplete; read the changes that cannot be judged with: redoubt history show POSITION");
   if (counts.failed > 0)
-    print(
+    printAdvice(
       `plan the removal of the failed changes with: redoubt repair plan --check ${id}\nor, if they were honest, run them again with: redoubt repair plan --check ${id} --redo`,
     );
 }

@@ -21,7 +21,9 @@ interface ValueOptions extends CommonOptions {
 const PAGE_MAX = 500;
 
 export function registerHistory(program: Command): void {
-  const history = program.command("history").description("search the verified changes, or check them with a test");
+  const history = program
+    .command("history")
+    .description("search and check the verified changes, and set their retention");
   for (const register of [registerSearch, registerShow, registerObject, registerCheck]) register(history);
 }
 

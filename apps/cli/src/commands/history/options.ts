@@ -1,11 +1,12 @@
 /** What the history and repair commands share. */
+import { parseDuration } from "@redoubt/shared";
 import type { Command } from "commander";
 import { readEndTime, readTime } from "../../arguments/times.ts";
 import { duration, wholeNumber } from "../shared-options.ts";
 
 /** A time, or a duration before now. */
 export const readSince = (text: string): string =>
-  /^\d+[a-z]$/.test(text) ? new Date(Date.now() - duration(text)).toISOString() : readTime(text);
+  parseDuration(text) ? new Date(Date.now() - duration(text)).toISOString() : readTime(text);
 
 type TextFilter = "client" | "user" | "operation" | "server" | "appVersion" | "object" | "request" | "since" | "until";
 export type FilterOptions = Readonly<Partial<Record<TextFilter, string>>> & { readonly epoch?: number };

@@ -1,17 +1,11 @@
-/** `redoubt log` and `incidents`. This folder has the commands that read what the cluster has recorded. */
+/** `redoubt log` and `incident list`. This folder has the commands that read what the cluster has recorded. */
 import { Argument, type Command } from "commander";
 import { apiOf } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
-import { registerAudit } from "../security/audit.ts";
-import { registerRequest } from "./request.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 
-export function registerRecords(program: Command): void {
-  for (const register of [registerRequest, registerLog, registerIncidents, registerAudit]) register(program);
-}
-
-function registerLog(program: Command): void {
-  subcommand(program, "log", "list entries of a request log: L1 (rejected), L2 (replied) or L3 (pending)")
+export function registerLog(parent: Command): void {
+  subcommand(parent, "list", "list entries of a request log: L1 (rejected), L2 (replied) or L3 (pending)")
     .addArgument(new Argument("<log>").choices(["L1", "L2", "L3"]))
     .option("--client <name>", "only this client's requests")
     .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50)
@@ -33,8 +27,8 @@ function registerLog(program: Command): void {
     });
 }
 
-function registerIncidents(program: Command): void {
-  subcommand(program, "incidents", "list incidents, newest first").action(async (options: CommonOptions) => {
+export function registerIncidents(parent: Command): void {
+  subcommand(parent, "list", "list incidents, newest first").action(async (options: CommonOptions) => {
     const incidents = await apiOf(options.data).incidents.list.query({});
     if (options.json) return printJson(incidents);
     printTable(

@@ -1,6 +1,6 @@
 /** Prints repairs for a reader. */
 import type { Administration } from "../../administration.ts";
-import { print, printTable, shortened } from "../../output.ts";
+import { print, printAdvice, printTable, shortened } from "../../output.ts";
 
 export type Repair = Awaited<ReturnType<Administration["repairs"]["show"]["query"]>>;
 type Values = Awaited<ReturnType<Administration["repairs"]["values"]["mutate"]>>;
@@ -80,7 +80,7 @@ export function printRepair(repair: Repair): void {
     print(
       `\nWarning: this repair makes earlier passwords, tokens or codes valid again (users: ${counts.revertedAccounts}). They are the $credential, $revoked and $codes objects above.`,
     );
-  for (const text of [notice, nextStep(repair)]) if (text) print(`\n${text}`);
+  for (const text of [notice, nextStep(repair)]) if (text) printAdvice(`\n${text}`);
 }
 
 export function printValues({ objects, next, truncated, masked }: Values): void {

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable } from "../../output.ts";
+import { printAdvice, printJson, printTable } from "../../output.ts";
 import { type FilterOptions, filterOf, withFilterOptions } from "../history/options.ts";
 import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.ts";
 import { type Repair, printRepair, printValues } from "./repair-output.ts";
@@ -147,7 +147,7 @@ async function list({ data, json }: CommonOptions): Promise<void> {
     ]),
   );
   for (const { id, state, notice } of repairs)
-    if (notice !== null && state !== "cancelled") print(`Repair ${id}: ${notice}`);
+    if (notice !== null && state !== "cancelled") printAdvice(`Repair ${id}: ${notice}`);
 }
 
 async function show(id: number, { data, json, limit }: ShowOptions): Promise<void> {

@@ -8,7 +8,7 @@ import { type CommonOptions, subcommand } from "../shared-options.ts";
 type RequestHistory = Awaited<ReturnType<Administration["requests"]["show"]["query"]>>;
 
 export function registerRequest(program: Command): void {
-  const request = program.command("request").description("trace or cancel a request");
+  const request = program.command("request").description("list, trace and cancel requests");
   subcommand(
     request,
     "show <requestId>",

@@ -1,10 +1,11 @@
 /** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
 import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
-import { readEndTime, readTime } from "../../arguments/times.ts";
+import { readEndTime } from "../../arguments/times.ts";
 import { CommandFailure } from "../../failure.ts";
-import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
+import { print, printAdvice, printJson, printTable, shortened, state as coloured } from "../../output.ts";
 import { requestIdText, fullRequestId } from "../../request-id.ts";
+import { readSince } from "../history/options.ts";
 import { type CommonOptions, duration, subcommand, wholeNumber } from "../shared-options.ts";
 import { registerValue } from "./state-value.ts";
 
@@ -13,12 +14,12 @@ const SHOW_MAX = 200;
 const LIST_MAX = 500;
 
 export function registerState(program: Command): void {
-  const state = program.command("state").description("inspect objects, their versions and their provenance");
+  const state = program.command("state").description("inspect objects, their placement and the state masters");
   registerShow(state);
   registerList(state);
   registerValue(state);
   registerCorrupt(state);
-  registerPlacement(program);
+  registerPlacement(state);
 }
 
 interface ShowOptions extends CommonOptions {
@@ -66,7 +67,7 @@ function registerShow(state: Command): void {
         print(
           `versions before ${history.keptFrom} are outside the retention window: the masters keep only each object's newest one, and the rest come from the replicas`,
         );
-      if (history.older) print(`older versions: redoubt state show ${object} --before ${history.older}`);
+      if (history.older) printAdvice(`older versions: redoubt state show ${object} --before ${history.older}`);
     });
 }
 
@@ -107,8 +108,8 @@ interface ListOptions extends CommonOptions {
   readonly after?: string;
   readonly request?: string;
   readonly server?: string;
-  readonly from?: string;
-  readonly to?: string;
+  readonly since?: string;
+  readonly until?: string;
   readonly last?: number | true;
   readonly status?: "pending" | "verified" | "invalid";
   readonly before?: string;
@@ -126,23 +127,28 @@ function registerList(state: Command): void {
     .option("--request <id>", "versions written by this request (ID or ID prefix)", requestIdText)
     .option("--server <server>", "versions written by this execution server")
     .addOption(new Option("--status <status>", "versions with this status").choices(["pending", "verified", "invalid"]))
-    .option("--last [time]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
-    .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
-    .option("--to <time>", "end of the range; a date includes that whole day", readEndTime)
+    .option("--last [duration]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
+    .option(
+      "--since <time>",
+      "start of the range: a date (UTC), a time such as 2026-03-01T12:00Z, or how long ago, such as 6h",
+      readSince,
+    )
+    .option("--until <time>", "end of the range; a date includes that whole day", readEndTime)
     .option("--limit <n>", `maximum number of entries, up to ${LIST_MAX}`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
     .option("--after <object>", "when listing objects, start after this name")
     .option("--before <place>", "when listing versions, continue from the cursor printed with the previous page")
     .action(async (prefix: string, options: ListOptions) => {
-      const { request, server, status, last, from, to, after, before } = options;
-      const wantsVersions = [request, server, status, last, from, to].some((value) => value !== undefined);
+      const { request, server, status, last, since, until, after, before } = options;
+      const wantsVersions = [request, server, status, last, since, until].some((value) => value !== undefined);
       if (wantsVersions && (prefix !== "" || after !== undefined))
         throw new CommandFailure(
-          "a prefix and --after list objects, and cannot be combined with --request, --server, --status, --last, --from or --to",
+          "a prefix and --after list objects, and cannot be combined with --request, --server, --status, --last, --since or --until",
           2,
         );
-      if (last !== undefined && from !== undefined) throw new CommandFailure("--last and --from cannot be combined", 2);
+      if (last !== undefined && since !== undefined)
+        throw new CommandFailure("--last and --since cannot be combined", 2);
       if (!wantsVersions && before !== undefined)
-        throw new CommandFailure("--before requires --request, --server, --status, --last, --from or --to", 2);
+        throw new CommandFailure("--before requires --request, --server, --status, --last, --since or --until", 2);
       await administer(options.data, (administration) =>
         wantsVersions ? listVersions(administration, options) : listObjects(administration, prefix, options),
       );
@@ -166,13 +172,13 @@ async function listObjects(administration: Administration, prefix: string, optio
   );
   const last = objects.at(-1);
   if (last && objects.length === limit)
-    print(`more: redoubt state list ${prefix === "" ? "" : `${prefix} `}--after ${last.object}`);
+    printAdvice(`more: redoubt state list ${prefix === "" ? "" : `${prefix} `}--after ${last.object}`);
 }
 
 async function listVersions(administration: Administration, options: ListOptions): Promise<void> {
-  const { request, server: executionServer, status, last, to, before, limit } = options;
+  const { request, server: executionServer, status, last, until: to, before, limit } = options;
   const from =
-    last === undefined ? options.from : new Date(Date.now() - (last === true ? LAST_DEFAULT_MS : last)).toISOString();
+    last === undefined ? options.since : new Date(Date.now() - (last === true ? LAST_DEFAULT_MS : last)).toISOString();
   const requestId = request === undefined ? undefined : await fullRequestId(administration, request);
   const page = await administration.state.versions.query({
     requestId,
@@ -238,9 +244,9 @@ function printReads(reads: NonNullable<VersionPage["reads"]>): void {
   );
 }
 
-function registerPlacement(program: Command): void {
+function registerPlacement(state: Command): void {
   subcommand(
-    program,
+    state,
     "placement",
     "show the epoch, lease holder, replicas and fault tolerance of each object cluster",
   ).action(async (options: CommonOptions) => {

@@ -7,8 +7,9 @@ import { type CommonOptions, subcommand, wholeNumber } from "../shared-options.t
 /** How many of the feed's newest events are searched for attempts. */
 const EVENTS_READ = 500;
 
-export function registerAttempts(program: Command): void {
-  subcommand(program, "attempts", "list recent sandbox violations by application code")
+export function registerAttempts(parent: Command): void {
+  const violation = parent.command("violation").description("inspect sandbox violations");
+  subcommand(violation, "list", "list recent sandbox violations by application code")
     .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50)
     .action(async (options: CommonOptions & { limit: number }) => {
       const { events } = await apiOf(options.data).cluster.events.query({ limit: EVENTS_READ });

@@ -2,10 +2,11 @@
 import { readFileSync } from "node:fs";
 import { decodeTextFile } from "@redoubt/shared";
 import { type Command, Option } from "commander";
-import { readEndTime, readTime } from "../../arguments/times.ts";
+import { readEndTime } from "../../arguments/times.ts";
 import { type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, printJson, printResult, printTable } from "../../output.ts";
+import { readSince } from "../history/options.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 type Verification = Extract<Parameters<Administration["audit"]["verify"]["mutate"]>[0], object>;
@@ -15,8 +16,8 @@ interface FilterOptions extends CommonOptions {
   readonly who?: string;
   readonly action?: string;
   readonly outcome?: "succeeded" | "refused" | "failed" | "unknown";
-  readonly from?: string;
-  readonly to?: string;
+  readonly since?: string;
+  readonly until?: string;
 }
 
 const withFilters = (command: Command): Command =>
@@ -33,11 +34,15 @@ const withFilters = (command: Command): Command =>
           "unknown",
         ]),
       )
-      .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "end of the range; a date includes that whole day", readEndTime),
+      .option(
+        "--since <time>",
+        "start of the range: a date (UTC), a time such as 2026-03-01T12:00Z, or how long ago, such as 6h",
+        readSince,
+      )
+      .option("--until <time>", "end of the range; a date includes that whole day", readEndTime),
   );
 
-const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
+const filterOf = ({ text, who, action, outcome, since: from, until: to }: FilterOptions) => ({
   text,
   actor: who,
   action,
@@ -79,7 +84,9 @@ export function registerAudit(program: Command): void {
     if (options.json) printJson(JSON.parse(text));
     else process.stdout.write(text);
     if (!isWhole)
-      note(`only the newest ${entries} entries were exported; for older ones, set --to to the time of the last entry`);
+      note(
+        `only the newest ${entries} entries were exported; for older ones, set --until to the time of the last entry`,
+      );
   });
   subcommand(audit, "verify", "check that the audit log is intact; exits with 1 if it is not")
     .option("--head <file>", "also check against a copy of DATA/audit-head.json that was stored elsewhere", headIn)

@@ -1,14 +1,14 @@
 /** `redoubt convictions`: replicas and acceptance test servers that were caught lying, and their replacement. */
 import { Argument, type Command } from "commander";
 import { administer, apiOf } from "../../administration.ts";
-import { print, printJson, printResult, printTable } from "../../output.ts";
+import { print, printAdvice, printJson, printResult, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 
 type ServerOptions = CommonOptions & { readonly reason: string };
 
-export function registerConvictions(program: Command): void {
-  const convictions = program
-    .command("convictions")
+export function registerConvictions(parent: Command): void {
+  const convictions = parent
+    .command("conviction")
     .description("manage the replacement of replicas and acceptance test servers that were caught lying");
   subcommand(convictions, "list", "list convictions, newest first").action(list);
   subcommand(convictions, "automatic", "show or set whether convicted servers are replaced automatically")
@@ -61,7 +61,8 @@ async function replace(server: string, { data, json, reason }: ServerOptions): P
   const shown = await apiOf(data).convictions.replace.mutate({ server, reason });
   const conviction = shown.convictions.find((each) => each.server === server);
   if (json) printJson(conviction);
-  else print(`${server} is ${conviction?.state}: ${conviction?.detail}\nFollow it with: redoubt convictions list`);
+  else
+    printAdvice(`${server} is ${conviction?.state}: ${conviction?.detail}\nFollow it with: redoubt convictions list`);
 }
 
 async function dismiss(server: string, { data, json, reason }: ServerOptions): Promise<void> {

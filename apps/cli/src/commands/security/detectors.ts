@@ -18,12 +18,12 @@ Required output of each tool, and what counts as a finding:
 The node agent reads the file as the user who runs the cluster, and ignores lines written before this command.
 A finding marks the node as suspect and opens an incident. It does not stop any server.`;
 
-export function registerDetectors(program: Command): void {
-  const detectors = program
-    .command("detectors")
+export function registerDetectors(parent: Command): void {
+  const detectors = parent
+    .command("detector")
     .description("connect intrusion detection systems: AIDE, auditd, Falco, Suricata, Wazuh");
   subcommand(detectors, "list", "list the followed log files and the findings").action(list);
-  subcommand(detectors, "follow", "follow a tool's log file on a node")
+  subcommand(detectors, "add", "follow a tool's log file on a node")
     .argument("<node>", "node name, such as node-1")
     .addArgument(new Argument("<tool>", "tool that writes the file").choices(DETECTORS))
     .argument("<path>", "absolute path of the file on that node")
@@ -32,7 +32,7 @@ export function registerDetectors(program: Command): void {
       const feed = await apiOf(data).detectors.follow.mutate({ node, detector, file });
       printResult(json, feed, `${node} follows ${file}`);
     });
-  subcommand(detectors, "unfollow <node> <path>", "stop following a log file").action(unfollow);
+  subcommand(detectors, "remove <node> <path>", "stop following a log file").action(unfollow);
   subcommand(detectors, "clear <node>", "clear the suspicion on a node after you have investigated it")
     .requiredOption("--reason <text>", "result of the investigation, for the audit log")
     .action(async (node: string, { data, json, reason }: CommonOptions & { reason: string }) => {

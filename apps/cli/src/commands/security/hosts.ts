@@ -27,13 +27,14 @@ const are = (senders: readonly Parameters<typeof named>[0][]): string =>
   `${senders.map(named).join(", ")} ${senders.length === 1 ? "is" : "are"}`;
 
 export function registerHosts(program: Command): void {
-  const hosts = program.command("hosts").description("manage blocked clients and addresses, and the allow list");
+  const hosts = program.command("block").description("manage blocked clients and addresses, and the allow list");
   const list = hosts.command("list", { isDefault: true }).description("list blocks and their causes");
   withCommonOptions(list).action(async (options: CommonOptions) => {
     if (options.json) return printJson(await apiOf(options.data).hosts.list.query());
     printBlocks(await apiOf(options.data).hosts.blocks.query());
   });
-  subcommand(hosts, "allowed", "list the allow list, whose entries override all blocks").action(
+  const allowList = hosts.command("allow-list").description("manage the callers to which no block applies");
+  subcommand(allowList, "show", "list the allow list, whose entries override all blocks").action(
     async (options: CommonOptions) => {
       const { allowed } = await apiOf(options.data).hosts.blocks.query();
       if (options.json) return printJson(allowed);
@@ -43,8 +44,8 @@ export function registerHosts(program: Command): void {
       );
     },
   );
-  registerOrders(hosts);
-  registerLifting(hosts);
+  registerOrders(hosts, allowList);
+  registerLifting(hosts, allowList);
   registerPolicy(hosts);
 }
 
@@ -71,10 +72,12 @@ const senderOptions = (command: Command, reason: string): Command =>
       .option("--reason <text>", "reason to record in the audit log", reason),
   );
 
-function registerOrders(hosts: Command): void {
+function registerOrders(hosts: Command, allowList: Command): void {
   const orderOptions = (command: Command, reason: string): Command =>
     senderOptions(command, reason)
-      .addOption(new Option("--for <time>", "duration, such as 90s, 10m, 2h or 7d (default: 1d)").argParser(duration))
+      .addOption(
+        new Option("--for <duration>", "duration, such as 90s, 10m, 2h or 7d (default: 1d)").argParser(duration),
+      )
       .addOption(new Option("--forever", "never expire").conflicts("for"));
   const orderOf = (host: string, options: OrderOptions) => ({
     host,
@@ -83,7 +86,7 @@ function registerOrders(hosts: Command): void {
     ...(options.forever ? { forMs: null } : options.for === undefined ? {} : { forMs: options.for }),
   });
   orderOptions(
-    hosts.command("block <name>").description("block a client, an address, or a network such as 192.0.2.0/24"),
+    hosts.command("add <name>").description("block a client, an address, or a network such as 192.0.2.0/24"),
     "blocked from the command line",
   ).action(async (host: string, options: OrderOptions) => {
     const block = await apiOf(options.data).hosts.block.mutate(orderOf(host, options));
@@ -91,8 +94,8 @@ function registerOrders(hosts: Command): void {
     print(`${named(block)} is blocked ${block.until === null ? "until it is lifted" : `until ${block.until}`}`);
   });
   orderOptions(
-    hosts
-      .command("allow <name>")
+    allowList
+      .command("add <name>")
       .description("add a client, an address, or a network such as 192.0.2.0/24 to the allow list"),
     "allowed from the command line",
   ).action(async (host: string, options: OrderOptions) => {
@@ -103,9 +106,9 @@ function registerOrders(hosts: Command): void {
   });
 }
 
-function registerLifting(hosts: Command): void {
+function registerLifting(hosts: Command, allowList: Command): void {
   senderOptions(
-    hosts.command("unblock <name>").description("lift all blocks of one client or one address"),
+    hosts.command("remove <name>").description("lift all blocks of one client or one address"),
     "unblocked from the command line",
   ).action(async (host: string, options: SenderOptions) => {
     const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.unblock.mutate({
@@ -118,7 +121,9 @@ function registerLifting(hosts: Command): void {
     if (stays.length > 0) print(`still blocked: ${stays.map(named).join(", ")}`);
   });
   senderOptions(
-    hosts.command("disallow <name>").description("remove an entry from the allow list, so that its blocks apply again"),
+    allowList
+      .command("remove <name>")
+      .description("remove an entry from the allow list, so that its blocks apply again"),
     "taken off the allow list from the command line",
   ).action(async (host: string, options: SenderOptions) => {
     const { confirmedBy, lifted, stays } = await apiOf(options.data).hosts.disallow.mutate({

@@ -9,7 +9,7 @@ import { type Command, Option } from "commander";
 import { type Access, administer, type Administration, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchProgress } from "../../long-actions.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
+import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, subcommand } from "../shared-options.ts";
 
 const BACK_LIMIT_MS = 120_000;
@@ -22,9 +22,9 @@ type Archive = Awaited<ReturnType<Administration["isolation"]["show"]["query"]>>
 const sizeText = ({ bytes, failure }: Archive): string =>
   failure === null ? `${(bytes / MEGABYTE).toFixed(1)} MB` : `no archive: ${failure}`;
 
-export function registerIsolate(program: Command): void {
+export function registerIsolate(parent: Command): void {
   subcommand(
-    program,
+    parent,
     "isolate",
     "freeze a server, archive its memory, files and log for forensics, and start a clean replacement",
   )
@@ -32,7 +32,7 @@ export function registerIsolate(program: Command): void {
     .option("--force", "proceed even if the cluster loses its quorum", false)
     .option("--reason <text>", "reason to record in the audit log", "suspicion")
     .action(isolate);
-  const isolated = program.command("isolated").description("manage the forensic archives of isolated servers");
+  const isolated = parent.command("archive").description("manage the forensic archives of isolated servers");
   subcommand(isolated, "list", "list archives, newest first").action(list);
   subcommand(isolated, "export", "save an archive to a file; it contains client data")
     .argument("<archive>", "archive name from redoubt isolated list")
@@ -55,7 +55,7 @@ async function isolate(
   else if (archive.failure === null) {
     print(`${server} was isolated and replaced by a clean process. Archive size: ${sizeText(archive)}`);
     for (const missing of archive.leftOut) print(`not included: ${missing}`);
-    print(`Save it with: redoubt isolated export ${archive.archiveId}`);
+    printAdvice(`Save it with: redoubt isolated export ${archive.archiveId}`);
   }
   if (archive.failure !== null)
     throw new CommandFailure(`${server} was replaced, but no archive was created: ${archive.failure}`);

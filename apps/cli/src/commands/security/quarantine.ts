@@ -10,7 +10,7 @@ import {
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable, shortened } from "../../output.ts";
+import { print, printAdvice, printJson, printTable, shortened } from "../../output.ts";
 import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { registerJobs } from "./quarantine-jobs.ts";
@@ -195,5 +195,5 @@ async function selectedRequests(
 
 function printEffects(requestIds: readonly string[], state: string, effects: readonly string[]): void {
   print(`${requestIds.length === 1 ? shortened(requestIds.join()) : `${requestIds.length} requests`}: ${state}`);
-  for (const effect of effects) print(`  ${effect}`);
+  for (const effect of effects) printAdvice(`  ${effect}`);
 }

@@ -25,8 +25,8 @@ const COMMANDS: readonly (readonly [Secrets, string])[] = [
   ["alert-key", "replace the key that signs alert webhooks"],
 ];
 
-export function registerRotate(program: Command): void {
-  const rotate = program.command("rotate").description("replace the cluster's secrets while it serves");
+export function registerRotate(parent: Command): void {
+  const rotate = parent.command("rotate").description("replace the cluster's secrets while it serves");
   for (const [secrets, description] of COMMANDS)
     subcommand(rotate, secrets, description)
       .option("--reason <text>", "reason to record in the audit log")
@@ -37,7 +37,7 @@ export function registerRotate(program: Command): void {
         const started = await apiOf(options.data).rotation.start.mutate({ secrets, ...(reason && { reason }) });
         show(options.wait ? await awaitEnd(started, options) : started, options);
       });
-  subcommand(rotate, "status", "show the running or last rotation, and what it leaves to you").action(
+  subcommand(parent, "show", "show the running or last rotation, and what it leaves to you").action(
     async (options: CommonOptions) => show(await apiOf(options.data).rotation.show.query(), options),
   );
 }

@@ -60,8 +60,12 @@ export const withDefinition = (command: Command, isNew: boolean): Command =>
         new Option("--mode <mode>", `shadow only counts hits${isNew ? " (default: shadow)" : ""}`).choices(ruleModes),
       )
       .option("--description <text>", "what the rule is for")
-      .option("--hold-for <time>", `how long a held request waits for review${isNew ? " (default: 1h)" : ""}`, duration)
-      .option("--for <time>", "expire after this time, such as 90s, 10m, 2h or 7d", duration),
+      .option(
+        "--hold-for <duration>",
+        `how long a held request waits for review${isNew ? " (default: 1h)" : ""}`,
+        duration,
+      )
+      .option("--for <duration>", "expire after this time, such as 90s, 10m, 2h or 7d", duration),
   );
 
 /** The rate after applying `--rate`, `--no-rate` and `--per` to the current one. */

@@ -4,7 +4,7 @@ import { decodeTextFile, type RuleAction, type RuleMode } from "@redoubt/shared"
 import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printResult, printTable, shortened } from "../../output.ts";
+import { note, print, printAdvice, printJson, printResult, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, subcommand, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { backtestLines, followBacktest } from "./backtest.ts";
 import {
@@ -118,7 +118,7 @@ function report(rule: Rule, { json }: CommonOptions): void {
   const state = { enforce: `is enforced: ${summary}`, shadow: "is in shadow mode: it only counts hits", off: "is off" };
   printResult(json, rule, `rule ${name} ${rule.isExpired ? "has expired" : state[mode]}`);
   if (!json && mode === "shadow" && action !== "count")
-    print(`next: redoubt rule ${backtest ? "enforce" : "backtest"} ${name}`);
+    printAdvice(`next: redoubt rule ${backtest ? "enforce" : "backtest"} ${name}`);
 }
 
 function registerWriting(rule: Command): void {

@@ -3,7 +3,7 @@ import { learnedModes } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { note, print, printJson, printResult, printTable, shortened } from "../../output.ts";
+import { note, print, printAdvice, printJson, printResult, printTable, shortened } from "../../output.ts";
 import { fullRequestId } from "../../request-id.ts";
 import { type CommonOptions, subcommand, withCommonOptions } from "../shared-options.ts";
 import { backtestLines, followBacktest } from "./backtest.ts";
@@ -23,7 +23,7 @@ export const describePause = ({ what, by, since, reason }: Pause): string =>
 const overviewOf = ({ data }: CommonOptions): Promise<Overview> => apiOf(data).signatures.overview.query();
 
 export function registerSignatures(program: Command): void {
-  const signatures = program.command("signatures").description("manage the signatures learned from attacks");
+  const signatures = program.command("signature").description("manage the signatures learned from attacks");
   const list = signatures.command("list", { isDefault: true }).description("list signatures, newest first");
   withCommonOptions(list).action(async (options: CommonOptions) => {
     const overview = await overviewOf(options);
@@ -37,13 +37,16 @@ export function registerSignatures(program: Command): void {
         return [signatureId, operation, mode, hits, shortened(requestId), pattern];
       }),
     );
-    for (const pause of overview.paused) print(describePause(pause));
+    for (const pause of overview.paused) printAdvice(describePause(pause));
   });
   registerShow(signatures);
   registerLearning(signatures);
   registerChanges(signatures);
-  registerSwitch(program, "pause", "stop learning signatures, or stop blocking the senders of attacks");
-  registerSwitch(program, "resume", "resume learning or automatic blocking");
+}
+
+export function registerSwitches(parent: Command): void {
+  registerSwitch(parent, "pause", "stop learning signatures, or stop blocking the senders of attacks");
+  registerSwitch(parent, "resume", "resume learning or automatic blocking");
 }
 
 function registerShow(signatures: Command): void {
@@ -121,8 +124,8 @@ function registerChanges(signatures: Command): void {
     });
 }
 
-function registerSwitch(program: Command, verb: "pause" | "resume", description: string): void {
-  subcommand(program, verb, description)
+function registerSwitch(parent: Command, verb: "pause" | "resume", description: string): void {
+  subcommand(parent, verb, description)
     .addArgument(new Argument("<what>", `what to ${verb}`).choices(Object.keys(TITLES)))
     .option("--reason <text>", REASON, `${verb}d from the command line`)
     .action(async (what: Pause["what"], { data, reason, json }: Reasoned) => {

@@ -8,8 +8,8 @@ import { INSTALLATION_ROOT } from "../../installation-root.ts";
 
 const scripts = resolve(INSTALLATION_ROOT, "tooling", "setup", "run.mjs");
 
-export function registerBench(program: Command): void {
-  program
+export function registerBench(parent: Command): void {
+  parent
     .command("bench")
     .description("benchmark a temporary cluster against unprotected servers (needs a clone of the repository)")
     .argument("[flags...]", "flags of npm run bench, such as --paper for the full evaluation")

@@ -35,7 +35,7 @@ describe("bash offers", () => {
     [["sta"], ["status", "state"]],
     [
       ["state", ""],
-      ["show", "list", "value", "corrupt", "help"],
+      ["show", "list", "value", "corrupt", "placement", "master", "help"],
     ],
     [["state", "show", "--da"], ["--data"]],
     [
@@ -44,15 +44,15 @@ describe("bash offers", () => {
     ],
     [["up", "--profile", "=", "b"], ["basic"]],
     [
-      ["--json", "log", "L"],
+      ["--json", "request", "list", "L"],
       ["L1", "L2", "L3"],
     ],
     [
-      ["log", "--limit", "5", ""],
+      ["request", "list", "--limit", "5", ""],
       ["L1", "L2", "L3"],
     ],
     [
-      ["log", "L1", ""],
+      ["request", "list", "L1", ""],
       ["--client", "--limit", "--data", "--json", "--url", "--token-file", "--ca-file", "--help"],
     ],
     [["up", "--app", "my"], ["my service"]],

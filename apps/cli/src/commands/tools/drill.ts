@@ -31,9 +31,9 @@ function drillNames(text: string): string {
   throw new InvalidArgumentError(`expected all, list, or one or more of ${names}`);
 }
 
-export function registerDrill(program: Command): void {
+export function registerDrill(parent: Command): void {
   subcommand(
-    program,
+    parent,
     "drill",
     "inject an attack or fault into a running cluster under test traffic; reports what was detected, how fast, and what clients saw. Exits with 1 if a drill fails",
   )

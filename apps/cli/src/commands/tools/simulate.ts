@@ -16,12 +16,8 @@ interface SimulateOptions {
   readonly json: boolean;
 }
 
-export function registerSimulate(program: Command): void {
-  subcommand(
-    program,
-    "simulate",
-    "run deterministic simulations of a cluster; exits with 1 if an invariant is violated",
-  )
+export function registerSimulate(parent: Command): void {
+  subcommand(parent, "simulate", "run deterministic simulations of a cluster; exits with 1 if an invariant is violated")
     .option("--seeds <n>", "number of seeds to run", wholeNumber(1), 20)
     .option("--from <k>", "first seed", wholeNumber(1), 1)
     .option("--seed <n>", "run only this seed; the same seed always gives the same run", wholeNumber(1))

@@ -24,14 +24,21 @@ export function causeTitle(reason: string): string {
   return known.success ? reasonTitles[known.data] : inert(reason);
 }
 
+const COMMANDS = {
+  block: "redoubt block add",
+  unblock: "redoubt block remove",
+  allow: "redoubt block allow-list add",
+  disallow: "redoubt block allow-list remove",
+};
+
 const shellSafe = (name: string): string => (/^\w[\w.:/@-]*$/.test(name) ? name : "NAME");
 
 /** The command for a manual block or allow; a name that is not plain is left for the user to fill in. */
 export function orderCommand(verb: "block" | "allow", name: string, flag: string): string {
-  return `npx redoubt hosts ${verb} ${shellSafe(name)} ${flag} --reason "…"`;
+  return `npx ${COMMANDS[verb]} ${shellSafe(name)} ${flag} --reason "…"`;
 }
 
 /** The command that removes an entry, distinguishing an address from a client of the same name. */
 export function liftCommand(verb: "unblock" | "disallow", { kind, name }: Sender): string {
-  return `npx redoubt hosts ${verb} ${shellSafe(name)} --${kind} --reason "…"`;
+  return `npx ${COMMANDS[verb]} ${shellSafe(name)} --${kind} --reason "…"`;
 }

@@ -33,7 +33,7 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
       action="Create link"
       after={
         <CommandLine
-          command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", durationWord(validity))}
+          command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid-for", durationWord(validity))}
         />
       }
       sending={invite}
@@ -82,7 +82,7 @@ export function PasswordLinkDialog({ email, onClose }: { email: string; onClose:
       title={`New password link for ${email}`}
       description="Setting a new password with this link revokes all their sessions. The old password works until then. Earlier links are revoked."
       action="Create link"
-      after={<CommandLine command={peopleCommand("password", email, "--valid", durationWord(validity))} />}
+      after={<CommandLine command={peopleCommand("password", email, "--valid-for", durationWord(validity))} />}
       sending={link}
       onSend={() => link.mutate({ email, forMs: msOf(validity) })}
       onClose={onClose}

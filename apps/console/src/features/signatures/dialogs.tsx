@@ -126,7 +126,7 @@ export function PauseDialog({ what, paused, onClose }: { what: Pausable; paused:
       sending={change}
       onSend={() => reason.isGiven() && change.mutate({ what, paused, reason: reason.text })}
       onClose={onClose}
-      after={<CommandLine command={`redoubt ${verb.toLowerCase()} ${what}`} />}
+      after={<CommandLine command={`npx redoubt quarantine ${verb.toLowerCase()} ${what}`} />}
     >
       <ReasonField reason={reason} />
       {change.data?.isApplied === false && (
