@@ -124,26 +124,26 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.server }} cannot drop or archive its history"
-          description: Run `redoubt retention` for the cause.
+          description: Run `redoubt history retention` for the cause.
       - alert: RedoubtDiskFillsUp
         expr: redoubt_disk_days_until_full < 7
         for: 6h
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.node }} will be full within a week"
-          description: Add space, or limit history with `redoubt retention set`.
+          description: Add space, or limit history with `redoubt history retention set`.
       - alert: RedoubtBackupFailed
         expr: redoubt_backup_failed == 1
         labels: { severity: warning }
         annotations:
           summary: The last scheduled backup failed
-          description: Run `redoubt backup status` for the cause.
+          description: Run `redoubt backup list` for the cause.
       - alert: RedoubtBackupOverdue
         expr: redoubt_backup_overdue == 1
         labels: { severity: critical }
         annotations:
           summary: The scheduled backup is overdue
-          description: Run `redoubt backup status`, and check the backup folder.
+          description: Run `redoubt backup list`, and check the backup folder.
       # For backups that are started by hand or by cron. Adjust the age to your interval.
       - alert: RedoubtBackupOld
         expr: redoubt_backup_age_seconds > 2 * 86400 and redoubt_backup_scheduled == 0

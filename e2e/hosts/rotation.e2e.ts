@@ -1,4 +1,4 @@
-/** `redoubt rotate all` on three hosts under load: first with a manager that is killed meanwhile, then with a host that is down. */
+/** `redoubt secret rotate all` on three hosts under load: first with a manager that is killed meanwhile, then with a host that is down. */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";

@@ -58,7 +58,7 @@ async function watchTolerance(cluster: LocalCluster) {
 
 /**
  * Checks that the cluster's own timeline also shows uninterrupted fault tolerance.
- * @param round as `redoubt rejuvenate --json` prints it
+ * @param round as `redoubt server rejuvenate --json` prints it
  * @param components that tolerate a fault by design
  */
 function checkTimeline(round: Json, components: string[]) {

@@ -95,7 +95,7 @@ const attempts = [
   { operation: "try-postgres", port: () => cluster.portBase + POSTGRES_OFFSET, act: "database" },
 ].map((attempt) => checkAttempt(cluster, caller, attempt));
 checkInnocent(caller);
-check("redoubt attempts lists the violations, and an incident is open", [...attempts], async () => {
+check("redoubt server violation list lists the violations, and an incident is open", [...attempts], async () => {
   const value = await cluster.redoubt("attempts");
   const acts = value.map(({ act }: Json) => act);
   for (const act of ["database", "environment", "process", "network", "read-file"]) assert.ok(acts.includes(act), act);

@@ -1,10 +1,10 @@
 /**
- * Generates docs/security/drills.md from the output of `redoubt drill all --json`; only the text around the table is
+ * Generates docs/security/drills.md from the output of `redoubt test drill all --json`; only the text around the table is
  * handwritten. The page has no date or host name, so the same results give the same page.
  */
 
 /**
- * @typedef {object} DrillReport a line of `redoubt drill`
+ * @typedef {object} DrillReport a line of `redoubt test drill`
  * @property {string} drill
  * @property {string} title
  * @property {boolean} detected
@@ -100,7 +100,7 @@ export function drillsPage(reports, hardware) {
 
 Made by \`npm run drills -- --write\`, on a cluster of its own and ${hardware}. ADR 0018 describes the method.
 
-\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\`, \`leaked\` (a known limit of the leak check let a secret through) or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
+\`redoubt test drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt test drill list\` lists the drills. Give several names with commas, or \`all\`; they run one at a time. The verdict is \`detected\`, \`survived\`, \`leaked\` (a known limit of the leak check let a secret through) or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
 Drills use the bank's customers 937 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them. They also work [on several hosts](../operate/remote.md#servers-on-other-hosts).
 
@@ -122,7 +122,7 @@ ${sorted.map(row).join("\n")}
 - A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline, and 20 to 25 s while all cores are busy), and B6 by the replica's next scrub (every 15 s here).
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.
-- C1 to C10 run on a cluster that serves \`examples/conduit\`, C11 to C13 on \`examples/billing\` with its mock provider, C14 on \`examples/accounts\`, and all others on the bank. \`redoubt drill all\` runs those that suit the application. While C1 to C10 run, derived reads go through the execution servers.
+- C1 to C10 run on a cluster that serves \`examples/conduit\`, C11 to C13 on \`examples/billing\` with its mock provider, C14 on \`examples/accounts\`, and all others on the bank. \`redoubt test drill all\` runs those that suit the application. While C1 to C10 run, derived reads go through the execution servers.
 - B1 to B7 pass only if the lying server is [replaced](isolation.md#replicas-and-acceptance-test-servers-that-lie) and the designed fault tolerance is restored; \`--json\` reports that as \`replacement\`. B1, B2, B6 and B7 are proved, and the replica is rebuilt. B3, B4 and B5 cannot be proved: they need three execution server processes, and the replica keeps its journal.
 - B1 and B5 wait until the compromised replica tests a request of a lying execution server.
 - In the basic profile, B1 and B2 compromise an acceptance test server and need \`--setting acceptanceFaultsTolerated=1\`. B3 to B7 need the optimized profile.

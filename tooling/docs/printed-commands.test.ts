@@ -1,5 +1,5 @@
 /** Every command that the product or the manual shows must exist, in its current spelling. */
-import type { Command } from "commander";
+import type { Command, CommanderError } from "commander";
 import { expect, test } from "vitest";
 import { openProject } from "../lint/project.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
@@ -13,9 +13,10 @@ const SHOWN =
 /** Generated from the commands, or records of their time. */
 const EXEMPT = /^docs\/(reference\/cli\.md|internals\/adr\/)/;
 /** Where the word is a user's name, a Helm release or the label of a file format. */
-const OTHER_USES = /(-u|-n|--namespace|install|upgrade|uninstall) redoubt |redoubt (manager|snapshot|store|traffic)\b/g;
+const OTHER_USES =
+  /(?<= (?:-u|-n|--user|--namespace|install|upgrade|uninstall) )redoubt|redoubt(?= (?:is|command|manager|snapshot|store|traffic|node key|state replica|audit \w+ 1)\b)/g;
 const MENTION =
-  /(?<![\w./@=:-])redoubt ((?:[a-z§]|--data |--url ).*?)(?=[`"';)|]|[.,:](?: |$)| [#>(&<] ?| redoubt |\\n|$)/g;
+  /(?<![\w./@=:-])redoubt ((?:[a-z§]|--data |--url (?!and)).*?)(?=[`"';)|\\]|<\/|(?<! )[.,:](?:[ `"]|$)| [#>(&<]| redoubt |$)/g;
 
 function pathOf(words: string[]): Command {
   let command = program;
@@ -36,7 +37,7 @@ function problemOf(line: string, isWhole: boolean): string | undefined {
   const words = line.trim().split(/\s+/);
   const command = pathOf(words);
   if (command.commands.length > 0) {
-    const isOpen = words[0] === VALUE || words[0] === "--help" || (words.length === 0 && !isWhole);
+    const isOpen = words[0]?.startsWith(VALUE) || words[0] === "--help" || (words.length === 0 && !isWhole);
     return isOpen ? undefined : `expected one of ${command.commands.map((each) => each.name()).join(", ")}`;
   }
   if (command.name() === "bench") return undefined;
@@ -74,7 +75,10 @@ function parseProblem(original: Command, words: string[]): string | undefined {
       );
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    // A value at the end may stand for any number of flags.
+    const isOpen =
+      words.at(-1)?.endsWith(VALUE) && /excessArguments|missingMandatory/.test((error as CommanderError).code);
+    return isOpen ? undefined : (error as Error).message;
   }
 }
 
@@ -88,7 +92,7 @@ function* commandsIn(path: string, text: string): Generator<{ line: string; isWh
   for (const raw of withoutInterpolations(text.replace(/\\\n/g, " ")).split("\n")) {
     if (raw.trimStart().startsWith("```")) isFenced = !isFenced;
     if (/\.tsx?$/.test(path) && /^\s*(\/\/|\/?\*)/.test(raw)) continue;
-    const line = raw.replace(OTHER_USES, "").replace(/(?<= )(["'])(?:(?!\1|redoubt ).)*\1/g, VALUE);
+    const line = raw.replace(OTHER_USES, "NAME").replace(/(?<= )(["'])(?:(?!\1|redoubt ).)*\1/g, VALUE);
     for (const { 1: words = "", index } of line.matchAll(MENTION)) {
       const isOffered = !path.endsWith(".md") && /(npx|with:|run:) $/.test(line.slice(0, index));
       yield { line: words.replace(/(?<=^[a-z -]*[a-z])§+$/, ""), isWhole: isFenced || isOffered };

@@ -14,7 +14,7 @@ const schema = z.object({
   /** Used instead of the data folder's administration token. */
   REDOUBT_API_TOKEN: z
     .string()
-    .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN must be a token from redoubt token create")
+    .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN must be a token from redoubt token add")
     .optional(),
   /** The defaults of `--url`, `--token-file` and `--ca-file`, which are checked where they are used. */
   REDOUBT_API_URL: z.string().optional(),

@@ -1,4 +1,4 @@
-/** Worker thread of `redoubt simulate`: runs the seeds that it is sent. */
+/** Worker thread of `redoubt test simulate`: runs the seeds that it is sent. */
 import { createHash, createHmac } from "node:crypto";
 import { parentPort } from "node:worker_threads";
 import type { Digest } from "@redoubt/shared";

@@ -97,7 +97,7 @@ export const USER_VARIABLES = {
   REDOUBT_DATA: ["`.redoubt`", "The cluster's data folder. `--data` takes precedence."],
   REDOUBT_API_TOKEN: [
     "none",
-    "A token from `redoubt token create`, used instead of the data folder's administration token.",
+    "A token from `redoubt token add`, used instead of the data folder's administration token.",
   ],
   REDOUBT_API_URL: [
     "none",

@@ -11,6 +11,12 @@ const released = readFileSync(join(import.meta.dirname, "released-commands.txt")
   .trimEnd()
   .split("\n");
 
+function expectedOf(line: string, call: string): string {
+  // A rollback now always reads the versions first.
+  if (line.startsWith("app rollback")) return '["applications.status",null]';
+  return line.startsWith("app deploy") ? call.replace('"detach":true', '"wait":false') : call;
+}
+
 afterEach(() => {
   vi.restoreAllMocks();
   process.exitCode = undefined;
@@ -20,6 +26,5 @@ test.each(released.map((line) => line.split(" => ") as [string, string]))("redou
   const folder = testFolder();
   prepareFolder(folder);
   vi.spyOn(Date, "now").mockReturnValue(RECORDED_AT);
-  const expected = line.startsWith("app deploy") ? call.replace('"detach":true', '"wait":false') : call;
-  expect(await firstCall(buildProgram(), line, folder)).toMatchObject(JSON.parse(expected));
+  expect(await firstCall(buildProgram(), line, folder)).toMatchObject(JSON.parse(expectedOf(line, call)));
 });

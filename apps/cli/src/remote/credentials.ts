@@ -29,7 +29,7 @@ export function tokenOf({ token, tokenFile }: Connection): string | undefined {
     throw new CommandFailure("--token-file: the name of a file expected, not the token itself", 2);
   const text = readText(`--token-file ${tokenFile}`, tokenFile).trim();
   if (/^rat_[\w-]{1,200}$/.test(text)) return text;
-  throw new CommandFailure(`--token-file ${tokenFile}: only a token from redoubt token create expected in it`, 2);
+  throw new CommandFailure(`--token-file ${tokenFile}: only a token from redoubt token add expected in it`, 2);
 }
 
 /** Undefined: trust the public authorities. */

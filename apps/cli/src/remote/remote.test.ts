@@ -59,7 +59,7 @@ test("--data overrides a URL in the environment", async () => {
 test.each([
   [[], "needs an API token"],
   [["--token-file", TOKEN], "not the token itself"],
-  [["--token-file", otherFile], "only a token from redoubt token create"],
+  [["--token-file", otherFile], "only a token from redoubt token add"],
   [["--token-file", join(folder, "absent")], "cannot be read (ENOENT)"],
   [["--token-file", tokenFile, "--ca-file", otherFile], "a certificate in PEM form expected"],
   [["--token-file", tokenFile, "--data", folder], "--url and --data name two clusters"],

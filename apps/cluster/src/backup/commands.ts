@@ -92,7 +92,9 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
   const data = resolve(request.data);
   const layout = dataLayout(data);
   if (existsSync(layout.nodeFile) && !existsSync(layout.authority))
-    throw new RefusedError(`${data} belongs to a host without a manager; run redoubt backup on a manager's host`);
+    throw new RefusedError(
+      `${data} belongs to a host without a manager; run redoubt backup create on a manager's host`,
+    );
   if (!readClusterFile(data))
     throw new RefusedError(
       brokenLink(layout.clusterFile) ?? `there is no cluster in ${data}; pass its folder with --data`,

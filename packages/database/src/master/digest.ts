@@ -1,5 +1,5 @@
 /**
- * Digest over a master's tables, to compare masters (`redoubt masters compare`).
+ * Digest over a master's tables, to compare masters (`redoubt state master compare`).
  *
  * Each row is rendered as text that is independent of server settings and hashed with SHA-256, and a table's hashes are
  * summed (four lanes of 64 bits). A sum needs neither sorting nor memory and is independent of row order, which varies

@@ -46,6 +46,8 @@ export function registerClients(program: Command): void {
     await apiOf(options.data).clients.revoke.mutate({ client: name });
     if (options.json) printJson({ client: name, revoked: true });
     else
-      printAdvice(`${name} is revoked and its key no longer works; existing blocks are unchanged (see redoubt hosts)`);
+      printAdvice(
+        `${name} is revoked and its key no longer works; existing blocks are unchanged (see redoubt block list)`,
+      );
   });
 }

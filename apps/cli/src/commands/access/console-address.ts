@@ -1,5 +1,5 @@
 /**
- * `redoubt people console-address`: sets the console's public URL. Behind a proxy, nobody can log in until it is set.
+ * `redoubt user console-address`: sets the console's public URL. Behind a proxy, nobody can log in until it is set.
  */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";

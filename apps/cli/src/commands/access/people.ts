@@ -1,4 +1,4 @@
-/** `redoubt people`: manages console users without a browser, which also helps when nobody can log in. */
+/** `redoubt user`: manages console users without a browser, which also helps when nobody can log in. */
 import { type Role, roles } from "@redoubt/shared";
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";

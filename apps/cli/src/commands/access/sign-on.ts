@@ -1,4 +1,4 @@
-/** `redoubt people sign-on`: configures single sign-on to the console. */
+/** `redoubt user sign-on`: configures single sign-on to the console. */
 import { type Role, roles } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";

@@ -1,4 +1,4 @@
-/** `redoubt channel`: the mail server, XMPP account and SMS gateway that alerts are sent through. */
+/** `redoubt alert channel`: the mail server, XMPP account and SMS gateway that alerts are sent through. */
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { readSecret, readText, refuseCredentials, urlFrom } from "../../arguments/input-files.ts";
@@ -178,5 +178,5 @@ async function setSms(argument: string | undefined, options: SmsOptions): Promis
   const saved = await administer(options.data, ({ senders }) => senders.setSms.mutate(gateway));
   show(saved, options);
   failOn(saved.sms?.problem);
-  note("the gateway has not been contacted; try it with: redoubt subscription add sms NUMBER");
+  note("the gateway has not been contacted; try it with: redoubt alert subscription add sms NUMBER");
 }

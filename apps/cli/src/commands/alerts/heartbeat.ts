@@ -1,4 +1,4 @@
-/** `redoubt heartbeat`: regular requests to an outside monitor, which raises the alarm when they stop. */
+/** `redoubt alert heartbeat`: regular requests to an outside monitor, which raises the alarm when they stop. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { urlFrom } from "../../arguments/input-files.ts";
@@ -15,7 +15,7 @@ interface SetOptions extends CommonOptions {
 
 function show(status: Status, { json }: CommonOptions): void {
   if (json) printJson(status);
-  else if (status === null) printAdvice("no heartbeat is configured; set one with: redoubt heartbeat set URL");
+  else if (status === null) printAdvice("no heartbeat is configured; set one with: redoubt alert heartbeat set URL");
   else {
     print(`heartbeat to ${status.address} every ${status.intervalSeconds} s`);
     print(`last accepted: ${status.lastSentAt ?? "never"}`);

@@ -1,4 +1,4 @@
-/** `redoubt maintenance`: maintenance windows, which suppress down alerts for a node and its servers. */
+/** `redoubt node maintenance`: maintenance windows, which suppress down alerts for a node and its servers. */
 import type { Command } from "commander";
 import { administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";

@@ -1,4 +1,4 @@
-/** `redoubt silence`: suppresses alerts about one subject, or all alerts, for a while. */
+/** `redoubt alert silence`: suppresses alerts about one subject, or all alerts, for a while. */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -51,7 +51,8 @@ async function add(subject: string | undefined, options: AddOptions): Promise<vo
 async function end(id: string, { data, json }: CommonOptions): Promise<void> {
   const ended = await administer(data, async ({ silences }) => {
     const found = (await silences.list.query()).find(({ silenceId }) => silenceId === id);
-    if (!found) throw new CommandFailure(`there is no silence ${id}, or it has expired; see redoubt silence list`);
+    if (!found)
+      throw new CommandFailure(`there is no silence ${id}, or it has expired; see redoubt alert silence list`);
     await silences.end.mutate({ silenceId: id });
     return found;
   });

@@ -1,4 +1,4 @@
-/** `redoubt subscription`: who receives alerts. This folder has the commands for everything on the console's Alerts pages. */
+/** `redoubt alert subscription`: who receives alerts. This folder has the commands for everything on the console's Alerts pages. */
 import { setTimeout } from "node:timers/promises";
 import { type FeedEventKind, type FeedSeverity, feedSeverities } from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
@@ -116,7 +116,7 @@ function show(subscription: Subscription, { json }: CommonOptions): void {
   if (json) printJson(subscription);
   else printSubscriptions([subscription]);
   if (subscription.verifiedAt === null)
-    note(`when the code arrives, run: redoubt subscription verify ${subscription.subscriptionId} CODE`);
+    note(`when the code arrives, run: redoubt alert subscription verify ${subscription.subscriptionId} CODE`);
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
@@ -147,7 +147,7 @@ async function add(channel: Channel, argument: string | undefined, options: Subs
 async function find(subscriptions: Subscriptions, id: string): Promise<Subscription> {
   const found = (await subscriptions.list.query()).find(({ subscriptionId }) => subscriptionId === id);
   if (found) return found;
-  throw new CommandFailure(`there is no subscription ${id}; see redoubt subscription list`);
+  throw new CommandFailure(`there is no subscription ${id}; see redoubt alert subscription list`);
 }
 
 async function update(id: string, argument: string | undefined, options: SubscriptionOptions): Promise<void> {

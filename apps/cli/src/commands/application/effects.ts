@@ -1,4 +1,4 @@
-/** `redoubt effects`: where the application's mail, webhooks and calls go, and the deliveries that are pending or have failed. */
+/** `redoubt effect`: where the application's mail, webhooks and calls go, and the deliveries that are pending or have failed. */
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { readSecret, refuseCredentials, urlFrom } from "../../arguments/input-files.ts";

@@ -1,4 +1,4 @@
-/** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
+/** `redoubt backup` and `redoubt backup restore`: create, verify, schedule and restore backups. */
 import { formatDuration, isUrl, type S3Access, shellWord, timeLeftClause } from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
@@ -91,7 +91,7 @@ export function registerBackup(program: Command): void {
   const backup = program
     .command("backup")
     .description("create, verify, schedule and restore backups")
-    .addHelpText("after", "\n`redoubt backup FILE` is short for `redoubt backup create FILE`.");
+    .addHelpText("after", "\n`backup FILE` is short for `backup create FILE`.");
   withCommonOptions(
     backup
       .command("create", { isDefault: true })

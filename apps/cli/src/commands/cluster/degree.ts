@@ -147,7 +147,7 @@ async function awaitChange(
     watchProgress(administration),
   );
   if (change?.changeId !== changeId)
-    throw new CommandFailure(`${component}: this change was superseded by another; see redoubt degree get`);
+    throw new CommandFailure(`${component}: this change was superseded by another; see redoubt degree show`);
   const { state, live, detail } = change;
   if (state === "done") return { component, wanted, live };
   throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);

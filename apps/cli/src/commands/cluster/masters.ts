@@ -1,5 +1,5 @@
 /**
- * `redoubt masters`: the leader, replication lag, consistency of the masters' databases, and scrub progress of the
+ * `redoubt state master`: the leader, replication lag, consistency of the masters' databases, and scrub progress of the
  * replicas.
  */
 import type { Command } from "commander";

@@ -1,4 +1,4 @@
-/** `redoubt rejuvenate`: a rolling restart that gives each server a clean process. Returns when all have restarted. */
+/** `redoubt server rejuvenate`: a rolling restart that gives each server a clean process. Returns when all have restarted. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { administer, type Administration, apiOf } from "../../administration.ts";
@@ -98,7 +98,7 @@ async function awaitAll(administration: Administration, asked: readonly string[]
       heardAt = performance.now();
     if (performance.now() - heardAt > SILENCE_LIMIT_MS)
       throw new CommandFailure(
-        `timed out waiting for ${[...waiting].join(", ")} to restart; see redoubt rejuvenate --list for the cause`,
+        `timed out waiting for ${[...waiting].join(", ")} to restart; see redoubt server rejuvenate --list for the cause`,
       );
     await pause(POLL_MS);
   }

@@ -1,4 +1,4 @@
-/** `redoubt retention`: limits on the history that a cluster keeps, and the growth of its disks. */
+/** `redoubt history retention`: limits on the history that a cluster keeps, and the growth of its disks. */
 import { describeTask, formatBytes, formatDuration, parseDuration } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";

@@ -1,4 +1,4 @@
-/** `redoubt log` and `incident list`. This folder has the commands that read what the cluster has recorded. */
+/** `redoubt request list` and `incident list`. This folder has the commands that read what the cluster has recorded. */
 import { Argument, type Command } from "commander";
 import { apiOf } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";

@@ -1,7 +1,7 @@
 /** `redoubt approval`: the releases and repairs that await a second person. */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
-import { print, printJson, shortened } from "../../output.ts";
+import { print, printAdvice, printJson, shortened } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 const ANSWERS = [
@@ -22,8 +22,8 @@ export function registerApproval(program: Command): void {
         const done = await administer(data, ({ approvals }) => approvals[answer].mutate({ approvalId, reason }));
         if (json) return printJson(done);
         print(done.sentence);
-        if (done.jobId !== null) print(`Results: redoubt quarantine job ${done.jobId} --wait`);
-        else if (answer === "approve") print(`Progress: redoubt repair show ${done.repairId}`);
+        if (done.jobId !== null) printAdvice(`Results: redoubt quarantine decision wait ${done.jobId}`);
+        else if (answer === "approve") printAdvice(`Progress: redoubt repair show ${done.repairId}`);
       });
 }
 

@@ -1,4 +1,4 @@
-/** `redoubt attempts`: sandbox violations by application code in the workers of execution servers (ADR 0015). */
+/** `redoubt server violation list`: sandbox violations by application code in the workers of execution servers (ADR 0015). */
 import type { Command } from "commander";
 import { apiOf } from "../../administration.ts";
 import { printJson, printTable, shortened } from "../../output.ts";

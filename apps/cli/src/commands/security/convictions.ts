@@ -1,4 +1,4 @@
-/** `redoubt convictions`: replicas and acceptance test servers that were caught lying, and their replacement. */
+/** `redoubt server conviction`: replicas and acceptance test servers that were caught lying, and their replacement. */
 import { Argument, type Command } from "commander";
 import { administer, apiOf } from "../../administration.ts";
 import { print, printAdvice, printJson, printResult, printTable } from "../../output.ts";
@@ -62,7 +62,9 @@ async function replace(server: string, { data, json, reason }: ServerOptions): P
   const conviction = shown.convictions.find((each) => each.server === server);
   if (json) printJson(conviction);
   else
-    printAdvice(`${server} is ${conviction?.state}: ${conviction?.detail}\nFollow it with: redoubt convictions list`);
+    printAdvice(
+      `${server} is ${conviction?.state}: ${conviction?.detail}\nFollow it with: redoubt server conviction list`,
+    );
 }
 
 async function dismiss(server: string, { data, json, reason }: ServerOptions): Promise<void> {

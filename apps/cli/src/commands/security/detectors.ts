@@ -1,4 +1,4 @@
-/** `redoubt detectors`: connects intrusion detection systems by having node agents follow their log files. */
+/** `redoubt incident detector`: connects intrusion detection systems by having node agents follow their log files. */
 import { DETECTORS, type Detector } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
 import { administer, apiOf } from "../../administration.ts";

@@ -1,4 +1,4 @@
-/** `redoubt hosts`: blocks, the allow list, and the sanction policy for end users. */
+/** `redoubt block`: blocks, the allow list, and the sanction policy for end users. */
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
@@ -49,7 +49,7 @@ export function registerHosts(program: Command): void {
   registerPolicy(hosts);
 }
 
-/** Each line shows the name to pass to `hosts unblock`. */
+/** Each line shows the name to pass to `block remove`. */
 function printBlocks({ blocks }: Blocks): void {
   printTable(
     ["blocked", "name", "since", "until", "because of", "reason"],

@@ -1,4 +1,4 @@
-/** `redoubt isolate` and `redoubt isolated`: freezes a server, archives it for forensics and replaces it. */
+/** `redoubt server isolate` and `redoubt server archive`: freezes a server, archives it for forensics and replaces it. */
 import { setTimeout as pause } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import { createWriteStream, existsSync, openSync, rmSync } from "node:fs";
@@ -35,7 +35,7 @@ export function registerIsolate(parent: Command): void {
   const isolated = parent.command("archive").description("manage the forensic archives of isolated servers");
   subcommand(isolated, "list", "list archives, newest first").action(list);
   subcommand(isolated, "export", "save an archive to a file; it contains client data")
-    .argument("<archive>", "archive name from redoubt isolated list")
+    .argument("<archive>", "archive name from redoubt server archive list")
     .argument("[file]", "file to create (default: ARCHIVE.tar.gz in the current folder)")
     .action(save);
   subcommand(isolated, "policy", "show or set whether faulty servers are shut down or isolated")
@@ -55,7 +55,7 @@ async function isolate(
   else if (archive.failure === null) {
     print(`${server} was isolated and replaced by a clean process. Archive size: ${sizeText(archive)}`);
     for (const missing of archive.leftOut) print(`not included: ${missing}`);
-    printAdvice(`Save it with: redoubt isolated export ${archive.archiveId}`);
+    printAdvice(`Save it with: redoubt server archive export ${archive.archiveId}`);
   }
   if (archive.failure !== null)
     throw new CommandFailure(`${server} was replaced, but no archive was created: ${archive.failure}`);
@@ -97,7 +97,7 @@ async function save(archiveId: string, file: string | undefined, { data, json }:
   const saved = await administer(data, async (administration, access) => {
     const { archives } = await administration.isolation.show.query();
     const archive = archives.find((each) => each.archiveId === archiveId && each.failure === null);
-    if (!archive) throw new CommandFailure(`archive ${archiveId} not found; see redoubt isolated list`);
+    if (!archive) throw new CommandFailure(`archive ${archiveId} not found; see redoubt server archive list`);
     await download(access, archive, path);
     return { file: path, archiveId, bytes: archive.bytes, sha256: archive.sha256 };
   });

@@ -160,7 +160,7 @@ function registerDecision(parent: Command, name: ReviewChoice | Decision, descri
       }
       if (given.length > 1 || samePayload || decision === "reject") {
         const done = await quarantine.decide.mutate({ decision, requestIds, rerun, reason });
-        const follow = done.runs.length > 0 ? [`Results: redoubt quarantine job ${done.jobId} --wait`] : [];
+        const follow = done.runs.length > 0 ? [`Results: redoubt quarantine decision wait ${done.jobId}`] : [];
         return json ? printJson(done) : printEffects(done.requestIds, done.state, [...done.sentences, ...follow]);
       }
       const order = { requestId: requestIds.join(), reason };

@@ -1,4 +1,4 @@
-/** `redoubt rotate`: replaces the cluster's secrets while it serves. */
+/** `redoubt secret rotate`: replaces the cluster's secrets while it serves. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
@@ -52,7 +52,7 @@ async function awaitEnd(started: Status, { data, timeout = WAIT_MS }: StartOptio
     shown = progress;
     if (performance.now() > endsAt)
       throw new CommandFailure(
-        `the rotation is not complete (${problem || progress}). It continues; follow it with: redoubt rotate status`,
+        `the rotation is not complete (${problem || progress}). It continues; follow it with: redoubt secret show`,
       );
     await pause(POLL_MS);
     try {

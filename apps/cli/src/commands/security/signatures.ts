@@ -1,4 +1,4 @@
-/** `redoubt signatures`, and `pause` and `resume` for learning and automatic blocking. */
+/** `redoubt signature`, and `pause` and `resume` for learning and automatic blocking. */
 import { learnedModes } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
@@ -18,7 +18,7 @@ const REASON = "reason to record in the audit log";
 const INCOMPLETE = "The traffic regulator does not answer, so learned signatures are missing.";
 
 export const describePause = ({ what, by, since, reason }: Pause): string =>
-  `${TITLES[what]} is PAUSED since ${since} by ${by}: ${reason} (redoubt resume ${what})`;
+  `${TITLES[what]} is PAUSED since ${since} by ${by}: ${reason} (redoubt quarantine resume ${what})`;
 
 const overviewOf = ({ data }: CommonOptions): Promise<Overview> => apiOf(data).signatures.overview.query();
 

@@ -1,4 +1,4 @@
-/** `redoubt bench`: runs the benchmarks, which are in the repository but not in the installed package. */
+/** `redoubt test bench`: runs the benchmarks, which are in the repository but not in the installed package. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";

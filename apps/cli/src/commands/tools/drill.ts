@@ -1,4 +1,4 @@
-/** `redoubt drill`: injects attacks and faults into a running cluster and reports the results. */
+/** `redoubt test drill`: injects attacks and faults into a running cluster and reports the results. */
 import { setTimeout as pause } from "node:timers/promises";
 import { DRILL_TITLES } from "@redoubt/adversary/drill-titles";
 import { TRPCClientError } from "@trpc/client";

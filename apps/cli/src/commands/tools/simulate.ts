@@ -1,4 +1,4 @@
-/** `redoubt simulate`: runs deterministic simulations of the protocol cores, in parallel on all CPUs. */
+/** `redoubt test simulate`: runs deterministic simulations of the protocol cores, in parallel on all CPUs. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { AdversaryMix, SeedResult } from "@redoubt/simulator";
@@ -73,7 +73,7 @@ async function simulate(options: SimulateOptions): Promise<void> {
     );
   }
   for (const seed of new Set(violations.map((violation) => violation.seed)))
-    note(`to reproduce: npx redoubt simulate --adversaries ${options.adversaries} --seed ${seed}`);
+    note(`to reproduce: npx redoubt test simulate --adversaries ${options.adversaries} --seed ${seed}`);
   if (violations.length > 0) throw new CommandFailure("");
 }
 

@@ -81,7 +81,7 @@ export async function adoptDatabase(target: Target, url: string, stamp: Stamp): 
   if (name === "auth") {
     await withStamps(url, (store) => store.replace(stamp));
     return [
-      "later changes to console users are undone, so passwords and sessions that were revoked since are valid again: check redoubt people list, and run redoubt rotate access",
+      "later changes to console users are undone, so passwords and sessions that were revoked since are valid again: check redoubt user list, and run redoubt secret rotate access",
     ];
   }
   const { essentials } = readDatabaseRecord(data, name) ?? {};

@@ -32,7 +32,7 @@ export async function runReplicaDrills(
 ): Promise<void> {
   const { channel } = stage;
   if (!(await listConvictions(channel)).automatic)
-    throw new Error("automatic replacement is off; turn it on with redoubt convictions automatic on");
+    throw new Error("automatic replacement is off; turn it on with redoubt server conviction automatic on");
   const load = { name: "replica", operations: ["transfer", "balance", "transfer", "statement"] } as const;
   await withDrillTraffic(stage, load, RATE_PER_SECOND, async (traffic) => {
     // Their orders name the drill's program until they are restored.

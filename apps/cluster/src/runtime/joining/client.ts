@@ -50,7 +50,7 @@ function memberRefusal(socket: TLSSocket, manager: Endpoint, { pin, member }: Ch
   if (isPinned)
     return new JoinRefusal(`this folder is ${member.node} of another cluster; choose an empty one with --data`);
   return new JoinRefusal(
-    `${endpointText(manager)} has another certificate authority than this host knows: the cluster's secrets were rotated while this host was down, or it was restored, or that is an impostor. Nothing was sent to it. If redoubt rotate status lists this host, ${howToReturn(member.node, member.isJoined)}`,
+    `${endpointText(manager)} has another certificate authority than this host knows: the cluster's secrets were rotated while this host was down, or it was restored, or that is an impostor. Nothing was sent to it. If redoubt secret show lists this host, ${howToReturn(member.node, member.isJoined)}`,
     "rotated",
   );
 }

@@ -63,7 +63,7 @@ function PolicyDialog({ policy, onClose }: { policy: Policy; onClose: () => void
       sending={change}
       onSend={() => reason.isGiven() && change.mutate({ policy, reason: reason.text })}
       onClose={onClose}
-      after={<CommandLine command={`redoubt hosts policy ${policy}`} />}
+      after={<CommandLine command={`npx redoubt block policy ${policy}`} />}
     >
       <ReasonField reason={reason} />
       {change.data?.isApplied === false && (

@@ -29,7 +29,7 @@ test("a detected cause has a title, and a typed one is shown as typed, sanitised
 });
 
 test("a command to copy contains no shell syntax from user input", () => {
-  expect(orderCommand("block", "192.0.2.1", "--for 1h")).toContain("block 192.0.2.1 --for 1h");
-  expect(orderCommand("block", "x; reboot", "--for 1h")).toContain("block NAME --for 1h");
-  expect(liftCommand("unblock", { kind: "client", name: "user:$(reboot)" })).toContain("unblock NAME --client");
+  expect(orderCommand("block", "192.0.2.1", "--for 1h")).toContain("block add 192.0.2.1 --for 1h");
+  expect(orderCommand("block", "x; reboot", "--for 1h")).toContain("block add NAME --for 1h");
+  expect(liftCommand("unblock", { kind: "client", name: "user:$(reboot)" })).toContain("block remove NAME --client");
 });

@@ -22,8 +22,7 @@ export function AddClientDialog({ onClose }: { onClose: () => void }) {
   if (add.data)
     return <SecretDialog title={`Key of ${add.data.client}`} kind="key" secret={add.data.key} onClose={onClose} />;
   const command = [
-    "npx redoubt client add",
-    client === "" ? "NAME" : shellWord(client),
+    `npx redoubt client add ${client === "" ? "NAME" : shellWord(client)}`,
     ...roles.map((role) => `--role ${shellWord(role)}`),
   ];
   return (

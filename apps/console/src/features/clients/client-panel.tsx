@@ -93,7 +93,7 @@ function Activity({ client }: { client: string }) {
       <Requests client={client} log="L1" title="Quarantined and invalid requests" />
       <EventsAbout kind="client" name={client} />
       <div className="max-w-md">
-        <CommandLine command={`npx redoubt log L2 --client ${shellWord(client)}`} />
+        <CommandLine command={`npx redoubt request list L2 --client ${shellWord(client)}`} />
       </div>
     </>
   );

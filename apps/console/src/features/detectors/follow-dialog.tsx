@@ -31,7 +31,9 @@ export function FollowDialog({ onClose }: { onClose: () => void }) {
       sending={follow}
       onSend={() => node !== undefined && follow.mutate({ node, detector, file })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt detectors follow ${node ?? "NODE"} ${detector} ${shellWord(file)}`} />}
+      after={
+        <CommandLine command={`npx redoubt incident detector add ${node ?? "NODE"} ${detector} ${shellWord(file)}`} />
+      }
     >
       {(problems) => (
         <>

@@ -55,7 +55,7 @@ export function WebhookDialog({ effect: { name, destination }, onClose }: Props)
           </ConfirmButton>
         )
       }
-      after={<CommandLine command={`npx redoubt effects webhook ${name} ${shellWord(address || "URL")}`} />}
+      after={<CommandLine command={`npx redoubt effect webhook ${name} ${shellWord(address || "URL")}`} />}
     >
       {(problems) => (
         <TextField
@@ -111,7 +111,7 @@ export function MailDialog({ effect: { name, destination }, onClose }: Props) {
       sending={save}
       onSend={() => save.mutate({ name, from: from.trim() || null, domains })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt effects mail ${name} ${flags}`} />}
+      after={<CommandLine command={`npx redoubt effect mail ${name} ${flags}`} />}
     >
       {(problems) => (
         <>

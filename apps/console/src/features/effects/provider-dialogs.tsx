@@ -45,7 +45,7 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
         })
       }
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt effects call ${name} ${shellWord(address || "URL")}${flags}`} />}
+      after={<CommandLine command={`npx redoubt effect call ${name} ${shellWord(address || "URL")}${flags}`} />}
     >
       {(problems) => (
         <>
@@ -103,7 +103,7 @@ export function IncomingDialog({ effect: { name, destination }, onClose }: Props
       sending={save}
       onSend={() => save.mutate({ name, secret, overlapSeconds: secondsOf(kept) })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt effects secret ${name} --secret-file FILE${overlap}`} />}
+      after={<CommandLine command={`npx redoubt effect secret ${name} --secret-file FILE${overlap}`} />}
     >
       {(problems) => (
         <>

@@ -182,7 +182,7 @@ function DecisionDialog({ decision: { kind, server }, onClose }: { decision: Dec
       sending={sending}
       onSend={() => reason.isGiven() && sending.mutate({ server, reason: reason.text })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt convictions ${kind} ${server}`} />}
+      after={<CommandLine command={`npx redoubt server conviction ${kind} ${server}`} />}
     >
       <ReasonField reason={reason} />
     </FormDialog>

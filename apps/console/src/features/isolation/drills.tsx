@@ -1,5 +1,5 @@
 "use client";
-/** The latest runs of `redoubt drill`, with the reason for each failure. Renders nothing before the first run. */
+/** The latest runs of `redoubt test drill`, with the reason for each failure. Renders nothing before the first run. */
 import { useQuery } from "@tanstack/react-query";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";

@@ -36,7 +36,7 @@ export function MaintenanceDialog({ node: preset, onClose }: { node?: string; on
       sending={add}
       onSend={send}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt maintenance begin ${node ?? "NODE"} --for 2h`} />}
+      after={<CommandLine command={`npx redoubt node maintenance add ${node ?? "NODE"} --for 2h`} />}
     >
       {(problems) => (
         <>

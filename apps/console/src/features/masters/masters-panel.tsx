@@ -57,9 +57,9 @@ export function MastersPanel() {
         {data !== undefined && <Scrub replicas={data.scrub} stale={stale} />}
       </div>
       <div className="mt-6 grid max-w-3xl gap-2 sm:grid-cols-3">
-        <CommandLine command="npx redoubt masters status" />
-        <CommandLine command="npx redoubt masters compare" />
-        <CommandLine command="npx redoubt placement" />
+        <CommandLine command="npx redoubt state master list" />
+        <CommandLine command="npx redoubt state master compare" />
+        <CommandLine command="npx redoubt state placement" />
       </div>
     </>
   );

@@ -43,7 +43,7 @@ export function IsolateDialog({ server: fixed, onClose }: { server?: string; onC
       sending={isolate}
       onSend={send}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt isolate ${server ?? "SERVER"}${force ? " --force" : ""}`} />}
+      after={<CommandLine command={`npx redoubt server isolate ${server ?? "SERVER"}${force ? " --force" : ""}`} />}
     >
       {fixed === undefined && (
         <SelectField

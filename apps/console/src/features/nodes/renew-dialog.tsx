@@ -47,7 +47,7 @@ export function RenewDialog({ servers, onClose }: RenewDialogProps) {
             Rejuvenate
           </Button>
         </div>
-        <CommandLine command={`npx redoubt rejuvenate ${names}`.trimEnd()} />
+        <CommandLine command={`npx redoubt server rejuvenate ${names}`.trimEnd()} />
       </form>
     </Dialog>
   );

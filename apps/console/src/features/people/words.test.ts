@@ -13,5 +13,5 @@ test.each([
 ])("%s is shown as %s", (agent, name) => expect(browserName(agent)).toBe(name));
 
 test("a command is safe to paste whatever the address contains", () => {
-  expect(peopleCommand("disable", "o'hara@example.org")).toBe(`npx redoubt people disable 'o'\\''hara@example.org'`);
+  expect(peopleCommand("disable", "o'hara@example.org")).toBe(`npx redoubt user disable 'o'\\''hara@example.org'`);
 });

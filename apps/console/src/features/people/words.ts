@@ -39,4 +39,4 @@ export function browserName(agent: string | null): string {
   return system === undefined ? browser : `${browser} on ${system}`;
 }
 
-export const peopleCommand = (...words: string[]): string => `npx redoubt people ${words.map(shellWord).join(" ")}`;
+export const peopleCommand = (...words: string[]): string => `npx redoubt user ${words.map(shellWord).join(" ")}`;

@@ -18,7 +18,7 @@ import { Verdict } from "./verdict";
 export function ItemPanel({ requestId }: { requestId: string }) {
   const trpc = useTRPC();
   const { data: item, error } = useQuery(trpc.quarantine.item.queryOptions({ requestId }));
-  const reason = useReason();
+  const reason = useReason(`reason ${requestId}`);
   const back = (
     <Link href="/quarantine" className="text-ink-faint text-xs underline-offset-2 hover:underline">
       Quarantine

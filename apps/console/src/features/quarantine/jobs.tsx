@@ -120,7 +120,7 @@ export function JobPanel({ jobId }: { jobId: string }) {
         </tbody>
       </Table>
       <div className="mt-6 max-w-xl">
-        <CommandLine command={`npx redoubt quarantine job ${jobId} --wait`} />
+        <CommandLine command={`npx redoubt quarantine decision wait ${jobId}`} />
       </div>
     </>
   );

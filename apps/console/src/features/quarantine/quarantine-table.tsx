@@ -74,7 +74,7 @@ interface BulkActionsProps {
 }
 
 function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
-  const reason = useReason();
+  const reason = useReason("bulk reason");
   const router = useRouter();
   const [deciding, setDeciding] = useState<Deciding | null>(null);
   const chosen = undecided.filter(({ key }) => selected.includes(key));

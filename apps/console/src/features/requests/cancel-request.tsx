@@ -35,7 +35,7 @@ function CancelDialog({ requestId, onClose }: { requestId: string; onClose: () =
       sending={cancel}
       onSend={(reason) => cancel.mutate({ requestId, reason })}
       onClose={onClose}
-      after={<CommandLine command={`redoubt request cancel ${requestId.slice(0, 12)}`} />}
+      after={<CommandLine command={`npx redoubt request cancel ${requestId.slice(0, 12)}`} />}
     />
   );
 }

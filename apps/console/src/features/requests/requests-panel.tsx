@@ -72,7 +72,9 @@ export function RequestsPanel() {
         </>
       )}
       <div className="mt-6 max-w-xl">
-        <CommandLine command={`npx redoubt log ${log}${client === "" ? "" : ` --client ${shellWord(client)}`}`} />
+        <CommandLine
+          command={`npx redoubt request list ${log}${client === "" ? "" : ` --client ${shellWord(client)}`}`}
+        />
       </div>
     </>
   );

@@ -81,7 +81,7 @@ function Consequence({ archiveFolder }: { archiveFolder: string | null }) {
           ? "To keep its files, first choose an archive folder on the manager's machine."
           : `Its files are moved to ${inert(archiveFolder)}.`}
       </Banner>
-      {archiveFolder === null && <CommandLine command="npx redoubt retention set --archive /mnt/archive" />}
+      {archiveFolder === null && <CommandLine command="npx redoubt history retention set --archive /mnt/archive" />}
     </>
   );
 }

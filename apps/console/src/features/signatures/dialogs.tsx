@@ -51,7 +51,7 @@ export function BacktestDialog({ signature: { signatureId }, onClose }: Props) {
     >
       <div className="flex flex-col gap-4">
         <Backtest signatureId={signatureId} />
-        <CommandLine command={`redoubt signatures backtest ${signatureId}`} />
+        <CommandLine command={`npx redoubt signature backtest ${signatureId}`} />
       </div>
     </Dialog>
   );
@@ -77,7 +77,7 @@ export function ModeDialog({ signature, onClose }: Props) {
       sending={change}
       onSend={(reason) => change.mutate({ signatureId, mode, reason })}
       onClose={onClose}
-      after={<CommandLine command={`redoubt signatures mode ${signatureId} ${mode}`} />}
+      after={<CommandLine command={`npx redoubt signature mode ${signatureId} ${mode}`} />}
     >
       <SelectField
         label="Mode"
@@ -104,7 +104,7 @@ export function RemoveDialog({ signature: { signatureId }, onClose }: Props) {
       sending={remove}
       onSend={(reason) => remove.mutate({ signatureId, reason })}
       onClose={onClose}
-      after={<CommandLine command={`redoubt signatures remove ${signatureId}`} />}
+      after={<CommandLine command={`npx redoubt signature remove ${signatureId}`} />}
     />
   );
 }

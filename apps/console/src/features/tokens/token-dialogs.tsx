@@ -51,7 +51,7 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       after={
         <CommandLine
-          command={`npx redoubt token create ${name === "" ? "NAME" : shellWord(name)} --role ${role.value} --expires ${expires}`}
+          command={`npx redoubt token add ${name === "" ? "NAME" : shellWord(name)} --role ${role.value} --valid-for ${expires}`}
         />
       }
     >

@@ -140,18 +140,18 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/servers/%" },
   "false-history": {
     did: "The history was read from another replica.",
-    asks: "Isolate the replica with redoubt isolate.",
+    asks: "Isolate the replica with redoubt server isolate.",
     path: "/servers/%",
   },
   "worker-attempt": {
     did: "The sandbox denied the access.",
-    asks: "Review it with redoubt attempts.",
+    asks: "Review it with redoubt server violation list.",
     path: "/servers/%",
   },
   "server-convicted": {
     isPerSubject: true,
     did: "",
-    asks: "Follow its replacement with redoubt convictions list, and find out how it was compromised.",
+    asks: "Follow its replacement with redoubt server conviction list, and find out how it was compromised.",
     path: "/isolation#convictions",
   },
   "link-violation": { did: "The connection was closed.", asks: "Check the logs of both servers.", path: OWN_PAGE },
@@ -180,13 +180,13 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   },
   "backup-failed": {
     did: "The backup is retried within five minutes. No older backup was deleted.",
-    asks: "Fix the cause; redoubt backup status shows it.",
+    asks: "Fix the cause; redoubt backup list shows it.",
     path: "/backups",
   },
-  "backup-overdue": { did: "", asks: "Run redoubt backup status, and check the backup folder.", path: "/backups" },
+  "backup-overdue": { did: "", asks: "Run redoubt backup list, and check the backup folder.", path: "/backups" },
   "retention-failed": {
     did: "The history stays on the replica's disk, and the step is retried.",
-    asks: "Fix the cause before the disk is full; redoubt retention shows it.",
+    asks: "Fix the cause before the disk is full; see redoubt history retention show.",
     path: "/retention",
   },
   "heartbeat-failed": {

@@ -112,7 +112,7 @@ export function withStoredData(
   if (!isPossible) return { possible: false, sentence };
   if (problems.length > 0) return { possible: false, sentence: problems.map(({ message }) => message).join(" ") };
   const logouts =
-    forgetsLogouts && "A rollback makes logged-out tokens valid again: run redoubt rotate user-key first.";
+    forgetsLogouts && "A rollback makes logged-out tokens valid again: run redoubt secret rotate user-key first.";
   return {
     possible: obstacle === undefined,
     sentence: [sentence, ...notes.map(({ message }) => message), obstacle ?? rebuilt, logouts]

@@ -180,7 +180,7 @@ export class Joining {
     if ((this.#memory.value.rotation?.phase ?? "done") !== "done")
       throw new AdministrationError(
         "refused",
-        "Secrets are being rotated; wait until redoubt rotate status shows the end.",
+        "Secrets are being rotated; wait until redoubt secret show shows the end.",
       );
     if (returning && nodes.isLocal(name))
       throw new AdministrationError("refused", `The first host cannot be invited: ${howToReturn(name, false)}`, "name");

@@ -46,7 +46,7 @@ export function changedPolicy(
   if (archiveFolder !== null && archiveFolder !== before.archiveFolder && via !== "local")
     throw new AdministrationError(
       "refused",
-      "Choose the archive folder on the manager's machine, with redoubt retention set --archive and no API token.",
+      "Choose the archive folder on the manager's machine, with redoubt history retention set --archive and no API token.",
       "archiveFolder",
     );
   return { maxAgeMs, maxBytes, archiveFolder };

@@ -149,7 +149,7 @@ test("the alert key is left to the operator while a webhook depends on it", asyn
   await rotateAll();
   const { rotation, notReplaced } = await startManager().rotation.show();
   expect(rotation?.groups).not.toContain("alert-key");
-  expect(notReplaced[0]?.action).toContain("redoubt rotate alert-key");
+  expect(notReplaced[0]?.action).toContain("redoubt secret rotate alert-key");
 });
 
 test("a retired key vouches for the audit log only up to its retirement", async () => {

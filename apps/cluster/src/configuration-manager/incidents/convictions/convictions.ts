@@ -58,7 +58,7 @@ export class Convictions {
       step: ({ data }) => this.#step(this.#records.find(({ id }) => id === data)),
       isActive: ({ data }) => this.#records.some(({ id, state }) => id === data && state !== "waiting"),
       poll: () => this.#suspects.step(),
-      cancel: "the server is convicted. To trust it again, run redoubt convictions dismiss.",
+      cancel: "the server is convicted. To trust it again, run redoubt server conviction dismiss.",
     });
     for (const record of this.#records.filter(isOpen)) this.#jobOf(record);
   }

@@ -8,7 +8,7 @@ export const DAY_MS = 24 * 3_600_000;
 /** Automatic replacements of one replica or acceptance test server in 24 hours. @limit Rate limits */
 const REPLACEMENTS_PER_DAY_MAX = 3;
 
-const byHand = ({ server }: ConvictionRecord): string => `run redoubt convictions replace ${server}`;
+const byHand = ({ server }: ConvictionRecord): string => `run redoubt server conviction replace ${server}`;
 
 /** What an administrator's request overrides: the switch, and the limits that prevent endless replacement. */
 export function policyObstacle(

@@ -53,7 +53,7 @@ export function rejoin(
   const isRebuild = needsRebuild(record);
   if (isRebuild && view?.report?.state === "running" && view.report.rebuilt !== id) {
     const node = parts.membership.nodeOf(server);
-    const detail = `its journal could not be emptied; see the log of ${node}, then run redoubt convictions replace ${server}`;
+    const detail = `its journal could not be emptied; see the log of ${node}, then run redoubt server conviction replace ${server}`;
     return { state: "rejoining", detail };
   }
   if (view?.state !== "up" || view.health?.incarnation !== view.report?.incarnation) return rejoining(record);

@@ -65,7 +65,7 @@ export function withCopyEstimate(
     if (freeBytes === null || freeBytes >= neededBytes + DISK_RESERVE_BYTES) return [];
     return {
       sentence: `The disk of ${nodes.join(", ")} is too small: the change needs about ${formatBytes(neededBytes)} and must leave ${formatBytes(DISK_RESERVE_BYTES)}, but ${formatBytes(freeBytes)} are free.`,
-      remedy: "Free some space, enlarge the disk, or limit the history with redoubt retention set.",
+      remedy: "Free some space, enlarge the disk, or limit the history with redoubt history retention set.",
     };
   });
   // The servers of one stage copy at the same time.
