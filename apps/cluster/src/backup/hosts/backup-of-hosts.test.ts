@@ -142,8 +142,10 @@ test("a cluster on one machine keeps its nodes and secrets, and also gets a new 
   await takeBackup({ id: randomUUID(), data, file, keyFile: undefined, allowsDegraded: false }, progress, interrupted);
   await restore(restored, urlsOf("single"));
   const isSame = (name: string): boolean => readFileSync(join(data, name)).equals(readFileSync(join(restored, name)));
-  const names = [MEMORY, "nodes/node-3/state-replica-3/journal/0000000003.segment", "ca/membership-key.pem"];
-  expect([...names, "ca/key.pem"].map(isSame)).toEqual([true, true, true, false]);
+  const names = ["nodes/node-3/state-replica-3/journal/0000000003.segment", "ca/membership-key.pem"];
+  expect([...names, "ca/key.pem"].map(isSame)).toEqual([true, true, false]);
+  const memory = { ...JSON.parse(readFileSync(join(data, MEMORY), "utf8")), restores: [expect.any(Number)] };
+  expect(JSON.parse(readFileSync(join(restored, MEMORY), "utf8"))).toEqual(memory);
 });
 
 test("equal databases of masters are saved once, and restored for each", async () => {
