@@ -1,13 +1,11 @@
 /** Support for an end user of examples/billing, which has no logout of its own. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { chromium } from "@playwright/test";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { send } from "../harness/http.ts";
 import { check, step, useCluster } from "../harness/suite.ts";
-import { browserOptions } from "../support/browser.mjs";
-import { logIn } from "../support/log-in.ts";
+import { inBrowser, logIn } from "../support/log-in.ts";
 import { expectAccessible } from "../support/test.ts";
 
 const ADA = { email: "ada@example.org", password: "correct horse" };
@@ -39,9 +37,7 @@ check("she is found by address, ID and reference, and the printed command unbloc
 check("in the console, she is logged out while blocked and then unblocked", async () => {
   const { principal, token } = await ada();
   await cluster.api.hosts.block.mutate({ host: principal, reason: "stolen phone" });
-  const browser = await chromium.launch(await browserOptions());
-  try {
-    const page = await browser.newPage();
+  await inBrowser(async (page) => {
     await logIn(page, cluster.access);
     await page.getByRole("searchbox").fill(ADA.email);
     await page.keyboard.press("Enter");
@@ -56,9 +52,7 @@ check("in the console, she is logged out while blocked and then unblocked", asyn
       await page.getByRole("dialog").locator("[type=submit]").click();
       await page.getByText(result).waitFor();
     }
-  } finally {
-    await browser.close();
-  }
+  });
   expect((await callWith(token)).status).toBe(401);
   expect((await callWith(JSON.parse((await post("/login", ADA)).text).token)).status).toBe(201);
   const audit = JSON.stringify(await cluster.redoubt("audit", "list", "--since", "1h"));

@@ -1,11 +1,11 @@
 /** Every command that the product or the manual shows must exist, in its current spelling. */
-import type { Command, CommanderError } from "commander";
 import { expect, test } from "vitest";
 import { openProject } from "../lint/project.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { loadProgram } from "./reference/cli-page.mjs";
 
 const program = await loadProgram(projectRoot);
+type Command = typeof program;
 /** Stands for a value that is filled in at run time. */
 const VALUE = "§";
 const SHOWN =
@@ -77,7 +77,7 @@ function parseProblem(original: Command, words: string[]): string | undefined {
   } catch (error) {
     // A value at the end may stand for any number of flags.
     const isOpen =
-      words.at(-1)?.endsWith(VALUE) && /excessArguments|missingMandatory/.test((error as CommanderError).code);
+      words.at(-1)?.endsWith(VALUE) && /excessArguments|missingMandatory/.test((error as { code: string }).code);
     return isOpen ? undefined : (error as Error).message;
   }
 }
