@@ -55,7 +55,7 @@ test("a dialog keeps its input through a stray click, Escape, Back and a new log
 
 test("automatic scaling changes only when it is saved", async ({ page }) => {
   await openLive(page, "/replication");
-  const choice = page.getByRole("combobox", { name: /automatic scaling/ }).first();
+  const choice = page.getByRole("combobox", { name: "State masters: automatic scaling" });
   const save = page.getByRole("button", { name: /^Save automatic scaling/ });
   await choice.selectOption("1");
   await expect(save).toBeVisible();

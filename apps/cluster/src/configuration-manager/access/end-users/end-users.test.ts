@@ -98,13 +98,13 @@ test("the audit log names the user who was found, and not the address", async ()
 
 test("sanctions are listed from the most severe, with the name that lifts them", async () => {
   const block = (name: string, requestId: string | null) =>
-    ({ name, until: null, causes: [{ requestId, reason: "spam" }] }) as Block;
+    ({ name, until: null, causes: [{ requestId, reason: "by sam: spam" }] }) as Block;
   const { api } = support({
     blocks: { of: async () => [block("user:u1@pay", REFERENCE), block("user:u1", null)] },
     quarantined: async () => [{ operation: "pay", requestId: REFERENCE, slowsUntil: 0 }, { operation: "list" }],
   });
   expect((await api.find({ key: "user:u1" }))[0]?.sanctions).toMatchObject([
-    { step: "blocked", cause: "Blocked manually: “spam”.", block: "user:u1" },
+    { step: "blocked", cause: "Blocked manually (by sam: spam).", block: "user:u1" },
     { step: "paused", effect: "Their calls of “pay” are refused.", block: "user:u1@pay", reference: REFERENCE },
     { step: "slowed", until: "1970-01-01T00:00:00.000Z", block: null },
   ]);

@@ -6,7 +6,7 @@ const QUARANTINED = "A request that they sent was rejected and quarantined.";
 
 function ofBlock(principal: string, { name, until, causes }: Block): EndUserSanction {
   const isPause = name !== principal;
-  const sentences = causes.map(({ requestId, reason }) => (requestId ? QUARANTINED : `Blocked manually: “${reason}”.`));
+  const sentences = causes.map(({ requestId, reason }) => (requestId ? QUARANTINED : `Blocked manually (${reason}).`));
   return {
     step: isPause ? "paused" : "blocked",
     effect: isPause
