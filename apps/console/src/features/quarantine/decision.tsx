@@ -96,8 +96,10 @@ export function Decision({ item, reason }: { item: QuarantineItem; reason: Reaso
   );
 }
 
+/** Only the main effect, so that all decisions fit on the first screen. The dialog lists the others. */
 function LiveEffects({ choice, requestIds }: { choice: ReviewChoice; requestIds: string[] }) {
-  return <Effects preview={usePreview(questionOf(choice, requestIds), "live")} />;
+  const { data, error } = usePreview(questionOf(choice, requestIds), "live");
+  return <Effects preview={{ error, data: data && { sentences: data.sentences.slice(0, 1) } }} />;
 }
 
 function Claim({ requestId }: { requestId: string }) {

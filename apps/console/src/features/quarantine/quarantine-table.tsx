@@ -81,8 +81,10 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
   const count = chosen.reduce((sum, { undecidedIds }) => sum + undecidedIds.length, 0);
   const findings = chosen.flatMap((group) => group.findings);
   const isAll = chosen.length > 0 && chosen.length === undecided.length;
-  // A held request runs when it is released.
-  const noneIsHeld = chosen.every(({ rejected, undecidedIds }) => rejected === undecidedIds.length);
+  // A held request runs when it is released, and so may one that awaits approval.
+  const mayUnblock = chosen.every(
+    ({ rejected, undecidedIds, states }) => rejected === undecidedIds.length && !states["waiting-second"],
+  );
   const open = (choice: ReviewChoice) => {
     const all = chosen.flatMap(({ undecidedIds }) => undecidedIds);
     const isCut = all.length > REVIEW_REQUESTS_MAX || chosen.some(({ total }) => total > REVIEW_REQUESTS_MAX);
@@ -111,7 +113,7 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
           key={choice}
           size="sm"
           look={choice === "block" ? "danger" : "secondary"}
-          disabled={chosen.length === 0 || (choice === "unblock" && !noneIsHeld)}
+          disabled={chosen.length === 0 || (choice === "unblock" && !mayUnblock)}
           onClick={() => open(choice)}
         >
           {choiceTitle(choice, count)}…

@@ -12,7 +12,7 @@ import { stateTones } from "./words";
 export function SamePayload({ item }: { item: QuarantineItem }) {
   return (
     <Table label="Requests with this payload" stacks className="max-h-96 overflow-y-auto">
-      <Head titles={["Client", "Address", "When", "State"]} />
+      <Head titles={["Client", "Address", "Stopped", "State"]} />
       <tbody>
         {item.samePayload.map(({ requestId, client, host, at, state }) => (
           <Row key={requestId}>

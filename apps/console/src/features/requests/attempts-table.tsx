@@ -20,7 +20,7 @@ const verdictTones: Record<Test["verdict"], Tone> = { passed: "good", failed: "b
 export function AttemptsTable({ attempts, tests }: Pick<RequestHistory, "attempts" | "tests">) {
   if (attempts.length === 0)
     return (
-      <Empty title="It was never executed">It was refused at admission, before it reached an execution server.</Empty>
+      <Empty title="It was never executed">It was stopped at admission, before it reached an execution server.</Empty>
     );
   return (
     <Table label="Attempts" stacks>

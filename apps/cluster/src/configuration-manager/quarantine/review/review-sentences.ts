@@ -79,7 +79,8 @@ export function describeEffects(decision: ReviewDecision, effects: ReviewEffects
   const requests = requestSentences(decision, effects);
   const sanctions = [...senderSentences(decision, effects), ...signatureSentences(effects)];
   // What the decision is named after comes first.
-  const isAboutRequests = effects.runs.length + effects.rejected.length > 0 || decision.kind === "reject";
+  const isAboutRequests =
+    effects.runs.length > 0 || decision.kind === "reject" || (decision.kind === "release" && decision.rerun);
   return { ...effects, sentences: isAboutRequests ? [...requests, ...sanctions] : [...sanctions, ...requests] };
 }
 
