@@ -9,14 +9,16 @@ import type { Page } from "@playwright/test";
 import { projectRoot } from "../tooling/setup/workspaces.mjs";
 import { callUntilAnswered, closeConnections, type Json } from "./harness/http.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
-import { pause } from "./harness/wait.ts";
+import { pause, until } from "./harness/wait.ts";
 import { Load } from "./load/bank.ts";
 import { attack, craftedBody, NO_PATTERNS } from "./support/attack.ts";
 import { inBrowser, logIn, openLive } from "./support/log-in.ts";
+import { openMailServer, setMailServer, type StandInMailServer } from "./support/mail-server.ts";
 
-const REQUESTS_PER_SECOND = 25;
+const REQUESTS_PER_SECOND = 10;
 /** Long enough for the charts of the Overview to show lines. */
 const TRAFFIC_MS = 45_000;
+const MAIL_LIMIT_MS = 60_000;
 const SETTLE_MS = 2_000;
 /** The object whose versions are shown: two attacks were aimed at it, and it is paid into now and then. */
 const SHOWN_CUSTOMER = 412;
@@ -32,7 +34,6 @@ const attackers = [
   { client: "kiosk-12", address: "127.9.0.19", customer: 412 },
   { client: "partner-feed", address: "127.9.0.23", customer: 88 },
   { client: "mobile-app", address: "127.9.0.31", customer: 731 },
-  { client: "ledger-sync", address: "127.9.0.7", customer: 7 },
   { client: "kiosk-31", address: "127.9.0.44", customer: 412 },
 ];
 
@@ -42,8 +43,15 @@ const decisions = [
   { client: "partner-feed", decision: "release", reason: "Exercise announced by the partner" },
 ];
 
+const subscribers = [
+  { address: "security@example.org", minimumSeverity: "warning" },
+  { address: "on-call@example.org", minimumSeverity: "critical" },
+  { address: "team-lead@example.org", minimumSeverity: "critical", afterMinutes: 15 },
+] as const;
+
 /** @param name of the picture */
 async function take(page: Page, name: string) {
+  await pause(SETTLE_MS);
   await page.mouse.move(0, 0);
   await page.evaluate(() => document.fonts.ready);
   await page.screenshot({ path: join(pictures, `${name}.png`), animations: "disabled", caret: "hide" });
@@ -76,58 +84,65 @@ async function payIn(client: { url: string; key: string }, count: number) {
   }
 }
 
+async function subscribe(cluster: LocalCluster, { port, mails }: StandInMailServer) {
+  const { add, verify } = cluster.api.subscriptions;
+  await setMailServer(cluster, port);
+  for (const [index, subscriber] of subscribers.entries()) {
+    const { subscriptionId } = await add.mutate({ channel: "email", ...subscriber });
+    const code = await until("the code", MAIL_LIMIT_MS, () => /code is (\d+)/.exec(mails[index] ?? "")?.[1]);
+    await verify.mutate({ subscriptionId, code });
+  }
+}
+
+/** An administrator's three tasks, and the trace of the reviewed request. */
+async function takeTasks(page: Page, cluster: LocalCluster) {
+  const { url } = cluster.access;
+  const listed = await cluster.redoubt("quarantine", "list");
+  const { requestId } = listed.find((entry: { client: string }) => entry.client === "mobile-app");
+  await openLive(page, `${url}/quarantine/${requestId}`);
+  await take(page, "quarantine");
+  await openLive(page, `${url}/replication`);
+  const replicas = page.getByRole("rowgroup", { name: "State replicas" });
+  await replicas.getByLabel("State replicas: size").selectOption("5");
+  await replicas.getByRole("button", { name: "Preview" }).click();
+  await replicas.getByRole("button", { name: "Apply" }).waitFor();
+  await take(page, "replication");
+  await openLive(page, `${url}/alerts`);
+  await take(page, "alerts");
+  await openLive(page, `${url}/requests/${requestId}`);
+  await page.getByRole("table", { name: "Hops" }).waitFor();
+  await take(page, "request");
+}
+
 /** @param started what `redoubt up` printed */
 async function takeAll(page: Page, cluster: LocalCluster, started: Json) {
+  const mail = await openMailServer();
   const load = new Load(started.client, { first: 1, last: 900, ratePerSecond: REQUESTS_PER_SECOND });
   try {
-    await logIn(page, started.console);
-    await page.locator("canvas").first().waitFor();
-    await take(page, "first-run");
-    for (const skip of await page
-      .getByRole("button", { name: /^Skip / })
-      .evaluateAll((all) => all.map((one) => one.ariaLabel ?? "")))
-      await page.getByRole("button", { name: skip }).click();
+    const charted = pause(TRAFFIC_MS);
+    await subscribe(cluster, mail);
+    for (const step of ["backup", "heartbeat", "drill"] as const) await cluster.api.setup.skip.mutate({ step });
     await payIn(started.client, DEPOSITS / 2);
     await beAttacked(cluster);
     await payIn(started.client, DEPOSITS / 2);
-    await pause(TRAFFIC_MS);
-    await take(page, "overview");
     // The scrub repairs it while the next pictures are taken.
     const object = `account/${SHOWN_CUSTOMER}`;
     await cluster.redoubt("state", "corrupt", "--server", "state-replica-2", "--object", object);
-    await openLive(page, `${started.console.url}/quarantine?by=payload`);
-    await page
-      .getByRole("row", { name: /ledger-sync/ })
-      .getByRole("link")
-      .click();
-    await page.getByRole("button", { name: "Claim" }).click();
-    await page.getByText(/^Claimed by/).waitFor();
-    await openLive(page, `${started.console.url}/quarantine?by=payload&state=all`);
-    await page.getByRole("row", { name: /kiosk-12/ }).waitFor();
-    await pause(SETTLE_MS);
-    await take(page, "quarantine");
-    const listed = await cluster.redoubt("quarantine", "list");
-    const { requestId } = listed.find((entry: { client: string }) => entry.client === "mobile-app");
-    await openLive(page, `${started.console.url}/requests/${requestId}`);
-    await page.getByRole("table", { name: "Hops" }).waitFor();
-    await take(page, "request");
-    // Masters are compared at one and the same slot, which a busy machine hardly gives them under load.
+    await charted;
+    await logIn(page, started.console);
+    await take(page, "overview");
     await load.abandon();
-    await openLive(page, `${started.console.url}/masters`);
-    await page.getByText("All masters hold identical data.").waitFor();
-    await take(page, "masters");
-    await openLive(page, `${started.console.url}/servers/state-replica-2`);
-    await page.getByRole("img", { name: /^Memory: / }).waitFor();
-    await pause(SETTLE_MS);
-    await take(page, "server");
-    await openLive(page, `${started.console.url}/applications`);
-    await take(page, "applications");
+    await takeTasks(page, cluster);
+    for (const name of ["incidents", "nodes"]) {
+      await openLive(page, `${started.console.url}/${name}`);
+      await take(page, name);
+    }
     await openLive(page, `${started.console.url}/state/${encodeURIComponent(object)}`);
     await page.getByText("repaired", { exact: true }).first().waitFor({ timeout: SCRUB_LIMIT_MS });
-    await pause(SETTLE_MS);
     await take(page, "state");
   } finally {
     await load.abandon();
+    await mail.close();
   }
 }
 

@@ -136,7 +136,9 @@ export function registerStatus(program: Command): void {
     for (const action of status.actions ?? []) printAdvice(describeAction(action));
     for (const task of tasksOf(status.actions)) print(describeTask(task));
     if (status.development)
-      print("development mode: clients see failed checks and error texts (docs/develop/versions.md#development-mode)");
+      print(
+        "development mode: clients see failed checks and error texts (see docs/develop/versions.md#development-mode)",
+      );
     for (const pause of status.paused ?? []) printAdvice(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);

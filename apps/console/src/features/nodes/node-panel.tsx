@@ -82,7 +82,7 @@ function Node({ node }: { node: NodeDetail }) {
             ["Address", node.address],
             ...(record
               ? ([
-                  ["Roles", rolesText(record.roles)],
+                  ["Allowed roles", rolesText(record.roles)],
                   ["Failure domain", record.domain],
                 ] as const)
               : []),

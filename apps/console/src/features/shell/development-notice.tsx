@@ -8,8 +8,8 @@ export function DevelopmentNotice() {
   if (!data?.development) return null;
   return (
     <Banner tone="warn" title="Development mode" className="mx-4 mt-4 sm:mx-6">
-      Clients see failed checks and error texts, and an attack on an unproven operation blocks nobody. Before you serve
-      real clients, read docs/develop/versions.md#development-mode.
+      Clients see error details, and attacks on unproven operations block nobody; see
+      docs/develop/versions.md#development-mode.
     </Banner>
   );
 }
