@@ -63,10 +63,8 @@ describe("an end user whose input fails", () => {
     const [, latest] = [1, 2].map((number) => attack(site, { as: "ann" }, number).body.requestId);
     const slowing = () => {
       site.message("configuration-manager-1", { kind: "readLog", query: "q", log: "L1", limit: 9 });
-      return site
-        .sentOf("logPage")
-        .at(-1)
-        ?.message.entries.filter((entry) => "slowsUntil" in entry);
+      const page = site.sentOf("logPage").at(-1)?.message;
+      return page?.kind === "logPage" && page.entries.filter((entry) => "slowsUntil" in entry);
     };
     expect(slowing()).toMatchObject([{ requestId: latest }]);
     site.pass(HOUR_MS);
