@@ -94,7 +94,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
   readSeparationSetting();
   if (existsSync(dataLayout(data).restoreMarker))
     throw new RefusedError(
-      `the restore into ${data} has not finished; if it was interrupted, run redoubt backup restore again`,
+      `the restore into ${data} has not finished; if it was interrupted, run redoubt restore again`,
     );
   const unlock = await lockFolder(data, "up", print);
   try {

@@ -41,7 +41,6 @@ const COMMANDS: ReadonlyMap<string, string> = new Map(
     "quarantine job": "quarantine decision show",
     "quarantine jobs": "quarantine decision list",
     rejuvenate: "server rejuvenate",
-    restore: "backup restore",
     resume: "quarantine resume",
     retention: "history retention",
     "history retention status": "history retention show",

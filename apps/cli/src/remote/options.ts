@@ -6,7 +6,7 @@ import { CommandFailure } from "../failure.ts";
 export const REMOTE_FLAGS = ["--url", "--token-file", "--ca-file"];
 
 /** They work on the files and processes of the machine that they run on. */
-const HOST_COMMANDS = ["up", "down", "dev", "join", "backup restore", "backup create", "backup verify"];
+const HOST_COMMANDS = ["up", "down", "dev", "join", "restore", "backup create", "backup verify"];
 /** Of those, the ones that act on no existing cluster, so that REDOUBT_API_URL cannot mislead their user. */
 const UNAMBIGUOUS = ["dev", "join", "backup verify"];
 

@@ -64,7 +64,7 @@ export async function checkReplacements(given: ExternalDatabases, saved: Externa
     if ((await isEmpty(url)) && !(await isEmpty(before)))
       throw new RefusedError(
         `the database ${name} (${placeOf(url)}) is empty, but this cluster's data is in ${locationOf(before)}; ` +
-          "correct the URL, or run redoubt backup create and pass the URL to redoubt backup restore",
+          "correct the URL, or run redoubt backup create and pass the URL to redoubt restore",
       );
   }
 }
@@ -94,7 +94,7 @@ export async function settleDatabases(
     throw new UsageError(
       expected(
         moved,
-        "this cluster uses a bundled database for it; to move it, run redoubt backup create and pass the URL to redoubt backup restore",
+        "this cluster uses a bundled database for it; to move it, run redoubt backup create and pass the URL to redoubt restore",
       ),
     );
   const databases = { ...recorded, ...given };

@@ -60,5 +60,5 @@ export function secondManagerHostProblem(data: string): string | undefined {
   const bundled = ["manager", "auth"].filter((name) => external[name] === undefined);
   if (bundled.length === 0) return undefined;
   const variables = bundled.map((name) => `REDOUBT_DATABASE_URL_${name.toUpperCase()}`).join(" and ");
-  return `A second manager host needs an external PostgreSQL server that both hosts can reach, but this cluster uses a bundled database for ${bundled.join(" and ")}. Set ${variables} at the first start, or move the cluster with \`redoubt backup\` and \`redoubt backup restore\` (see docs/operate/postgres.md#external-databases).`;
+  return `A second manager host needs an external PostgreSQL server that both hosts can reach, but this cluster uses a bundled database for ${bundled.join(" and ")}. Set ${variables} at the first start, or move the cluster with \`redoubt backup\` and \`redoubt restore\` (see docs/operate/postgres.md#external-databases).`;
 }

@@ -296,7 +296,13 @@ test("a later version keeps the stored indexes that are still right, and builds 
   const added = planIndexChange(storedTypes([first]), second, 1);
   expect(added).toMatchObject({ built: [{ type: "note", stored: "byTitle~1" }], dropped: [], moved: [] });
   const stored = storedTypes([first, added.contract]);
-  expect(planIndexChange(stored, second, 2)).toEqual({ contract: added.contract, built: [], dropped: [], moved: [] });
+  expect(planIndexChange(stored, second, 2)).toEqual({
+    contract: added.contract,
+    converted: [],
+    built: [],
+    dropped: [],
+    moved: [],
+  });
   const back = planIndexChange(stored, first, 2);
   expect(back).toMatchObject({ built: [], dropped: [{ stored: "byTitle~1" }] });
   expect(back.contract).toBe(first);

@@ -1,4 +1,4 @@
-/** `redoubt backup` and `redoubt backup restore`: create, verify, schedule and restore backups. */
+/** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
 import { formatDuration, isUrl, type S3Access, shellWord, timeLeftClause } from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
@@ -90,7 +90,7 @@ async function run<Result extends Outcome>(
 export function registerBackup(program: Command): void {
   const backup = program
     .command("backup")
-    .description("create, verify, schedule and restore backups")
+    .description("create, verify and schedule backups")
     .addHelpText("after", "\n`backup FILE` is short for `backup create FILE`.");
   withCommonOptions(
     backup
@@ -108,8 +108,9 @@ export function registerBackup(program: Command): void {
     .option("--key-file <file>", "the key of an encrypted backup", localPath)
     .action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
   registerSchedule(backup);
+  // Not a verb of `backup`, which takes any other word as the name of a file to create.
   withCommonOptions(
-    withDatabases(backup.command("restore"))
+    withDatabases(program.command("restore"))
       .description("restore a backup into a new or empty data folder")
       .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
       .option("--key-file <file>", "the key of an encrypted backup", localPath)

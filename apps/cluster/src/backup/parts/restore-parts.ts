@@ -1,4 +1,4 @@
-/** `redoubt backup restore --only`: puts lost databases or keys back into a cluster, whose journals and so whose data stay as they are. */
+/** `redoubt restore --only`: puts lost databases or keys back into a cluster, whose journals and so whose data stay as they are. */
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseLoader } from "@redoubt/database/dump";

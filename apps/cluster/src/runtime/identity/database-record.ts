@@ -13,7 +13,7 @@ export const STAMPED_DATABASES = ["manager", "auth"] as const;
 export type StampedDatabase = (typeof STAMPED_DATABASES)[number];
 
 export const DATABASE_REMEDY =
-  "run redoubt backup restore with --only, or redoubt server database accept (see docs/operate/lost-data.md#databases)";
+  "run redoubt restore with --only, or redoubt server database accept (see docs/operate/lost-data.md#databases)";
 
 const recordSchema = z.object({
   /** Absent if the database is known to have tables, but has not been stamped yet. */

@@ -12,7 +12,7 @@ const KEYS = [
 ];
 const USER_KEY_SINCE_FORMAT = 8;
 
-export const KEY_REMEDY = "run redoubt backup restore FILE --only keys (see docs/operate/lost-data.md#keys)";
+export const KEY_REMEDY = "run redoubt restore FILE --only keys (see docs/operate/lost-data.md#keys)";
 
 /** Paths in a data folder of this format. */
 export const requiredKeys = (dataFormat: number): string[] =>

@@ -6,7 +6,10 @@ const typeOf = (stage: Stage, exchange: string): string =>
   (JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}") as { type?: string }).type?.split("/").at(-1) ?? "";
 
 test("reports its configuration version, so that the manager stops resending it", () => {
-  expect(new Stage({ version: 7 }).core.configurationVersion).toBe(7);
+  const stage = new Stage({ version: 7 });
+  expect(stage.core.configurationVersion).toBe(0);
+  stage.message("configuration-manager-1", configurationOf({ version: 7 }));
+  expect(stage.core.configurationVersion).toBe(7);
 });
 
 describe("screening", () => {

@@ -78,7 +78,7 @@ test.each<[SettingValues, string, string]>([
   [{ "open-metrics": ["yes"] }, "open-metrics", "true or false"],
   [{ rejuvenationMs: ["5"] }, "rejuvenationMs", "at least 600000"],
   [{ replicaMemoryMiB: ["4"] }, "replicaMemoryMiB", "from 8 to 2048"],
-  [{ metadataRetentionMs: ["1d"] }, "metadataRetentionMs", "a whole number"],
+  [{ metadataRetentionMs: ["soon"] }, "metadataRetentionMs", "a whole number"],
 ])("%j is refused with field and cause", (values, field, cause) => {
   const refusal = { code: "invalid", field, message: expect.stringContaining(cause) };
   expect(() => withValues(first(), values)).toThrow(expect.objectContaining(refusal));
