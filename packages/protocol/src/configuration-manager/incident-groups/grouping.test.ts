@@ -34,7 +34,11 @@ describe("an attack", () => {
           'failed the check "conserves".\ne-1, e-2 and e-3 were replaced. mallory and 198.51.100.7 are blocked. Review the request',
         ),
       },
-      { stage: "over", atSecond: 300, text: expect.stringContaining("Resolved after 5 m: rejected and blocked by ada.") },
+      {
+        stage: "over",
+        atSecond: 300,
+        text: expect.stringContaining("Resolved after 5 m: rejected and blocked by ada."),
+      },
     ]);
   });
 
