@@ -30,7 +30,7 @@ test("the overview matches `redoubt status`, updates live, and shows when it is 
     await expect(row).toContainText(`${live}/${wanted}`);
     await expect(row).toContainText(`${faultsToleratedNow} / ${faultsToleratedByDesign}`);
   }
-  for (const { name, pid, hosts = [] } of state.servers) {
+  for (const { name, pid, hosts = [] } of await cluster.servers()) {
     const shown = topology.getByRole("listitem", { name: new RegExp(`^${name} on node-\\d, up, .*process ${pid}$`) });
     await expect(shown, name).toHaveCount(1 + hosts.length);
   }
