@@ -50,9 +50,10 @@ async function makeRecords(old: Cluster, client: Caller) {
   const { key } = await old.redoubt("client", "add", "mallory");
 
   const attacker = { url: client.url, key, localAddress: "127.9.0.7" };
-  const { status: answer } = await until("an answer other than 401", COMMAND_LIMIT_MS, async () => {
-    const reply = await send(attacker, "/v1/operations/import-statement", { body: craftedBody });
-    return reply.status === 401 ? undefined : reply;
+  const options = { body: craftedBody, headers: { "idempotency-key": "attack" } };
+  const { status: answer } = await until("a final answer", COMMAND_LIMIT_MS, async () => {
+    const reply = await send(attacker, "/v1/operations/import-statement", options);
+    return reply.status === 401 || reply.status === 504 ? undefined : reply;
   });
   expect(answer).toBe(403);
   await old.redoubt("degree", "apply", "execution-server", "--count", String(EXECUTION_SERVERS));
