@@ -16,8 +16,8 @@ import { inBrowser, logIn, openLive } from "./support/log-in.ts";
 import { openMailServer, setMailServer, type StandInMailServer } from "./support/mail-server.ts";
 
 const REQUESTS_PER_SECOND = 10;
-/** Lets the suspect lane empty, so that the next attacker need not retry, and gives the Overview's charts some length. */
-const ATTACK_SPACING_MS = 18_000;
+/** Long enough for the charts of the Overview to show lines. */
+const TRAFFIC_MS = 45_000;
 const MAIL_LIMIT_MS = 60_000;
 const SETTLE_MS = 2_000;
 /** The object whose versions are shown: two attacks were aimed at it, and it is paid into now and then. */
@@ -64,7 +64,6 @@ async function beAttacked(cluster: LocalCluster) {
     const body = craftedBody.replace('"customer": 7', `"customer": ${customer}`);
     const reply = await attack(cluster, { client, address, body });
     if (reply.status !== 403) throw new Error(`${client}: 403 expected, got ${reply.status} ${reply.text}`);
-    await pause(ATTACK_SPACING_MS);
   }
   const listed = await cluster.redoubt("quarantine", "list");
   for (const { client, decision, reason } of decisions) {
@@ -120,6 +119,7 @@ async function takeAll(page: Page, cluster: LocalCluster, started: Json) {
   const mail = await openMailServer();
   const load = new Load(started.client, { first: 1, last: 900, ratePerSecond: REQUESTS_PER_SECOND });
   try {
+    const charted = pause(TRAFFIC_MS);
     await subscribe(cluster, mail);
     for (const step of ["backup", "heartbeat", "drill"] as const) await cluster.api.setup.skip.mutate({ step });
     await payIn(started.client, DEPOSITS / 2);
@@ -128,6 +128,7 @@ async function takeAll(page: Page, cluster: LocalCluster, started: Json) {
     // The scrub repairs it while the next pictures are taken.
     const object = `account/${SHOWN_CUSTOMER}`;
     await cluster.redoubt("state", "corrupt", "--server", "state-replica-2", "--object", object);
+    await charted;
     await logIn(page, started.console);
     await take(page, "overview");
     await load.abandon();
