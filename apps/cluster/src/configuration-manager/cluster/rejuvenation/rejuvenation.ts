@@ -1,7 +1,7 @@
 /**
  * Rejuvenation: a rolling replacement of all server and node agent processes with clean ones, by age or on request.
  * `nextRenewal` chooses the next step. This file releases a server, replaces it, and waits until it is running and
- * counts towards the degree again. An agent is told to exit, and that of another node starts it again.
+ * counts towards the degree again. An agent exits on request, and another node's agent restarts it.
  */
 import { type Leeway, nextRenewal, type RenewableServer, type ServerComponent } from "@redoubt/protocol";
 import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
