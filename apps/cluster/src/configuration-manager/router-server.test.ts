@@ -109,7 +109,8 @@ function reader(token: string, options: { after?: number; origin?: string } = {}
   return result;
 }
 
-const connected = (socket: Socket) => new Promise<void>((resolve) => socket.once("connect", () => resolve()));
+/** Reads the socket's state, because it may have connected while the test awaited something else. */
+const connected = (socket: Socket) => expect.poll(() => socket.connected, { interval: 5 }).toBe(true);
 const refusal = (socket: Socket) =>
   new Promise<string>((resolve) => socket.once("connect_error", ({ message }) => resolve(message)));
 const ended = (socket: Socket) => new Promise<void>((resolve) => socket.once("disconnect", () => resolve()));
@@ -263,10 +264,10 @@ describe("live feed", () => {
     expect(before.socket.connected).toBe(true);
   });
   it("closes a socket when its token expires", async () => {
-    const expiresAtSeconds = Math.floor(Date.now() / 1000) + 2;
-    const expiring = reader(await tokens.token("viewer", { expiresAtSeconds }));
     const valid = reader(await tokens.token("viewer"));
-    await Promise.all([connected(expiring.socket), connected(valid.socket)]);
+    await connected(valid.socket);
+    const expiresAtSeconds = Math.ceil(Date.now() / 1000) + 2;
+    const expiring = reader(await tokens.token("viewer", { expiresAtSeconds }));
     const reason = await new Promise((resolve) => expiring.socket.once("disconnect", resolve));
     const lateMs = Date.now() - expiresAtSeconds * 1000;
     expect(reason).toBe("io server disconnect");
