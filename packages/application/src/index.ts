@@ -2,7 +2,7 @@
  * `redoubt/application`: the API for application developers, and the pure functions with which Redoubt checks an
  * application's results.
  */
-export * from "./acceptance/acceptance-view.ts";
+export { type AcceptanceView, MissingEvidence, type ObjectsView, viewOf } from "./acceptance/acceptance-view.ts";
 export * from "./acceptance/combinators.ts";
 export * from "./acceptance/confidential-index.ts";
 export * from "./acceptance/confidentiality.ts";
@@ -18,6 +18,7 @@ export * from "./acceptance/reply-watch.ts";
 export * from "./acceptance/run-acceptance.ts";
 export { recordOfStored, type StoredRecord } from "./acceptance/stored-record.ts";
 export { countCombinators, withStrength } from "./acceptance/strength.ts";
+export type { ChangeOf, ChangeView } from "./change/types.ts";
 export * from "./contract/access.ts";
 export * from "./contract/compatibility.ts";
 export * from "./contract/compile-contract.ts";

@@ -24,7 +24,7 @@ export type BundleProblems = readonly ContractProblem[];
 export const bundleProblemText = (problems: BundleProblems): string =>
   problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`).join("\n");
 
-const SOURCE_FILES = ["contract.ts", "execution.ts", "acceptance.ts"] as const;
+const SOURCE_FILES = ["contract.ts", "acceptance.ts"] as const;
 
 /**
  * Bundles an application into `outDirectory/<hash>`; an equal bundle that is there already is used.
@@ -62,8 +62,9 @@ async function bundleInto(
   work: string,
   version: number | undefined,
 ): Promise<Result<Bundled, BundleProblems>> {
+  const noHandlers = existsSync(join(source, "execution.ts")) ? undefined : "export default {};";
   const [execution, acceptance] = await Promise.all([
-    bundleEntry({ folder: source, entry: "execution.ts", rules: "any", isMapped: true }),
+    bundleEntry({ folder: source, entry: "execution.ts", contents: noHandlers, rules: "any", isMapped: true }),
     bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", isMapped: true }),
   ]);
   if (!execution.ok || !acceptance.ok)

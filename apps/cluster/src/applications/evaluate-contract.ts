@@ -91,7 +91,14 @@ export async function evaluateExecution(work: string, contract: ContractJson): P
   };
   const missing = Object.values(contract.operations)
     .filter((operation) => needsHandler(operation) && !handlers.includes(operation.name))
-    .map(({ name }) => ({ where: `operation ${name}`, field: "execution", message: "has no handler in execution.ts" }));
+    .filter(({ name }) => !contract.strength?.[name]?.combinators.change)
+    .map(({ name, derived }) => ({
+      where: `operation ${name}`,
+      field: "execution",
+      message: `has no handler in execution.ts${derived ? ", and no change in acceptance.ts" : ""}`,
+    }));
+  // The worker then uses the upgrades of acceptance.ts.
+  if (Object.keys(upgrades).length === 0) return missing;
   const steps = Object.entries(upgrades).map(([type, versions]) => [
     type,
     Object.fromEntries(versions.map((version) => [version, () => undefined])),

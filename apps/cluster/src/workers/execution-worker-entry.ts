@@ -53,9 +53,13 @@ const application = (await import(pathToFileURL(`${directory}/execution.mjs`).hr
   default: unknown;
   upgrades?: unknown;
 };
-/** Derived replies are computed with a copy of the acceptance tests. Testers load their own and trust nothing of this one. */
-const acceptance = Object.values(contract.operations).some(({ derived }) => derived)
-  ? ((await import(pathToFileURL(`${directory}/acceptance.mjs`).href)) as { default: unknown })
+const ownUpgrades = Object.keys(application.upgrades ?? {}).length > 0 ? application.upgrades : undefined;
+const needsAcceptance =
+  Object.values(contract.operations).some(({ derived, preconditions }) => derived || preconditions) ||
+  (!ownUpgrades && Object.values(contract.objects).some(({ version }) => version > 1));
+/** What is written once is computed with a copy of the acceptance tests. Testers load their own and trust nothing of this one. */
+const acceptance = needsAcceptance
+  ? ((await import(pathToFileURL(`${directory}/acceptance.mjs`).href)) as typeof application)
   : undefined;
 
 let outgoing: string[] = [];
@@ -174,7 +178,7 @@ function inThisSchema({ schemas }: RunningExecution, object: string, value: unkn
   const schemaVersion = schemas.get(object);
   return schemaVersion === undefined
     ? value
-    : valueNow(contract, application.upgrades, object, { schemaVersion, value });
+    : valueNow(contract, ownUpgrades ?? acceptance?.upgrades, object, { schemaVersion, value });
 }
 
 let rest = "";

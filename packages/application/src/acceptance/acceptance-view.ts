@@ -16,6 +16,8 @@ import type { AcceptanceRecord } from "./record.ts";
 export interface ObjectsView<Contract extends ContractDefinition = ContractDefinition> {
   /** Value of an object, null when it does not exist. Throws {@link MissingEvidence} for one not in the record. */
   get<Type extends ObjectType<Contract>>(object: ObjectName<Type>): ValueOf<Contract, Type> | null;
+  /** The same for an object that must exist. */
+  getOrThrow<Type extends ObjectType<Contract>>(object: ObjectName<Type>): ValueOf<Contract, Type>;
 }
 
 export interface AcceptanceView<
@@ -75,14 +77,21 @@ export function viewOf(
     reads,
     touched: [...after.keys()].filter((object) => !isReserved(object)),
     effects: effectsIn(record.writes, id),
-    before: objectsView(before),
-    after: objectsView(after),
+    before: objectsView((object) => evidenceOf(before, object)),
+    after: objectsView((object) => evidenceOf(after, object)),
   };
 }
 
-const objectsView = (values: ReadonlyMap<string, unknown>): ObjectsView => ({
-  get(object: string) {
-    if (!values.has(object)) throw new MissingEvidence(object);
-    return values.get(object);
+function evidenceOf(values: ReadonlyMap<string, unknown>, object: string): unknown {
+  if (!values.has(object)) throw new MissingEvidence(object);
+  return values.get(object);
+}
+
+export const objectsView = (get: (object: string) => unknown): ObjectsView => ({
+  get,
+  getOrThrow(object: string) {
+    const value = get(object);
+    if (value === null) throw new TypeError(`${object} does not exist`);
+    return value;
   },
 });

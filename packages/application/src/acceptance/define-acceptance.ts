@@ -2,9 +2,11 @@
  * The trusted part of an application: for each operation, what a correct change looks like and when each refusal is
  * justified. Acceptance tests are pure and synchronous, and are built from the combinators in this folder.
  */
+import type { ChangeOf, ChangeView } from "../change/types.ts";
 import type { ContractDefinition, InputOf, OperationName, OutputOf, RefusalName } from "../contract/define-contract.ts";
-import type { DataOf, IsDerived } from "../data/data-types.ts";
+import type { DataOf, IsDerived, ResultsOf } from "../data/data-types.ts";
 import type { EmittedEffect } from "../effects/effect-contract.ts";
+import type { CallerOf, GuardedBy, GuardName, GuardNamed, PreconditionRefusal } from "../preconditions/types.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 
 /** A failed check: its stable name and a message for administrators. */
@@ -29,7 +31,8 @@ export type ViewOf<Contract extends ContractDefinition, Name extends OperationNa
   OutputOf<Contract, Name>,
   DataOf<Contract, Name>,
   EmittedEffect<Contract>
->;
+> &
+  CallerOf<Contract, Name>;
 
 /** The view from which a reply is derived. */
 export type StateViewOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = Omit<
@@ -42,12 +45,37 @@ interface Accepts<Contract extends ContractDefinition, Name extends OperationNam
   readonly accept: Check<ViewOf<Contract, Name>>;
 }
 
-type Derives<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
+interface Changes<Contract extends ContractDefinition, Name extends OperationName<Contract>>
+  extends Partial<Accepts<Contract, Name>> {
+  /** The only correct writes and effects. The operation then needs no handler. */
+  readonly change: (view: ChangeView<ViewOf<Contract, Name>>) => ChangeOf<Contract>;
+}
+
+interface Replies<Contract extends ContractDefinition, Name extends OperationName<Contract>> {
   /** The only correct reply. If the output schema is a `z.object`, fields that it does not list are dropped. */
   readonly reply: (view: StateViewOf<Contract, Name>) => OutputOf<Contract, Name>;
-} & (Contract["operations"][Name] extends { readonly readOnly: true }
-  ? Partial<Accepts<Contract, Name>>
-  : Accepts<Contract, Name>);
+}
+
+type Derives<Contract extends ContractDefinition, Name extends OperationName<Contract>> = ([
+  OutputOf<Contract, Name>,
+] extends [null]
+  ? Partial<Replies<Contract, Name>>
+  : Replies<Contract, Name>) &
+  (Contract["operations"][Name] extends { readonly readOnly: true }
+    ? Partial<Accepts<Contract, Name>>
+    : (Accepts<Contract, Name> & { readonly change?: undefined }) | Changes<Contract, Name>);
+
+type Predicates<Names extends string, View> = { readonly [Name in Names]: (view: View) => boolean };
+
+/** `Implied` are the refusals of a guard or of `orRefuse`, to which a predicate may add further cases. */
+type Refuses<All extends string, Implied extends string, View> = [All] extends [never]
+  ? { readonly refusals?: undefined }
+  : [All] extends [Implied]
+    ? { readonly refusals?: Partial<Predicates<All, View>> }
+    : {
+        /** For each refusal of the contract: true when the versions read justify it. In a derived operation the first true one is the answer. */
+        readonly refusals: Predicates<Exclude<All, Implied>, View> & Partial<Predicates<Implied, View>>;
+      };
 
 export type OperationAcceptance<Contract extends ContractDefinition, Name extends OperationName<Contract>> = (IsDerived<
   Contract,
@@ -55,24 +83,35 @@ export type OperationAcceptance<Contract extends ContractDefinition, Name extend
 > extends true
   ? Derives<Contract, Name>
   : Accepts<Contract, Name>) &
-  ([RefusalName<Contract, Name>] extends [never]
-    ? { readonly refusals?: undefined }
-    : {
-        /** For each refusal of the contract: true when the versions read justify it. In a derived operation the first true one is the answer. */
-        readonly refusals: {
-          readonly [Refusal in RefusalName<Contract, Name>]: (view: ViewOf<Contract, Name>) => boolean;
-        };
-      });
+  Refuses<RefusalName<Contract, Name>, PreconditionRefusal<Contract, Name>, ViewOf<Contract, Name>>;
+
+/** A guard sees the results of its own entries, and the input of any operation that has it. */
+type GuardView<Contract extends ContractDefinition, Guard> = ChangeView<
+  AcceptanceView<
+    Contract,
+    InputOf<Contract, GuardedBy<Contract, Guard>>,
+    unknown,
+    ResultsOf<Contract, GuardNamed<Contract, Guard>["access"][number]>
+  >
+>;
 
 export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
-};
+} & ([GuardName<Contract>] extends [never]
+  ? unknown
+  : {
+      /** For each guard of the contract: true when the caller is admitted. */
+      readonly $guards: { readonly [Guard in GuardName<Contract>]: (view: GuardView<Contract, Guard>) => boolean };
+    });
 
 /** An acceptance test without its contract's types, as the infrastructure uses it. */
 export interface AcceptanceRoutine {
-  /** Absent only in a derived read-only operation. */
+  /** May be absent in a derived operation that is read-only or has a `change`. */
   readonly accept?: (view: AcceptanceView) => CheckFailure | undefined;
+  readonly change?: (view: ChangeView) => unknown;
   readonly reply?: (view: AcceptanceView) => unknown;
+  /** The application's `$guards`. */
+  readonly guards?: Readonly<Record<string, (view: ChangeView) => unknown>>;
   readonly refusals?: Readonly<Record<string, (view: AcceptanceView) => boolean>> | undefined;
 }
 

@@ -5,12 +5,15 @@
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import type { ContractProblem } from "../contract/compile-contract.ts";
-import type { ContractJson } from "../contract/contract-json.ts";
+import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
 import { upgradeProblems } from "../contract/upgrades.ts";
 import { builtInRoutine } from "../data/built-ins.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { INVALID_CODE, takesCode } from "../users/code-text.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
+import { ownField } from "./json-values.ts";
+
+const GUARDS = "$guards";
 
 /** A contract ready to test changes with. */
 export interface AcceptanceApplication {
@@ -24,9 +27,11 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null;
 
 /** The routine of an operation, built in or from the default export of acceptance.ts. */
-export const routineOf = (routines: unknown, operation: string): AcceptanceRoutine | undefined =>
-  builtInRoutine(operation) ??
-  (isRecord(routines) && Object.hasOwn(routines, operation) ? (routines[operation] as AcceptanceRoutine) : undefined);
+export function routineOf(routines: unknown, operation: string): AcceptanceRoutine | undefined {
+  const own = builtInRoutine(operation) ?? ownField(routines, operation);
+  const guards = ownField(routines, GUARDS);
+  return (guards && isRecord(own) ? { ...own, guards } : own) as AcceptanceRoutine | undefined;
+}
 
 /** `routines` and `upgrades` are the default and `upgrades` exports of acceptance.ts, not yet validated. */
 export function prepareAcceptance(
@@ -38,27 +43,13 @@ export function prepareAcceptance(
   const found = new Map<string, AcceptanceRoutine>();
   for (const operation of Object.values(contract.operations)) {
     const where = `operation ${operation.name}`;
-    const routine: unknown = routineOf(routines, operation.name);
-    const needsAccept = !(operation.derived && operation.readOnly);
-    if (!isRecord(routine) || (needsAccept && typeof routine.accept !== "function")) {
-      problems.push({ where, field: "accept", message: "the operation has no acceptance test" });
-      continue;
-    }
-    if (operation.derived && typeof routine.reply !== "function")
-      problems.push({ where, field: "reply", message: "the operation is derived but has no reply function" });
-    if (!operation.derived && typeof routine.reply === "function")
-      problems.push({ where, field: "reply", message: "a reply function needs derived: true in the contract" });
-    for (const refusal of Object.keys(operation.refusals)) {
-      if (refusal === INVALID_CODE && takesCode(operation.account)) continue;
-      const predicates = routine.refusals;
-      if (!isRecord(predicates) || !Object.hasOwn(predicates, refusal) || typeof predicates[refusal] !== "function")
-        problems.push({ where, field: "refusals", message: `refusal "${refusal}" has no predicate that proves it` });
-    }
-    found.set(operation.name, routine as unknown as AcceptanceRoutine);
+    const routine = routineOf(routines, operation.name);
+    checkRoutine(operation, routine, (field, message) => problems.push({ where, field, message }));
+    if (routine) found.set(operation.name, routine);
   }
   if (isRecord(routines))
     for (const name of Object.keys(routines))
-      if (!Object.hasOwn(contract.operations, name))
+      if (name !== GUARDS && !Object.hasOwn(contract.operations, name))
         problems.push({
           where: `operation ${name}`,
           field: "",
@@ -67,6 +58,41 @@ export function prepareAcceptance(
   if (problems.length > 0) return fail(problems);
   openReaders(contract);
   return ok({ contract, routines: found, upgrades });
+}
+
+const isFunction = (value: unknown): boolean => typeof value === "function";
+
+function checkRoutine(
+  operation: OperationContract,
+  routine: unknown,
+  report: (field: string, message: string) => void,
+): void {
+  const { derived, readOnly, preconditions = [] } = operation;
+  if (!isRecord(routine) || !((derived && readOnly) || isFunction(routine.accept) || routine.change !== undefined)) {
+    report("accept", "the operation has no acceptance test");
+    return;
+  }
+  if (routine.change !== undefined) {
+    if (!isFunction(routine.change)) report("change", "must be a function of the view");
+    if (!derived) report("change", "a change function needs derived: true in the contract");
+    if (readOnly) report("change", "the operation is read-only");
+  }
+  if (derived && !isFunction(routine.reply) && (routine.reply !== undefined || operation.output.type !== "null"))
+    report("reply", "the operation is derived but has no reply function");
+  if (!derived && isFunction(routine.reply)) report("reply", "a reply function needs derived: true in the contract");
+  for (const each of preconditions)
+    if ("guard" in each && !isFunction(ownField(routine.guards, each.guard)))
+      report("guard", `guard "${each.guard}" has no predicate under ${GUARDS} in acceptance.ts`);
+  for (const refusal of Object.keys(operation.refusals)) {
+    if (refusal === INVALID_CODE && takesCode(operation.account)) continue;
+    if (!isFunction(ownField(routine.refusals, refusal)) && !preconditions.some((each) => each.refusal === refusal))
+      report("refusals", `refusal "${refusal}" has no predicate that proves it`);
+  }
+  // With shared refusals it is easy to assume that one applies. Its predicate would never run.
+  if (preconditions.length > 0 || routine.change !== undefined)
+    for (const refusal of Object.keys(routine.refusals ?? {}))
+      if (!Object.hasOwn(operation.refusals, refusal))
+        report("refusals", `"${refusal}" has a predicate, but is not among the operation's refusals in the contract`);
 }
 
 /** Loads the schemas eagerly, so that an invalid one fails when the application is prepared. */

@@ -5,6 +5,7 @@
  * writes or the reply.
  */
 import { withMismatch } from "@redoubt/shared";
+import { checkChange } from "../change/change.ts";
 import type { ObjectAccess } from "../contract/access.ts";
 import { evaluateAccess } from "../contract/access.ts";
 import type { OperationContract } from "../contract/contract-json.ts";
@@ -25,7 +26,7 @@ import type { FindConfidential } from "./confidentiality.ts";
 import { checkConfidentiality } from "./confidentiality.ts";
 import { inCurrentSchemas, schemaFailure } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
-import { derivedRefusal, derivedReply } from "./derived.ts";
+import { derivedRefusal, derivedReply, derivesRefusals } from "./derived.ts";
 import { jsonEqual } from "./json-values.ts";
 import { mismatchOf } from "./mismatch.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
@@ -94,6 +95,7 @@ interface Change {
   /** Without index objects. */
   readonly record: AcceptanceRecord;
   readonly results?: Scope["results"];
+  readonly scope?: Scope;
 }
 
 function checkedTemplates(
@@ -119,11 +121,12 @@ function checkedScope(
   // Rows that a query only compared are not the request's to see.
   const reads = normalized.reads.filter(({ object }) => scope.access.has(object));
   const record = { ...normalized, reads, writes: normalized.writes.filter(isOwn) };
-  return { operation, access: [...scope.access.values()], record, results: scope.results };
+  return { operation, access: [...scope.access.values()], record, results: scope.results, scope };
 }
 
-/** The refusal that the previous state requires, in a derived operation. */
+/** The refusal that the previous state requires, where trusted code decides that. */
 function dueRefusal({ routines }: AcceptanceApplication, { operation, record, results }: Change): string | undefined {
+  if (!derivesRefusals(operation)) return undefined;
   const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
   return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
 }
@@ -171,7 +174,7 @@ function checkAccess(
 }
 
 function checkSuccess(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
-  const { operation, access, results } = change;
+  const { operation, access, results, scope } = change;
   if (dueCodeRefusal(change)) return { check: "credential", detail: `${operation.name} accepted an invalid code` };
   const record = hasAccount(operation)
     ? checkAccount(operation, change.record, accountRequestOf(change.record, results))
@@ -192,7 +195,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
   for (const { object, mode, complete } of access)
     if (complete && !(mode === "read" ? read : written).has(object))
       return { check: "completeness", detail: `${operation.name} must ${mode} ${object}, and did not` };
-  const due = operation.derived ? dueRefusal(application, change) : undefined;
+  const due = dueRefusal(application, change);
   if (due !== undefined) return { check: "refusal-missed", detail: `${operation.name} must be refused as ${due}` };
   const routine = application.routines.get(operation.name);
   const view = viewOf(record, results);
@@ -200,7 +203,11 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     const failure = check?.({ contract, operation, record, view });
     if (failure) return failure;
   }
-  const failure = operation.effects ? acceptWithEffects(routine, view) : routine?.accept?.(view);
+  const mayEmit = operation.effects !== undefined;
+  const stated = routine?.change && scope && { contract, change: routine.change, scope, view };
+  const failure =
+    (stated && checkChange(stated, mayEmit)) ??
+    (mayEmit && !stated ? acceptWithEffects(routine, view) : routine?.accept?.(view));
   if (failure || !operation.derived) return failure;
   const expected = derivedReply(contract, routine, view);
   if (jsonEqual(expected, record.reply.body)) return undefined;
@@ -224,7 +231,8 @@ function checkRefusal(application: AcceptanceApplication, change: Change): Check
     return { check: "refusal-with-writes", detail: `refused as ${refusal} but wrote ${record.writes[0]?.object}` };
   if (dueCodeRefusal(change) === refusal) return undefined;
   const predicate = application.routines.get(operation.name)?.refusals?.[refusal];
-  if (operation.derived ? dueRefusal(application, change) === refusal : predicate?.(viewOf(record, results)) === true)
+  const due = dueRefusal(application, change);
+  if (operation.derived || due !== undefined ? due === refusal : predicate?.(viewOf(record, results)) === true)
     return undefined;
   return { check: "refusal-unproved", detail: `${refusal} is not justified by the versions read` };
 }

@@ -37,8 +37,12 @@ export function countCombinators(check: unknown): Record<string, number> {
 /** The contract, annotated with the strength of each operation's acceptance test. */
 export function withStrength({ contract, routines }: AcceptanceApplication): ContractJson {
   const strength: Record<string, OperationStrength> = {};
-  for (const [operation, { accept, reply, refusals }] of routines) {
-    const combinators = { ...(accept ? countCombinators(accept) : {}), ...(reply ? { "derived-reply": 1 } : {}) };
+  for (const [operation, { accept, change, reply, refusals }] of routines) {
+    const combinators = {
+      ...(change && { change: 1 }),
+      ...(accept ? countCombinators(accept) : {}),
+      ...(reply ? { "derived-reply": 1 } : {}),
+    };
     strength[operation] = { combinators, refusals: Object.keys(refusals ?? {}).length };
   }
   return { ...contract, strength };

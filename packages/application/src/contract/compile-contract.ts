@@ -11,6 +11,7 @@ import { compileScope, isScoped } from "../data/compile-scope.ts";
 import { withUncounted } from "../data/indexes/uncounted.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
 import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
+import { compilePreconditions, withGuards } from "../preconditions/compile-preconditions.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { compileUsers } from "../users/compile-users.ts";
@@ -58,6 +59,7 @@ interface KnownObjects {
   readonly types: ReadonlySet<string>;
   /** The contract's default of an operation's `derived`. */
   readonly derived: boolean;
+  readonly guards: ContractDefinition["guards"];
 }
 
 /** The contract as JSON, or every problem it has. */
@@ -69,9 +71,10 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
       problems.push({ where, field, message });
   const report = reportIn("contract");
   if (!checkShape("contract", written, report)) return fail(problems);
-  checkReservedNames(written, reportIn);
+  const guarded = withGuards(written, reportIn);
+  checkReservedNames(guarded, reportIn);
   if (problems.length > 0) return fail(problems);
-  const definition = withBuiltIns(written);
+  const definition = withBuiltIns(guarded);
   if (!NAME.test(definition.name)) report("name", "must be lower-case letters, digits and dashes");
   if (!Number.isSafeInteger(definition.version) || definition.version < 1)
     report("version", "must be a positive integer");
@@ -84,6 +87,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
     objects,
     types: new Set(Object.keys(definition.objects)),
     derived: definition.derived ?? false,
+    guards: definition.guards,
   };
   const operations: Record<string, OperationContract> = {};
   for (const [name, operation] of Object.entries(definition.operations))
@@ -164,7 +168,7 @@ function compileOperation(
   const output = compileSchema(operation.output, "output", report);
   const readOnly = operation.readOnly ?? false;
   const derived = operation.derived ?? (known.derived && !isReserved(name));
-  const scoped = derived || isScoped(operation, known.objects);
+  const scoped = derived || operation.guard !== undefined || isScoped(operation, known.objects);
   const access = scoped
     ? compileScope(operation, input?.json, known.objects, report)
     : operation.access.map((entry) => compileAccess(entry, input?.json, known, readOnly, report));
@@ -192,6 +196,7 @@ function compileOperation(
     access,
     ...(scoped ? { scoped } : {}),
     ...(derived ? { derived } : {}),
+    ...compilePreconditions(operation, known.guards),
     readOnly,
     deadlineMs,
     ...(cpuMs === undefined ? {} : { cpuMs }),

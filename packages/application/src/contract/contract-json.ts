@@ -5,6 +5,7 @@
  */
 
 import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";
+import type { Precondition } from "../preconditions/types.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 import type { AccountContract, SecretsContract, UsersContract } from "../users/types.ts";
 import type { CorsContract, ErrorsContract, OperationRoute } from "./http-contract.ts";
@@ -50,6 +51,8 @@ export interface QueryContract extends QueryOrder {
   readonly after?: string;
   readonly min?: FilterValue;
   readonly max?: FilterValue;
+  /** The bounds that do not match themselves. */
+  readonly exclusive?: { readonly min: boolean; readonly max: boolean };
   readonly count?: boolean;
 }
 
@@ -105,6 +108,8 @@ export interface OperationContract {
   readonly scoped?: true;
   /** Its refusals and its reply are computed by acceptance.ts. */
   readonly derived?: true;
+  /** Its guard and its entries with `orRefuse`, in the order in which they are tested. */
+  readonly preconditions?: readonly Precondition[];
   /** Only in built-in operations: name prefixes of the index objects that it writes. */
   readonly indexPrefixes?: readonly string[];
   /** Only in built-in operations: it runs with all object clusters in one domain. */
@@ -175,7 +180,7 @@ export interface GenesisObject {
 
 /** What an operation's acceptance test is made of, counted at bundling. */
 export interface OperationStrength {
-  /** Counts by kind: `conserves`, `only-changes`, `unchanged`, `must`, and `custom` for hand-written functions. */
+  /** Counts by kind: `change`, `conserves`, `only-changes`, `unchanged`, `must`, and `custom` for hand-written functions. */
   readonly combinators: Readonly<Record<string, number>>;
   /** Refusals with a predicate. */
   readonly refusals: number;

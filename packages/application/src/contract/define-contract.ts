@@ -4,6 +4,7 @@
  */
 import type { z } from "zod";
 import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";
+import type { GuardDefinition, PreconditionRefusal } from "../preconditions/types.ts";
 import type { AccountContract, UsersDefinition } from "../users/types.ts";
 import type {
   DeclaredMode,
@@ -54,6 +55,8 @@ export interface AccessDefinition {
   readonly mode?: DeclaredMode;
   /** Names the result for later entries, `context.data` and `view.data`. */
   readonly as?: string;
+  /** With `object` or `find`: the refusal to answer with if there is no such object. The result is then never null. */
+  readonly orRefuse?: string;
   /** The entry applies only when, or unless, this optional input field is present: `"{author}"`. */
   readonly when?: string;
   readonly unless?: string;
@@ -70,6 +73,9 @@ export interface AccessDefinition {
   /** Inclusive bounds of the first `order` field. */
   readonly min?: FilterValue;
   readonly max?: FilterValue;
+  /** Exclusive bounds, instead of `min` and `max`. */
+  readonly above?: FilterValue;
+  readonly below?: FilterValue;
   /** Also count all rows that match. */
   readonly count?: boolean;
   /** Also total these fields over all rows that match. The index must list them under `sum`. */
@@ -98,6 +104,8 @@ export interface OperationDefinition {
   readonly holdMs?: number;
   /** Client roles. In a contract with `users`, "anonymous" admits everybody and "user" every end user. */
   readonly allow?: readonly string[];
+  /** One of the contract's `guards`. In a contract with `users`, `allow` then defaults to ["user"]. */
+  readonly guard?: string;
   readonly account?: AccountContract;
   readonly route?: OperationRoute;
   /** The effects it may emit, and how many of each in one request. */
@@ -117,6 +125,9 @@ export interface ContractDefinition {
   readonly errors?: ErrorsContract;
   /** The default of every operation's `derived`. */
   readonly derived?: boolean;
+  /** Refusals that guards and `orRefuse` may name in any operation. */
+  readonly refusals?: Readonly<Record<string, RefusalContract>>;
+  readonly guards?: Readonly<Record<string, GuardDefinition>>;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
   /** Mail, webhooks, calls and scheduled operations, by name. */
@@ -146,8 +157,7 @@ export type OutputOf<Contract extends ContractDefinition, Name extends Operation
 export type ValueOf<Contract extends ContractDefinition, Type extends ObjectType<Contract>> = z.output<
   Contract["objects"][Type]["schema"]
 >;
-/** Names of the refusals an operation declares. */
-export type RefusalName<
-  Contract extends ContractDefinition,
-  Name extends OperationName<Contract>,
-> = Contract["operations"][Name] extends { readonly refusals: infer Refusals } ? keyof Refusals & string : never;
+/** Names of the refusals of an operation, including those of its guard and lookups. */
+export type RefusalName<Contract extends ContractDefinition, Name extends OperationName<Contract>> =
+  | (Contract["operations"][Name] extends { readonly refusals: infer Refusals } ? keyof Refusals & string : never)
+  | PreconditionRefusal<Contract, Name>;

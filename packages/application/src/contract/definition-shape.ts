@@ -18,6 +18,7 @@ const named = z.record(text, z.unknown());
 const error = z.strictObject({ status: unchecked, body: unchecked }).optional();
 const filterValue = z.union([text, z.number(), z.boolean(), z.null()], "a path in braces or a constant");
 const pagingValue = z.union([text, z.number()], "a path in braces or a number");
+const refusals = z.record(text, z.strictObject({ status: unchecked, title: text, detail: text, body: unchecked }));
 const accessEntry = z
   .strictObject({
     object: text,
@@ -27,6 +28,7 @@ const accessEntry = z
     mode: z.enum(["read", "write", "create", "upsert", "delete"]),
     complete: z.boolean(),
     as: text,
+    orRefuse: text,
     when: text,
     unless: text,
     where: z.record(text, filterValue),
@@ -39,6 +41,8 @@ const accessEntry = z
     after: text,
     min: filterValue,
     max: filterValue,
+    above: filterValue,
+    below: filterValue,
     count: z.boolean(),
     field: text,
   })
@@ -62,6 +66,8 @@ export const SHAPES = {
       })
       .optional(),
     derived: z.boolean().optional(),
+    refusals: refusals.optional(),
+    guards: z.record(text, z.strictObject({ access: z.array(accessEntry), refusal: text })).optional(),
     objects: named,
     operations: named,
     effects: named.optional(),
@@ -96,6 +102,7 @@ export const SHAPES = {
     onQuarantine: z.enum(["reject", "hold"]).optional(),
     holdMs: unchecked,
     allow: z.array(text).optional(),
+    guard: text.optional(),
     account: ACCOUNT_SHAPE.optional(),
     route: z
       .strictObject({
@@ -115,9 +122,7 @@ export const SHAPES = {
       .optional(),
     effects: z.record(text, z.strictObject({ max: unchecked })).optional(),
     home: text.optional(),
-    refusals: z
-      .record(text, z.strictObject({ status: unchecked, title: text, detail: text, body: unchecked }))
-      .optional(),
+    refusals: refusals.optional(),
   }),
   effect: z.strictObject({
     kind: z.enum(["mail", "webhook", "operation", "call"]),

@@ -1,6 +1,6 @@
 /**
- * Upgrades objects from an older schema when they are read; the stored bytes do not change. The developer writes each
- * step twice, in execution.ts and in acceptance.ts, so that a compromised execution server cannot decide what an old
+ * Upgrades objects from an older schema when they are read; the stored bytes do not change. Testers run the steps
+ * of acceptance.ts themselves, so that a compromised execution server cannot decide what an old
  * object means. An older version reads newer objects by dropping unknown fields; the compatibility check reports
  * whether that is safe.
  */
@@ -15,7 +15,7 @@ import { projected } from "./schema/schema-inclusion.ts";
 /** By object type and target version: converts a value from the previous version. Pure and synchronous. */
 export type Upgrades = Readonly<Record<string, Readonly<Record<number, (value: never) => unknown>>>>;
 
-/** Returns the functions as they are; a named export `upgrades` of execution.ts and of acceptance.ts. */
+/** Returns the functions as they are; a named export `upgrades` of acceptance.ts, and optionally of execution.ts. */
 export const defineUpgrades = (upgrades: Upgrades): Upgrades => upgrades;
 
 type Step = (value: unknown) => unknown;

@@ -20,8 +20,8 @@ type Objects = Readonly<Record<string, ObjectContract>>;
 const PLAIN_KEYS: ReadonlySet<string> = new Set(["object", "mode", "complete"]);
 const COMMON_KEYS = ["as", "when", "unless"] as const;
 const KEYS_BY_KIND = {
-  object: ["mode", "complete"],
-  find: ["where", "mode", "complete"],
+  object: ["mode", "complete", "orRefuse"],
+  find: ["where", "mode", "complete", "orRefuse"],
   query: [
     "where",
     "order",
@@ -32,6 +32,8 @@ const KEYS_BY_KIND = {
     "after",
     "min",
     "max",
+    "above",
+    "below",
     "count",
     "sum",
     "mode",
@@ -163,7 +165,11 @@ class EntryCompiler {
   }
 
   query(entry: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
-    const { where = {}, limit, offset, after, min, max, count, sort, sum } = entry;
+    const { where = {}, limit, offset, after, above, below, min = above, max = below, count, sort, sum } = entry;
+    const open = { min: above !== undefined, max: below !== undefined };
+    const exclusive = open.min || open.max ? open : undefined;
+    if (open.min && entry.min !== undefined) this.#report('"above" cannot be combined with "min"');
+    if (open.max && entry.max !== undefined) this.#report('"below" cannot be combined with "max"');
     const filters = this.#filters(where, type);
     const inOrder = (order: readonly string[] | undefined) => this.#inOrder(entry, type, filters, order);
     const choices = Object.entries(entry.orders ?? {}).map(([name, order]) => [name, inOrder(order)] as const);
@@ -174,18 +180,18 @@ class EntryCompiler {
     this.#paging("offset", offset, LIMITS.queryOffsetMax);
     this.#fromInput("after", after);
     if (sum && (min !== undefined || max !== undefined))
-      this.#report("sum totals whole groups, so it cannot be combined with min or max");
+      this.#report("sum totals whole groups, so it cannot be combined with min or max, or with above or below");
     this.#requireExisting(entry.mode);
     const orders = entry.orders && Object.fromEntries(choices);
     return [
-      { query: { where, ...order, sort, orders, limit, offset, after, min, max, count, sum } },
+      { query: { where, ...order, sort, orders, limit, offset, after, min, max, exclusive, count, sum } },
       listOf(type.schema),
     ];
   }
 
   /** Checks that the query can run in this order, whichever of its optional filters are present. */
   #inOrder(
-    { where = {}, when, min, max, sum }: AccessDefinition,
+    { where = {}, when, min, max, above, below, sum }: AccessDefinition,
     type: ObjectContract,
     filters: readonly [field: string, Source][],
     order: readonly string[] | undefined,
@@ -199,7 +205,7 @@ class EntryCompiler {
       for (const by of combinations.filter((fields) => !findIndex(type, fields, order, sum)))
         this.#report(`the query needs an index ${JSON.stringify({ by, order, sum })} on the object type ${type.type}`);
     const [first] = order ?? [];
-    for (const [key, bound] of Object.entries({ min, max })) {
+    for (const [key, bound] of Object.entries({ min, max, above, below })) {
       if (bound === undefined) continue;
       if (first === undefined) this.#report(`${key} needs an index with an order`);
       else if (this.#compared(key, bound, orderPath(first), type)?.isMany) this.#report(`${key} takes one value`);

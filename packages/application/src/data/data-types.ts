@@ -1,5 +1,6 @@
 /** The types of an operation's named results, inferred from its access list. */
 import type { ContractDefinition, ObjectType, OperationName, ValueOf } from "../contract/define-contract.ts";
+import type { EntryOf } from "../preconditions/types.ts";
 
 /** The rows of a query, in order. `next` is the cursor of the following page, null on the last one. */
 export type QueryRows<Row, Count = undefined> = Row[] & { readonly count: Count; readonly next: string | null };
@@ -31,14 +32,19 @@ type ResultOf<Contract extends ContractDefinition, Entry> = Entry extends { read
           : Row<Contract, Type> | null
         : unknown;
 
-/** What the entries with `as` found, by that name. */
-export type DataOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
-  readonly [Entry in Contract["operations"][Name]["access"][number] as Entry extends {
-    readonly as: infer As extends string;
+export type ResultsOf<Contract extends ContractDefinition, Entries> = {
+  readonly [Entry in Entries as Entry extends { readonly as: infer As extends string } ? As : never]: Entry extends {
+    readonly orRefuse: string;
   }
-    ? As
-    : never]: ResultOf<Contract, Entry>;
+    ? NonNullable<ResultOf<Contract, Entry>>
+    : ResultOf<Contract, Entry>;
 };
+
+/** What the entries with `as` found, by that name. */
+export type DataOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = ResultsOf<
+  Contract,
+  EntryOf<Contract, Name>
+>;
 
 /** Whether the operation's reply and refusals come from acceptance.ts. */
 export type IsDerived<

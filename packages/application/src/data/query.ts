@@ -1,6 +1,6 @@
 /** Runs one query over an index: which keys are on the page, how many rows match, and where the next page begins. */
 import { LIMITS } from "@redoubt/shared";
-import type { CollationName, IndexContract, ObjectContract } from "../contract/contract-json.ts";
+import type { CollationName, IndexContract, ObjectContract, QueryContract } from "../contract/contract-json.ts";
 import { encodeCursor, restoredCursor, shortened } from "./cursor.ts";
 import { countIn, sumsOf } from "./indexes/group-totals.ts";
 import { type Entry, groupValue, isDescending, type Scalar, scalarOf } from "./indexes/index-entries.ts";
@@ -21,9 +21,10 @@ export interface Query extends Paging {
   readonly where: ReadonlyMap<string, readonly unknown[]>;
   readonly order: readonly string[];
   readonly collations: readonly CollationName[] | undefined;
-  /** Inclusive bounds of the first order field. */
+  /** Bounds of the first order field. */
   readonly min: unknown;
   readonly max: unknown;
+  readonly exclusive?: QueryContract["exclusive"];
   readonly count: boolean;
   readonly sum?: readonly string[] | undefined;
 }
@@ -77,9 +78,12 @@ function sortedRows(reader: ObjectReader, source: Omit<SortedRange, "first" | "l
   const bound = (value: unknown): Position => (value === undefined ? [] : positionOf(collations, [scalarOf(value)]));
   // A bound excludes null, and false is the least value besides it.
   const [min, max] = [bound(query.min ?? (query.max === undefined ? undefined : false)), bound(query.max)];
-  const [first, last] = isDescending(index.order[0] ?? "") ? [max, min] : [min, max];
+  const isReversed = isDescending(index.order[0] ?? "");
+  const [first, last] = isReversed ? [max, min] : [min, max];
+  const excludes = (end: "min" | "max"): boolean => query[end] !== undefined && query.exclusive?.[end] === true;
+  const [excludesFirst, excludesLast] = [excludes(isReversed ? "max" : "min"), excludes(isReversed ? "min" : "max")];
   const scanAfter = (after: Position | undefined): SortedScan =>
-    new SortedScan(reader, { ...source, first, last, after });
+    new SortedScan(reader, { ...source, first, last, excludesFirst, excludesLast, after });
   return {
     count: (most) => scanAfter(undefined).take(most, most)?.length,
     page() {

@@ -188,11 +188,11 @@ class Resolver {
     const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
     if (bounds.includes("pending")) return "pending";
     const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
-    const { count = false, sum } = step.entry.query ?? {};
+    const { count = false, sum, exclusive } = step.entry.query ?? {};
     const { order, collations } = this.#order(step);
     // Only an absent input drops a bound. One that is null, or refers to nothing, matches nothing.
     if (collations && bounds.some((bound) => isKnown(bound) && (bound[0] ?? null) === null)) return emptyResult(step);
-    const query = { ...this.#paging(step), where, order, collations, min, max, count, sum };
+    const query = { ...this.#paging(step), where, order, collations, min, max, exclusive, count, sum };
     const run = (): PageResult | undefined => {
       const page = runQuery(reader, step.type, query);
       const objects = page?.keys.map((key) => `${step.type.type}/${key}`) ?? [];

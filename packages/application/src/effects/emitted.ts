@@ -64,6 +64,10 @@ function readerOf({ effects = {} }: ContractJson, name: string): ValueReader | u
   return effect && readers.get(effect);
 }
 
+/** A payload as it is stored. */
+export const normalizedPayload = (contract: ContractJson, name: string, given: unknown): unknown =>
+  normalizedValue(readerOf(contract, name), plainJson(given, `the payload of "${name}"`));
+
 /** What is wrong with one more effect after the earlier ones. */
 function problemOf({ contract, operation }: Emitting, effect: Effect, earlier: readonly Effect[]): string | undefined {
   const { name, payload, at } = effect;
@@ -86,7 +90,7 @@ export type Emit = (name: string, payload: unknown, options?: { readonly at?: nu
 export function emitterOf(request: Emitting, facts: Facts): Emit {
   const emitted: Effect[] = [];
   return (name, given, { at = facts.now } = {}) => {
-    const payload = normalizedValue(readerOf(request.contract, name), plainJson(given, `the payload of "${name}"`));
+    const payload = normalizedPayload(request.contract, name, given);
     const effect = { name, payload, at };
     const problem = problemOf(request, effect, emitted);
     if (problem !== undefined) throw new TypeError(problem);

@@ -67,7 +67,15 @@ export type ExecutionDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract> as HandledName<Contract, Name>]: Handler<Contract, Name>;
 };
 
+/** A derived operation may have a `change` instead of a handler. Bundling reports one that has neither. */
+type Handlers<Contract extends ContractDefinition> = {
+  readonly [Name in OperationName<Contract> as IsDerived<Contract, Name> extends true ? never : Name]: Handler<
+    Contract,
+    Name
+  >;
+} & Partial<ExecutionDefinition<Contract>>;
+
 /** Returns the handlers as they are, typed by the contract: `defineExecution<typeof contract>({ … })`. */
 export const defineExecution = <Contract extends ContractDefinition>(
-  handlers: ExecutionDefinition<Contract>,
-): ExecutionDefinition<Contract> => handlers;
+  handlers: Handlers<Contract>,
+): ExecutionDefinition<Contract> => handlers as ExecutionDefinition<Contract>;

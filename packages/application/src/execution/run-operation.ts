@@ -5,8 +5,9 @@
  */
 import { inCanonicalOrder } from "@redoubt/shared";
 import { type AcceptanceView, viewOf } from "../acceptance/acceptance-view.ts";
-import { derivedRefusal, derivedReply } from "../acceptance/derived.ts";
+import { derivedRefusal, derivedReply, derivesRefusals } from "../acceptance/derived.ts";
 import { routineOf } from "../acceptance/prepare-acceptance.ts";
+import { applyChange } from "../change/change.ts";
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
@@ -30,7 +31,7 @@ export interface OperationRun {
   readonly contract: ContractJson;
   /** Default export of execution.ts. */
   readonly handlers: unknown;
-  /** Default export of acceptance.ts; needed for derived operations. */
+  /** Default export of acceptance.ts; needed for derived and guarded operations. */
   readonly routines?: unknown;
   readonly operation: string;
   readonly input: unknown;
@@ -59,7 +60,9 @@ type AnyHandler = (transaction: Transaction<ContractDefinition>, input: unknown,
 export async function runOperation(run: OperationRun): Promise<OperationResult> {
   const operation = operationOf(run.contract, run.operation);
   const handler = builtInOf(run) ?? handlerOf(run.handlers, run.operation);
-  if (!operation || (!handler && needsHandler(operation)))
+  const routine = operation && derivesRefusals(operation) ? routineOf(run.routines, operation.name) : undefined;
+  const change = handler ? undefined : routine?.change;
+  if (!operation || (!handler && !change && needsHandler(operation)))
     throw new Error(`the application has no operation "${run.operation}"`);
   const buffer = new TransactionBuffer(
     run.read,
@@ -68,7 +71,6 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   const loaded = operation.scoped ? await loadScope(run, operation, buffer) : undefined;
   const reads = (): string[] => (loaded ? [...new Set([...loaded.scope.reads, ...buffer.reads()])] : buffer.reads());
   const derived = operation.derived ? loaded : undefined;
-  const routine = derived && routineOf(run.routines, operation.name);
   const account = hasAccount(operation)
     ? {
         input: run.input,
@@ -79,10 +81,11 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
       }
     : undefined;
   try {
-    const refusal =
-      (account && codeRefusal(operation, account)) ??
-      (derived && derivedRefusal(operation, routine, viewOfRun(run, derived, [])));
+    const view = loaded && derivesRefusals(operation) ? viewOfRun(run, loaded, []) : undefined;
+    const refusal = (account && codeRefusal(operation, account)) ?? (view && derivedRefusal(operation, routine, view));
     if (refusal !== undefined) throw new Refusal(refusal);
+    if (change && view && loaded)
+      applyChange({ contract: run.contract, change, scope: loaded.scope, view }, buffer.transaction);
     const given = await handler?.(
       buffer.transaction,
       derived ? plainJson(run.input, "the input") : run.input,
@@ -102,7 +105,7 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   }
 }
 
-/** Whether execution.ts must have a handler for it. */
+/** Whether it needs a handler in execution.ts, or else a `change` in acceptance.ts. */
 export const needsHandler = ({ name, derived, readOnly }: OperationContract): boolean =>
   !(derived && readOnly) && builtInHandler(name) === undefined;
 

@@ -25,7 +25,8 @@ import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } f
 /** The default exports of the application's three files. */
 export interface ApplicationFiles {
   readonly contract: ContractDefinition;
-  readonly execution: unknown;
+  /** Not needed if every operation that writes has a `change`. */
+  readonly execution?: unknown;
   readonly acceptance: unknown;
   /** The `upgrades` export of acceptance.ts, if object schemas have upgrades. */
   readonly acceptanceUpgrades?: unknown;

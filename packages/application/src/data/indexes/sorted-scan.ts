@@ -33,9 +33,11 @@ export interface SortedRange extends RowSource {
   /** One for each order field. */
   readonly collations: readonly CollationName[];
   readonly groups: readonly Entry[];
-  /** Inclusive; empty for an open end. */
+  /** Inclusive by default; empty for an open end. */
   readonly first: Position;
   readonly last: Position;
+  readonly excludesFirst?: boolean;
+  readonly excludesLast?: boolean;
   /** Exclusive. */
   readonly after: Position | undefined;
 }
@@ -141,18 +143,28 @@ export class SortedScan {
 
   /** Whether a cut entry is inside the range, and overlaps only entries that were cut to the same text. */
   #isPlaced({ earliest, latest }: Item): boolean {
-    const { first, last, after, collations } = this.#range;
+    const { after, collations } = this.#range;
     return (
       collations[earliest.length - 1] === "plain" &&
-      this.#compare(earliest, first) >= 0 &&
-      this.#compare(latest, last) <= 0 &&
+      !this.#precedesRange(earliest) &&
+      !this.#followsRange(latest) &&
       (after === undefined || this.#compare(earliest, after) > 0)
     );
   }
 
+  #precedesRange(position: Position): boolean {
+    const order = this.#compare(position, this.#range.first);
+    return this.#range.excludesFirst ? order <= 0 : order < 0;
+  }
+
+  #followsRange(position: Position): boolean {
+    const order = this.#compare(position, this.#range.last);
+    return this.#range.excludesLast ? order >= 0 : order > 0;
+  }
+
   #mayMatch({ kind, earliest, latest }: Item): boolean {
-    const { first, last, after } = this.#range;
-    if (this.#compare(latest, first) < 0 || this.#compare(earliest, last) > 0) return false;
+    const { after } = this.#range;
+    if (this.#precedesRange(latest) || this.#followsRange(earliest)) return false;
     return after === undefined || this.#compare(latest, after) >= (kind === "row" ? 1 : 0);
   }
 

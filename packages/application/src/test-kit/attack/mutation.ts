@@ -2,6 +2,7 @@
  * Runs every honest request on every source mutant of the handlers. The acceptance test must reject any result that
  * differs.
  */
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { Attack } from "./attack.ts";
@@ -59,7 +60,7 @@ export async function sourcesOf(folder: string): Promise<Record<string, string>>
     ))
       await read(relative(folder, join(folder, dirname(file), path)));
   };
-  await read("execution.ts");
+  if (existsSync(join(folder, "execution.ts"))) await read("execution.ts");
   return sources;
 }
 

@@ -3,12 +3,14 @@
  * affect the code that judges it. It is not a sandbox: this is the developer's own code on the developer's machine, as
  * in any unit test.
  */
+import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { BuildContext, Plugin } from "esbuild";
 import { context } from "esbuild";
+import { derivesRefusals } from "../../acceptance/derived.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import { platformPackages } from "../platform-packages.ts";
@@ -69,7 +71,7 @@ export class Threads {
     if (mutant) this.#replaced.set(join(this.#folder, mutant.file), mutant.text);
     this.#build ??= await context({
       stdin: {
-        contents: entryText(this.#data.contract),
+        contents: entryText(this.#data.contract, this.#folder),
         resolveDir: this.#folder,
         loader: "ts",
         sourcefile: "attack-entry.ts",
@@ -109,12 +111,12 @@ export class Threads {
   }
 }
 
-const entryText = ({ operations }: ContractJson): string => {
+const entryText = ({ operations }: ContractJson, folder: string): string => {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const entry = fileURLToPath(new URL(`worker-entry.${extension}`, import.meta.url));
-  const isDerived = Object.values(operations).some(({ name, derived }) => derived && !isReserved(name));
+  const isDerived = Object.values(operations).some((each) => derivesRefusals(each) && !isReserved(each.name));
   return `import { serve } from ${JSON.stringify(entry)};
-import handlers from "./execution.ts";
+${existsSync(join(folder, "execution.ts")) ? 'import handlers from "./execution.ts";' : "const handlers = {};"}
 ${isDerived ? 'import routines from "./acceptance.ts";' : "const routines = undefined;"}
 serve({ handlers, routines });
 `;

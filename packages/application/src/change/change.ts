@@ -1,0 +1,105 @@
+/**
+ * An operation's `change`: its writes and effects as a function of the request and the previous state. The execution
+ * server's worker applies it, and each tester computes it again to compare.
+ */
+import { type AcceptanceView, objectsView } from "../acceptance/acceptance-view.ts";
+import { resultsIn } from "../acceptance/combinators.ts";
+import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-acceptance.ts";
+import { jsonEqual } from "../acceptance/json-values.ts";
+import type { ContractJson } from "../contract/contract-json.ts";
+import type { ContractDefinition } from "../contract/define-contract.ts";
+import { namedData } from "../data/named-data.ts";
+import { isReserved, typeOfObject } from "../data/names.ts";
+import { MAY, type Scope } from "../data/scope.ts";
+import { type Effect, normalizedPayload } from "../effects/emitted.ts";
+import { emits } from "../effects/judge-effects.ts";
+import type { ObjectName, Transaction } from "../execution/define-execution.ts";
+import { isPlainJson, plainJson } from "../execution/plain-json.ts";
+import { ObjectExists } from "../execution/transaction-buffer.ts";
+import { normalizedValue, readersOf } from "../rules/contract-readers.ts";
+import type { ChangeView } from "./types.ts";
+
+export interface ChangeRequest {
+  readonly contract: ContractJson;
+  readonly change: NonNullable<AcceptanceRoutine["change"]>;
+  readonly scope: Pick<Scope, "access" | "results">;
+  readonly view: AcceptanceView;
+}
+
+interface StatedChange {
+  /** In the form in which they are stored; null deletes. */
+  readonly writes: readonly (readonly [ObjectName<string>, unknown])[];
+  readonly effects: readonly Effect[];
+}
+
+export function applyChange(request: ChangeRequest, transaction: Transaction<ContractDefinition>): void {
+  const { writes, effects } = statedChange(request);
+  for (const [object, value] of writes) transaction.set(object, value);
+  for (const { name, payload, at } of effects) transaction.emit(name, payload, { at });
+}
+
+/** @param mayEmit false if the operation declares no effects, in which case those of the view are an account's mail */
+export function checkChange(request: ChangeRequest, mayEmit: boolean): CheckFailure | undefined {
+  const { writes, effects } = statedChange(request);
+  const { view } = request;
+  const failure = resultsIn(() => Object.fromEntries(writes))(view);
+  return failure ?? (mayEmit || effects.length > 0 ? emits<AcceptanceView>(() => effects)(view) : undefined);
+}
+
+function statedChange(request: ChangeRequest): StatedChange {
+  const { contract, change, scope, view } = request;
+  const wrong = (message: string) => new TypeError(`the change of ${view.operation} ${message}`);
+  const given = change(changeViewOf(request));
+  // A promise or a Map has no entries, and would pass for a change that writes nothing.
+  if (Object.prototype.toString.call(given) !== "[object Object]")
+    throw wrong("must return new values by object name, or {} for none, and cannot be async");
+  const { effects = [], ...values } = given as Readonly<Record<string, unknown>>;
+  if (!Array.isArray(effects) || effects.some((effect) => typeof effect?.name !== "string"))
+    throw wrong("must give its effects as a list of { name, payload }");
+  const writes: [ObjectName<string>, unknown][] = [];
+  for (const [object, value] of Object.entries(values) as typeof writes) {
+    const access = scope.access.get(object);
+    if (!access || isReserved(object)) throw wrong(`writes ${object}, which its access list does not name`);
+    const before = view.before.get(object);
+    const after = storedValue(contract, object, value);
+    if (before !== null && after !== null && (access.rights & (MAY.create | MAY.replace)) === MAY.create)
+      throw new ObjectExists(`${object} already exists`);
+    if (jsonEqual(before, after) && (after === null || !access.complete)) continue;
+    const act = before === null ? "create" : after === null ? "delete" : "replace";
+    if ((access.rights & MAY[act]) === 0) throw wrong(`may not ${act} ${object}: its access entry has another mode`);
+    writes.push([object, after]);
+  }
+  return {
+    writes,
+    effects: effects.map(({ name, payload, at = view.now }) => ({
+      name,
+      payload: normalizedPayload(contract, name, payload),
+      at,
+    })),
+  };
+}
+
+function storedValue(contract: ContractJson, object: string, value: unknown): unknown {
+  if (value === null) return null;
+  const plain = isPlainJson(value) ? value : plainJson(value, object);
+  if (plain === null) throw new TypeError(`${object} must be a JSON value, but is ${value}`);
+  return normalizedValue(readersOf(contract).object(typeOfObject(object)), plain);
+}
+
+/** It holds nothing that the execution server chose. Its values are copies, so a `change` may modify and return them. */
+function changeViewOf({ view, scope }: ChangeRequest): ChangeView {
+  const { operation, input, principal, user, now, id, newId, newNumber } = view;
+  const read = (object: string): unknown => copyOf(view.before.get(object as ObjectName<string>));
+  const { data, nameOf } = namedData(scope.results, read);
+  const before = objectsView(read);
+  return { operation, input: copyOf(input), principal, user, now, id, newId, newNumber, data, nameOf, before };
+}
+
+/** Unlike a copy through JSON, it shares the strings. */
+function copyOf(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf);
+  const copy: Record<string, unknown> = { ...value };
+  for (const key of Object.keys(copy)) if (typeof copy[key] === "object") copy[key] = copyOf(copy[key]);
+  return copy;
+}
