@@ -4,7 +4,10 @@ import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect } from "vitest";
+import Stripe from "stripe";
+import { afterAll, expect, expectTypeOf } from "vitest";
+import type { z } from "zod";
+import type contract from "../../examples/billing/contract.ts";
 import { MockProvider, stripeSignature } from "../../examples/billing/provider/mock.mjs";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { call, callUntilAnswered, send } from "../harness/http.ts";
@@ -59,7 +62,7 @@ async function issue() {
   const { id } = await run(staff.token, "issue", { tenant, customer: customer.id, number, amount: AMOUNT });
   return {
     id,
-    pay: (card = "tok_visa") => run(customer.token, "pay", { tenant, id, card }),
+    pay: (card = "pm_card_visa") => run(customer.token, "pay", { tenant, id, card }),
     /** Compares once the outbox is empty, so that nothing can still run a second time. */
     async endsAs(expected: typeof PAID) {
       await until(`the invoice ${JSON.stringify(expected)}`, LIMIT_MS, async () => {
@@ -73,17 +76,55 @@ async function issue() {
   };
 }
 
-const eventFor = (invoice: string, id = randomUUID(), more = {}) =>
-  JSON.stringify({ id, type: "payment.succeeded", data: { invoice, amount: AMOUNT }, ...more });
+function eventFor(invoice: string, id = randomUUID(), more = {}) {
+  const object = {
+    amount_received: AMOUNT,
+    currency: "eur",
+    metadata: { invoice },
+    ...more,
+  } satisfies Partial<Stripe.PaymentIntent>;
+  return JSON.stringify({ id, type: "payment_intent.succeeded" satisfies Stripe.Event.Type, data: { object } });
+}
 const post = async (body: string, signature = stripeSignature(provider.settings.signingSecret, body)) =>
   (await send(caller, "/webhooks/payments", { body, headers: { "stripe-signature": signature } })).status;
 
 check("a payment runs end to end, and a declined card leaves the invoice open", async () => {
   const invoice = await issue();
-  await invoice.pay("tok_declined");
+  await invoice.pay("pm_card_chargeDeclined");
   await invoice.endsAs({ status: "open", charges: 1, received: 0 });
   await invoice.pay();
   await invoice.endsAs({ ...PAID, charges: 2 });
+});
+
+check("requests, responses and events have the shapes of Stripe's own library", async () => {
+  type Kept = NonNullable<z.input<(typeof contract.operations)["payment-event"]["input"]>["data"]["object"]>;
+  expectTypeOf<Pick<Stripe.PaymentIntent, keyof Kept>>().toExtend<Kept>();
+  // Without `object`, TypeScript would require one field in common.
+  expectTypeOf<Stripe.Event["data"]["object"]>().toExtend<Kept & { object: string }>();
+  expectTypeOf<Stripe.PaymentIntent>().toExtend<z.input<typeof contract.effects.charge.response>>();
+
+  const invoice = await issue();
+  await invoice.pay("pm_card_chargeDeclined");
+  await invoice.endsAs({ status: "open", charges: 1, received: 0 });
+  const ours = provider.lastRequest;
+  const { apiKey, signingSecret: secret } = provider.settings;
+  const { hostname: host, port } = new URL(providerUrl);
+  const stripe = new Stripe(apiKey, { host, port, protocol: "http", telemetry: false });
+  const theirs = stripe.paymentIntents.create({
+    amount: AMOUNT,
+    currency: "eur",
+    payment_method: "pm_card_chargeDeclined",
+    allowed_payment_method_types: ["card"],
+    confirm: true,
+    error_on_requires_action: true,
+    metadata: { invoice: invoice.id },
+  });
+  await expect(theirs).rejects.toBeInstanceOf(Stripe.errors.StripeCardError);
+  expect(ours).toStrictEqual(provider.lastRequest);
+
+  const payload = eventFor(invoice.id);
+  expect(await post(payload, stripe.webhooks.generateTestHeaderString({ payload, secret }))).toBe(200);
+  await invoice.endsAs(PAID);
 });
 
 check("forged and stale webhooks get 401, and replayed and retried ones do not run again", async () => {
@@ -101,9 +142,41 @@ check("forged and stale webhooks get 401, and replayed and retried ones do not r
   await invoice.endsAs({ status: "open", charges: 0, received: 0 });
   expect(await Promise.all([1, 2, 3].map(() => post(body, signature)))).toStrictEqual([200, 200, 200]);
   await invoice.endsAs({ ...PAID, charges: 0 });
-  const changed = eventFor(invoice.id, id, { data: { invoice: invoice.id, amount: 1 } });
+  const changed = eventFor(invoice.id, id, { amount_received: 1 });
   expect([await post(body, signature), await post(changed)]).toStrictEqual([200, 200]);
   await invoice.endsAs({ ...PAID, charges: 0 });
+});
+
+check("a webhook of 20 MB runs, and other routes keep their limit", async () => {
+  const invoice = await issue();
+  const body = eventFor(invoice.id, randomUUID(), { lines: Array(200_000).fill("x".repeat(97)) });
+  expect(await post(body)).toBe(200);
+  await invoice.endsAs({ ...PAID, charges: 0 });
+  expect((await send(caller, "/users", { body: body.slice(0, 300_000) })).status).toBe(413);
+});
+
+check("a call whose repeat is refused waits until an operator resolves it", async () => {
+  const file = join(cluster.data, "response.json");
+  writeFileSync(file, '{"id":"pi_found"}');
+  for (const [card, flags, expected] of [
+    ["pm_card_visa", ["--response-file", file], PAID],
+    ["pm_card_visa", ["--resend"], PAID],
+    ["pm_card_chargeDeclined", ["--rejected"], { status: "open", charges: 1, received: 0 }],
+  ] as const) {
+    const invoice = await issue();
+    const statuses = [504, 422];
+    provider.beforeResponse = async () => statuses.shift();
+    await invoice.pay(card);
+    const { id } = await until("the unknown outcome", LIMIT_MS, async () => {
+      const { deliveries } = await cluster.api.effects.deliveries.query({ name: "charge", state: "failed" });
+      return deliveries.find((each) => each.isOutcomeUnknown);
+    });
+    expect(await cluster.api.effects.retry.mutate({ name: "charge" })).toMatchObject({ count: 0, unknown: 1 });
+    await expect(cluster.api.effects.retry.mutate({ name: "charge", id })).rejects.toThrow("effect resolve");
+    await invoice.endsAs({ ...expected, charges: 0, status: expected === PAID ? "paid" : "charging" });
+    await cluster.redoubt("effect", "resolve", "charge", id, ...flags, "--reason", "test");
+    await invoice.endsAs(expected);
+  }
 });
 
 check("a replaced secret is valid during the overlap only", [shop], async () => {
@@ -175,7 +248,7 @@ check("no log, journal or answer contains a secret", [shop], async () => {
   assert.ok(shown.includes("effects.setSecret") && !secrets.some((secret) => shown.includes(secret)));
 });
 
-check("version 2 totals the invoices of version 1, refuses their numbers, and takes payments", async () => {
+check("the next version totals the earlier invoices, refuses their numbers, and takes payments", async () => {
   const { staff, customer, tenant } = await shop();
   const old = await issue();
   const folder = join(cluster.data, "version-2");

@@ -107,12 +107,12 @@ export default defineAcceptance<Billing>({
   },
   "payment-event": {
     refusals: {
-      ignored: ({ input }) => input.type !== "payment.succeeded" || input.data.amount === undefined,
+      ignored: ({ input }) => input.type !== "payment_intent.succeeded" || input.data.object?.currency !== "eur",
       "not-found": ({ data }) => data.invoice === null,
     },
     accept: resultsIn((view) => {
       const before = invoiceOf(view);
-      const received = before.received + (view.input.data.amount ?? 0);
+      const received = before.received + (view.input.data.object?.amount_received ?? 0);
       return updated(view, { received, status: received < before.amount ? before.status : "paid" });
     }),
     reply: () => null,

@@ -18,8 +18,9 @@ async function billing() {
     await call("sam", "add-member", { tenant, email: `${id}@example.org`, role: "customer" });
   }
   const { id } = (await call("sam", "issue", { tenant, customer: "ada", number: "1", amount: 500 })).body;
-  const pay = () => call("ada", "pay", { tenant, id, card: "tok_visa" });
-  const event = { type: "payment.succeeded", data: { invoice: id, amount: 500 } };
+  const pay = () => call("ada", "pay", { tenant, id, card: "pm_card_visa" });
+  const object = { amount_received: 500, currency: "eur", metadata: { invoice: id } };
+  const event = { type: "payment_intent.succeeded", data: { object } };
   return { kit, call, tenant, id, pay, event, invoice: () => kit.value(`invoice/${id}`) };
 }
 
@@ -61,6 +62,22 @@ test.each([
   await kit.answerCall("charge", answer);
   expect(invoice()).toMatchObject({ status });
   expect((await pay()).status).toBe(again);
+});
+
+test("other events, currencies and payments leave the invoice open", async () => {
+  const { kit, event, invoice } = await billing();
+  const about = (fields: object) => ({ ...event, data: { object: { ...event.data.object, ...fields } } });
+  for (const [other, status] of [
+    [{ ...event, type: "charge.succeeded" }, 422],
+    [{ ...about({ metadata: null, currency: null }), type: "checkout.session.completed" }, 422],
+    [about({ currency: "jpy" }), 422],
+    [about({ metadata: {} }), 404],
+  ] as const)
+    expect(await kit.receiveWebhook("payment-event", other)).toMatchObject({
+      outcome: { pass: true },
+      reply: { status },
+    });
+  expect(invoice()).toMatchObject({ status: "open", received: 0 });
 });
 
 test("no user or client can report a payment", async () => {

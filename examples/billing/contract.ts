@@ -27,11 +27,17 @@ const invoice = z.strictObject({
   received: z.int().min(0),
 });
 
-/** `card` is the provider's token for a card, never its number. */
+/** `card` is the ID of a Stripe PaymentMethod, never a card's number. */
 const charge = {
   payload: z.strictObject({ invoice: id, amount: cents, card: z.string().min(1).max(100) }),
   response: z.object({ id: z.string().max(255) }),
 };
+/** What is kept of a PaymentIntent. Other objects must match too, or Stripe would get 400 for their events. */
+const payment = z.object({
+  amount_received: z.int().nullish(),
+  currency: z.string().nullish(),
+  metadata: z.object({ invoice: id.optional() }).nullish(),
+});
 
 const refusal = (status: number, title: string, detail: string) => ({ status, title, detail });
 const notStaff = { "not-staff": refusal(403, "Staff only", "You are not on this tenant's staff.") };
@@ -48,7 +54,7 @@ const listOutput = z.object({ invoices: z.array(invoice), total: z.int(), next: 
 export default defineContract({
   name: "billing",
   title: "Billing",
-  version: 1,
+  version: 2,
   derived: true,
   users: {},
   objects: {
@@ -65,7 +71,22 @@ export default defineContract({
     },
   },
   effects: {
-    charge: { kind: "call", ...charge, then: "charged" },
+    charge: {
+      kind: "call",
+      ...charge,
+      then: "charged",
+      encoding: "form",
+      headers: { "Stripe-Version": "2026-12-16.endive" },
+      body: {
+        amount: "{amount}",
+        currency: "eur",
+        payment_method: "{card}",
+        allowed_payment_method_types: ["card"],
+        confirm: true,
+        error_on_requires_action: true,
+        metadata: { invoice: "{invoice}" },
+      },
+    },
   },
   operations: {
     register: {
@@ -190,14 +211,10 @@ export default defineContract({
     "payment-event": {
       title: "Record the provider's event {type}",
       route: { method: "POST", path: "/webhooks/payments", verify: { scheme: "stripe", secret: "payments" } },
-      // Events of other types must match too, or the provider would get 400 for them.
-      input: z.object({
-        type: z.string().max(255),
-        data: z.object({ invoice: id.optional(), amount: cents.optional() }),
-      }),
+      input: z.object({ type: z.string().max(255), data: z.object({ object: payment.optional() }) }),
       output: z.null(),
-      access: [{ object: "invoice/{data.invoice}", mode: "write", as: "invoice" }],
-      refusals: { ignored: refusal(422, "Ignored", "The event is not a successful payment."), ...notFound },
+      access: [{ object: "invoice/{data.object.metadata.invoice}", mode: "write", as: "invoice" }],
+      refusals: { ignored: refusal(422, "Ignored", "The event is not a payment in euros."), ...notFound },
     },
   },
 });

@@ -40,7 +40,7 @@ export default defineExecution<typeof contract>({
   },
   "payment-event"(transaction, event, { data }) {
     const invoice = { ...(data.invoice as Invoice) };
-    invoice.received += event.data.amount ?? 0;
+    invoice.received += event.data.object?.amount_received ?? 0;
     if (invoice.received >= invoice.amount) invoice.status = "paid";
     transaction.set(`invoice/${invoice.id}`, invoice);
   },

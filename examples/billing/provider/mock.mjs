@@ -1,6 +1,6 @@
 /**
- * A card provider for trying the example. It charges each idempotency key once, declines the card `tok_declined`, and confirms
- * other payments with a webhook that is signed as Stripe signs them.
+ * Stands in for Stripe's `POST /v1/payment_intents`. It charges each idempotency key once, declines cards such as
+ * `pm_card_chargeDeclined`, and confirms other payments with a signed `payment_intent.succeeded`.
  */
 import { createHmac, randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -8,7 +8,10 @@ import { createServer } from "node:http";
 
 const RETRY_MS = 1_000;
 
-/** @typedef {{ invoice: string, amount: number, card: string }} Charge */
+/** @typedef {{ invoice: string, amount: number, currency: string, card: string }} Charge */
+
+/** @param {string} type @param {string} message */
+const errorOf = (type, message) => ({ error: { type, message } });
 
 /** @param {string} secret @param {string} body @param {number} [now] */
 export function stripeSignature(secret, body, now = Date.now()) {
@@ -19,11 +22,14 @@ export function stripeSignature(secret, body, now = Date.now()) {
 export class MockProvider {
   /** By idempotency key. @type {Map<string, { charge: Charge, status: number, body: object }>} */
   payments = new Map();
+  /** The API version and the form of the last request. */
+  lastRequest = {};
   /** Runs before each response. A status that it returns is sent instead. @type {(charge: Charge) => Promise<number | undefined>} */
   beforeResponse = async () => undefined;
   #server = createServer((request, response) => {
     this.#answer(request).then(
-      ([status, body]) => response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body)),
+      ([status, body, headers]) =>
+        response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body)),
       () => response.writeHead(400).end(),
     );
   });
@@ -37,7 +43,7 @@ export class MockProvider {
   async listen(port) {
     await once(this.#server.listen(port, "127.0.0.1"), "listening");
     const address = /** @type {import("node:net").AddressInfo} */ (this.#server.address());
-    return `http://127.0.0.1:${address.port}/payments`;
+    return `http://127.0.0.1:${address.port}/v1/payment_intents`;
   }
 
   async close() {
@@ -47,24 +53,35 @@ export class MockProvider {
     await closed;
   }
 
-  /** @param {import("node:http").IncomingMessage} request @returns {Promise<[number, object]>} */
+  /** @param {import("node:http").IncomingMessage} request @returns {Promise<[number, object, object?]>} */
   async #answer(request) {
     const { authorization, "idempotency-key": key } = request.headers;
-    if (authorization !== `Bearer ${this.settings.apiKey}`) return [401, { error: "unknown API key" }];
-    if (typeof key !== "string") return [400, { error: "Idempotency-Key is required" }];
-    const charge = JSON.parse(Buffer.concat(await request.toArray()).toString());
+    if (authorization !== `Bearer ${this.settings.apiKey}`)
+      return [401, errorOf("invalid_request_error", "Unknown API key.")];
+    const form = new URLSearchParams(Buffer.concat(await request.toArray()).toString());
+    this.lastRequest = { version: request.headers["stripe-version"], form: Object.fromEntries(form) };
+    const [amount, currency, card] = ["amount", "currency", "payment_method"].map((name) => form.get(name));
+    if (typeof key !== "string" || !amount || !currency || !card || form.get("confirm") !== "true")
+      return [400, errorOf("invalid_request_error", "Send a key, amount, currency, payment_method and confirm.")];
+    const charge = { invoice: form.get("metadata[invoice]") ?? "", amount: Number(amount), currency, card };
+    const headers = this.payments.has(key) ? { "idempotent-replayed": "true" } : {};
     const payment = this.payments.get(key) ?? this.#charge(charge);
     this.payments.set(key, payment);
     const status = await this.beforeResponse(charge);
-    return status === undefined ? [payment.status, payment.body] : [status, { error: "try again" }];
+    return status === undefined
+      ? [payment.status, payment.body, headers]
+      : [status, errorOf("api_error", "It failed.")];
   }
 
   /** @param {Charge} charge */
   #charge(charge) {
-    if (charge.card === "tok_declined") return { charge, status: 402, body: { error: "card_declined" } };
-    const data = { id: `pay_${randomUUID()}`, invoice: charge.invoice, amount: charge.amount };
-    void this.#notify(JSON.stringify({ id: `evt_${randomUUID()}`, type: "payment.succeeded", data }));
-    return { charge, status: 201, body: data };
+    const { invoice, amount, currency, card } = charge;
+    if (/declined/i.test(card)) return { charge, status: 402, body: errorOf("card_error", "Your card was declined.") };
+    const paid = { status: "succeeded", amount, amount_received: amount, currency, metadata: { invoice } };
+    const object = { id: `pi_${randomUUID()}`, object: "payment_intent", ...paid };
+    const event = { id: `evt_${randomUUID()}`, object: "event", type: "payment_intent.succeeded", data: { object } };
+    void this.#notify(JSON.stringify(event));
+    return { charge, status: 200, body: object };
   }
 
   /** Retries until the service accepts the event. @param {string} body */

@@ -58,10 +58,12 @@ export {
   followUpInput,
   RESULT_TYPE,
 } from "./effects/calls.ts";
+export { type CallRequest, callRequest, keyHeaderOf } from "./effects/call-request.ts";
+export { isKeptAt, type KeptFields, keptFieldsOf } from "./rules/kept-fields.ts";
 export { isSchedulerOnly } from "./effects/compile-providers.ts";
 export * from "./effects/effect-contract.ts";
 export { readResponse, receiptOf } from "./effects/from-providers.ts";
-export { type Effect, emitterOf } from "./effects/emitted.ts";
+export { type Effect, emitterOf, withEffectsInOrder } from "./effects/emitted.ts";
 export { emits } from "./effects/judge-effects.ts";
 export * from "./effects/outbox.ts";
 export * from "./execution/define-execution.ts";

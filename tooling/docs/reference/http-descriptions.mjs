@@ -48,6 +48,10 @@ export const REQUEST_HEADERS = {
     "On a [verified route](../develop/providers.md#incoming-webhooks) with Standard Webhooks: the event's ID.",
   "Webhook-Timestamp": "On such a route: the time of this delivery, in seconds since 1970.",
   "Webhook-Signature": "On such a route: the signatures.",
+  "Svix-Id": "Svix's name for `Webhook-Id`.",
+  "Svix-Timestamp": "Svix's name for `Webhook-Timestamp`.",
+  "Svix-Signature": "Svix's name for `Webhook-Signature`.",
+  "X-GitHub-Delivery": "On a verified route that identifies GitHub's events by delivery: the event's ID.",
   "Stripe-Signature": "On a verified route with Stripe's scheme: the time and the signatures.",
   "X-Hub-Signature-256": "On a verified route with GitHub's scheme: the signature.",
 };

@@ -30,7 +30,8 @@ import { Detectors } from "./incidents/detectors/detectors.ts";
 import { isDatabase, WorkerAttempts } from "./incidents/detectors/worker-attempts.ts";
 import type { DrillRuns } from "./incidents/drill-control/drill-runs.ts";
 import { drillRunsOf } from "./drills-wiring.ts";
-import { type Effects, effectsOf } from "./effects/effects.ts";
+import type { Effects } from "./effects/effects.ts";
+import { effectsOf } from "./effects/effects-of.ts";
 import { factIntakeOf } from "./fact-intake-wiring.ts";
 import { ExpiredCertificates } from "./overview/health/expired-certificates.ts";
 import { Failures } from "./overview/health/failures.ts";
@@ -222,7 +223,7 @@ export class Manager {
     incidents.observe(this.alerts.direct);
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this, memory);
-    this.effects = effectsOf(this);
+    this.effects = effectsOf(this, memory.value.restores?.at(-1));
     this.monitoring = new Monitoring(this, memory);
     this.storedData = new StoredData(this, memory);
     this.isolation = new Isolation({

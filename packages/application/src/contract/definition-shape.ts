@@ -116,7 +116,12 @@ export const SHAPES = {
           .partial()
           .optional(),
         verify: z
-          .strictObject({ scheme: z.enum(WEBHOOK_SCHEMES), secret: text, toleranceSeconds: unchecked })
+          .strictObject({
+            scheme: z.enum(WEBHOOK_SCHEMES),
+            secret: text,
+            toleranceSeconds: unchecked,
+            identifyBy: z.enum(["body", "delivery"]).optional(),
+          })
           .optional(),
       })
       .optional(),
@@ -132,6 +137,11 @@ export const SHAPES = {
     then: text.optional(),
     encoding: z.enum(["json", "form"]).optional(),
     attempts: unchecked,
+    path: text.optional(),
+    body: z.record(text, z.json()).optional(),
+    headers: z.record(text, text).optional(),
+    idempotencyHeader: text.nullish(),
+    keyLifetimeSeconds: unchecked,
   }),
   genesis: z.array(z.strictObject({ object: text, value: unchecked })),
 } as const;

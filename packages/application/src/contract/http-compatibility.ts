@@ -34,6 +34,8 @@ export function compareRoutes(
   compareCsv(before, after, (message) => problem(where, "route", message));
   if (route.verify?.secret !== after.route.verify?.secret || route.verify?.scheme !== after.route.verify?.scheme)
     problem(where, "route", "the scheme and secret of verify cannot change; add an operation with another route");
+  else if ((route.verify?.identifyBy ?? "body") !== (after.route.verify?.identifyBy ?? "body"))
+    note(where, "route", "verify.identifyBy changed; an earlier event runs again if it is redelivered");
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);
   for (const field of old.query)

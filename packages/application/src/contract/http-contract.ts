@@ -48,6 +48,11 @@ export interface RouteVerification {
   readonly secret: string;
   /** How far the signed timestamp may be from the regulator's clock. Default 300. */
   readonly toleranceSeconds?: number;
+  /**
+   * Only for `github`, which signs no ID. With `body`, the default, two events with equal bodies count as one. With `delivery`
+   * they differ by `X-GitHub-Delivery`, but whoever has captured a request can replay it under another ID.
+   */
+  readonly identifyBy?: "body" | "delivery";
 }
 
 export interface CorsContract {

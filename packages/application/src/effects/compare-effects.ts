@@ -1,11 +1,12 @@
 /** What a later version may change about effects while the outbox still holds some of the earlier one. */
 import type { ContractJson } from "../contract/contract-json.ts";
 import { narrowings } from "../contract/schema/schema-inclusion.ts";
+import { keyHeaderOf } from "./call-request.ts";
 
 type Report = (where: string, field: string, message: string) => void;
 
 export function compareEffects(before: ContractJson, after: ContractJson, problem: Report, note: Report): void {
-  for (const { name, kind, operation, payload } of Object.values(before.effects ?? {})) {
+  for (const { name, kind, operation, payload, call } of Object.values(before.effects ?? {})) {
     const where = `effect ${name}`;
     const next = after.effects && Object.hasOwn(after.effects, name) ? after.effects[name] : undefined;
     if (kind === "call" && !next) note(where, "", "was removed; calls that are still in the outbox may fail");
@@ -21,5 +22,7 @@ export function compareEffects(before: ContractJson, after: ContractJson, proble
       );
     else if ((kind === "webhook" || kind === "call") && narrowings(payload, next.payload).length > 0)
       note(where, "payload", "changed; existing outbox entries are delivered with their old payload");
+    if (call && next?.call && (call.path !== next.call.path || keyHeaderOf(call) !== keyHeaderOf(next.call)))
+      note(where, "", "has another path or idempotency header; the provider may not recognise a pending call's repeat");
   }
 }

@@ -8,6 +8,7 @@ import { nearestName } from "../contract/nearest.ts";
 import { compileSchema } from "../contract/schema/compile-schema.ts";
 import { isReserved } from "../data/names.ts";
 import { hasSecrets } from "../users/secret.ts";
+import { CALL_OPTIONS } from "./call-request.ts";
 import { compileCall, compileIncoming, isSchedulerOnly } from "./compile-providers.ts";
 import { EFFECT_LIMITS, type EffectAllowances, type EffectContract, type EffectDefinition } from "./effect-contract.ts";
 
@@ -70,6 +71,7 @@ const FIELDS: readonly (readonly [field: string, kinds: readonly string[], isReq
   ["then", ["call"], true],
   ["encoding", ["call"], false],
   ["attempts", ["call"], false],
+  ...CALL_OPTIONS.map((field) => [field, ["call"], false] as const),
 ];
 
 function hasFieldsOfKind(effect: EffectDefinition, report: Report): boolean {

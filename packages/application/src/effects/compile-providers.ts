@@ -6,6 +6,7 @@ import { publicUrlFields, type RouteVerification, routeFields } from "../contrac
 import { compileSchema } from "../contract/schema/compile-schema.ts";
 import { narrowings } from "../contract/schema/schema-inclusion.ts";
 import { hasSecrets } from "../users/secret.ts";
+import { compileRequest } from "./call-request.ts";
 import { callResult } from "./calls.ts";
 import { type CallDefinition, EFFECT_LIMITS, type EffectContract } from "./effect-contract.ts";
 
@@ -42,7 +43,12 @@ export function compileCall(
 ): EffectContract | undefined {
   const [target] = followUp;
   const [report, reportTarget] = [reportIn(`effect ${name}`), reportIn(`operation ${target.name}`)];
-  const { encoding = "json", attempts = EFFECT_LIMITS.callAttempts } = call;
+  const hasKey = call.idempotencyHeader !== null;
+  const { encoding = "json", attempts = hasKey ? EFFECT_LIMITS.callAttempts : 1, keyLifetimeSeconds } = call;
+  if (!hasKey && attempts !== 1) report("attempts", "must be 1: without an idempotency key, a repeat could act twice");
+  if (keyLifetimeSeconds !== undefined && !hasKey) report("keyLifetimeSeconds", "remove it: the call has no key");
+  else if (keyLifetimeSeconds !== undefined && !isWithin(keyLifetimeSeconds, EFFECT_LIMITS.keyLifetimeSecondsMax))
+    report("keyLifetimeSeconds", `must be 1 to ${EFFECT_LIMITS.keyLifetimeSecondsMax}`);
   if (!isWithin(attempts, EFFECT_LIMITS.callAttemptsMax))
     report("attempts", `must be 1 to ${EFFECT_LIMITS.callAttemptsMax}`);
   checkReserved(...followUp, "the follow-up of a call", reportTarget);
@@ -56,13 +62,13 @@ export function compileCall(
   const [narrowing] = given ? narrowings(given.json, target.input) : [];
   if (narrowing || publicUrlFields(target.input).length > 0)
     reportTarget("input", `must accept every result of ${name}; use callResult({ payload, response })`);
-  const compiled = { response: response.rules, encoding, attempts };
+  const compiled = { response: response.rules, encoding, attempts, ...compileRequest(call, payload.json, report) };
   return { name, kind: "call", operation: target.name, call: compiled, payload: payload.json, rules: payload.rules };
 }
 
 /** The queue of a route with `verify`. */
 export function compileIncoming(
-  { secret, scheme, toleranceSeconds }: RouteVerification,
+  { secret, scheme, toleranceSeconds, identifyBy }: RouteVerification,
   receiver: readonly [OperationContract, OperationDefinition],
   report: Report,
 ): EffectContract | undefined {
@@ -77,5 +83,7 @@ export function compileIncoming(
     report("route", "verify.toleranceSeconds: GitHub signs no timestamp");
   else if (toleranceSeconds !== undefined && !isWithin(toleranceSeconds, EFFECT_LIMITS.toleranceSecondsMax))
     report("route", `verify.toleranceSeconds: must be 1 to ${EFFECT_LIMITS.toleranceSecondsMax}`);
+  if (identifyBy !== undefined && scheme !== "github")
+    report("route", `verify.identifyBy: remove it, since the scheme ${scheme} signs the event's ID`);
   return { name: secret, kind: "incoming", operation: name, scheme, payload: input, rules: rules.input };
 }

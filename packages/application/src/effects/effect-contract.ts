@@ -17,6 +17,10 @@ export const EFFECT_LIMITS = {
   callAttempts: 6,
   /** Largest `attempts` of a call. They take about 16 hours, and providers keep idempotency keys for a day. */
   callAttemptsMax: 11,
+  /** Default `keyLifetimeSeconds` of a call: how long its provider remembers an idempotency key. */
+  keyLifetimeSeconds: 86_400,
+  /** Largest `keyLifetimeSeconds`. */
+  keyLifetimeSecondsMax: 365 * 86_400,
   /** Default `toleranceSeconds` of an incoming webhook: how far its timestamp may be from the regulator's clock. */
   toleranceSeconds: 300,
   /** Largest `toleranceSeconds`. */
@@ -29,8 +33,25 @@ export type EffectDefinition =
   | { readonly kind: "operation"; readonly operation: string }
   | CallDefinition;
 
+/** How a provider wants its requests. */
+export interface CallOptions {
+  /** Appended to the operator's URL, such as `/orders/{order}/capture`. Its parameters are fields of the payload. */
+  readonly path?: string;
+  /**
+   * A value `"{field}"` stands for that field of the payload, and `"{$key}"` for the idempotency key. Default: the payload
+   * without the path's parameters.
+   */
+  readonly body?: Readonly<Record<string, unknown>>;
+  /** Sent with every request. Execution servers can read them, so they are no place for a credential. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Default `Idempotency-Key`. Null for a provider without such keys, which gets one automatic attempt. */
+  readonly idempotencyHeader?: string | null;
+  /** How long the provider remembers a key. Later, only an operator can repeat a request. Default: a day. */
+  readonly keyLifetimeSeconds?: number;
+}
+
 /** A POST request to a provider, whose outcome goes to an operation. */
-export interface CallDefinition {
+export interface CallDefinition extends CallOptions {
   readonly kind: "call";
   readonly payload: z.ZodType;
   readonly response: z.ZodType;
@@ -42,7 +63,7 @@ export interface CallDefinition {
   readonly attempts?: number;
 }
 
-export interface CallContract {
+export interface CallContract extends CallOptions {
   readonly response: ValueRules;
   readonly encoding: "json" | "form";
   readonly attempts: number;

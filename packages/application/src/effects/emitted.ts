@@ -4,8 +4,9 @@ import type { CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { RecordedWrite } from "../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
+import type { StoredRecord } from "../acceptance/stored-record.ts";
 import type { JudgedChange } from "../data/built-ins.ts";
-import type { RequestFacts } from "../data/request-facts.ts";
+import { factsOfTicket, type RequestFacts } from "../data/request-facts.ts";
 import { plainJson } from "../execution/plain-json.ts";
 import { normalizedValue, valueProblem } from "../rules/contract-readers.ts";
 import { openRules, type ValueReader } from "../rules/open-rules.ts";
@@ -100,7 +101,7 @@ export function emitterOf(request: Emitting, facts: Facts): Emit {
   };
 }
 
-const isOfOutbox = ({ object }: RecordedWrite): boolean =>
+const isOfOutbox = ({ object }: Pick<RecordedWrite, "object">): boolean =>
   object.startsWith(`${OUTBOX_TYPE}/`) || object.startsWith(`${PAYLOAD_TYPE}/`);
 
 /** In the order in which they were emitted. Any position counts, because other versions assign them differently. */
@@ -119,6 +120,29 @@ function placedEffects(writes: readonly RecordedWrite[], id: Facts["id"]): { eff
 /** The effects that writes create, in the order in which they were emitted. */
 export const effectsIn = (writes: readonly RecordedWrite[], id: Facts["id"]): Effect[] =>
   placedEffects(writes, id).map(({ effect }) => effect);
+
+/**
+ * A past change with its effects at the positions 0, 1, 2 and so on, in the order of emission. Bundles of 0.2.0 find effects
+ * only there, and a version that allows fewer effects has no access to later positions. Tests do not see an effect's key.
+ */
+export function withEffectsInOrder(record: StoredRecord): StoredRecord {
+  const created = record.writes.filter(({ object, before }) => before === null && object.startsWith(`${OUTBOX_TYPE}/`));
+  if (created.length === 0) return record;
+  const { id } = factsOfTicket(record);
+  const keys = created.map(({ object }) => object.slice(OUTBOX_TYPE.length + 1));
+  const own = keys.filter((key) => LABELS.some((label) => id(label) === key));
+  const reads = new Map(record.reads.map((read) => [read.object, read]));
+  const writes = record.writes.map((write) => {
+    const [type, key = ""] = write.object.split("/");
+    if (!isOfOutbox(write) || !own.includes(key)) return write;
+    const wanted = id(effectLabel(own.indexOf(key)));
+    if (wanted === key) return write;
+    reads.set(write.object, { object: write.object, bytes: null });
+    const after = type === OUTBOX_TYPE ? write.after.replace(key, wanted) : write.after;
+    return { ...write, object: `${type}/${wanted}`, after };
+  });
+  return { ...record, reads: [...reads.values()], writes };
+}
 
 /** What a change writes to the outbox is exactly what `view.effects` shows, and the contract allows all of it. */
 export function checkEffects({ contract, operation, record, view }: JudgedChange): CheckFailure | undefined {

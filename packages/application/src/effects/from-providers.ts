@@ -9,7 +9,7 @@ import { CALL_DETAIL_LENGTH_MAX, type CallOutcome } from "./calls.ts";
 import { type CallContract, EFFECT_LIMITS, type EffectContract } from "./effect-contract.ts";
 import { jsonBytes, type OutboxInput } from "./outbox.ts";
 
-/** How long an incoming webhook's id is remembered. With GitHub's scheme, which has no timestamp, it is for good. @limit Contracts and queries */
+/** How long an incoming webhook's id is remembered. A GitHub event that is identified by its body is remembered for good. @limit Contracts and queries */
 const RECEIPT_MS = 30 * 86_400_000;
 
 function excessIn(payload: unknown): string | undefined {
@@ -45,5 +45,6 @@ export function receiptOf(
   const excess = excessIn(payload);
   if (excess !== undefined) return fail(excess);
   const id = nameHash(`${name} ${eventId}`).slice(0, 32);
-  return ok({ id, name, payload, keepMs: scheme === "github" ? EFFECT_LIMITS.atMax : RECEIPT_MS });
+  const isByBody = scheme === "github" && contract.operations[operation]?.route?.verify?.identifyBy !== "delivery";
+  return ok({ id, name, payload, keepMs: isByBody ? EFFECT_LIMITS.atMax : RECEIPT_MS });
 }

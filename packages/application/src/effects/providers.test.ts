@@ -3,6 +3,7 @@ import { z } from "zod";
 import { compileContract } from "../contract/compile-contract.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { TestKit } from "../test-kit/test-kit.ts";
+import { callRequest } from "./call-request.ts";
 import { callResult } from "./calls.ts";
 
 const call = { payload: z.object({ n: z.int() }), response: z.object({ ok: z.boolean() }) };
@@ -21,7 +22,17 @@ const contractWith = ({ effects = {}, done = {}, hook = {} }) =>
     },
   }) as ContractDefinition;
 
+const asking = (options: object) => ({ effects: { ask: { kind: "call", ...call, then: "done", ...options } } });
+
 it.each([
+  [asking({ path: "/a/../{n}" }), "without a query or dot segments"],
+  [asking({ path: "/a/{m}" }), "{m} must be a required string or integer"],
+  [asking({ body: { a: ["{m}"] } }), "{m} is not a top-level field"],
+  [asking({ headers: { Host: "example.org" } }), "Host is set by Redoubt"],
+  [asking({ headers: { "Idempotency-Key": "fixed" } }), "already a header"],
+  [asking({ headers: { A: "b\r\nc: d" } }), "must be one line"],
+  [asking({ idempotencyHeader: null, attempts: 2 }), "a repeat could act twice"],
+  [{ hook: { route: { ...route, verify: { ...route.verify, identifyBy: "body" } } } }, "signs the event's ID"],
   [{ done: { allow: ["admin"] } }, "no client or user can call the follow-up"],
   [{ done: { route: { method: "POST", path: "/done" } } }, "cannot have a route"],
   [{ done: { input: z.object({ request: call.payload, response: call.response }) } }, "use callResult("],
@@ -35,6 +46,16 @@ it.each([
 ])("refuses a contract that would open a way around the provider (%#)", (change, expected) => {
   const compiled = compileContract(contractWith(change));
   expect(compiled.ok ? "" : compiled.error.map(({ message }) => message).join()).toContain(expected);
+});
+
+it("fills a call's path and body from the payload and the key", () => {
+  const compiled = compileContract(
+    contractWith(asking({ path: "/a/{n}.json", body: { b: ["{n}", 1], key: "{$key}" } })),
+  );
+  const ask = compiled.ok ? compiled.value.effects?.ask?.call : undefined;
+  expect(ask && callRequest(ask, "k", { n: 7 })).toMatchObject({
+    value: { path: "/a/7.json", body: { b: [7, 1], key: "k" } },
+  });
 });
 
 const ID = "a".repeat(32);

@@ -1,12 +1,13 @@
 /** `redoubt effect`: where the application's mail, webhooks and calls go, and the deliveries that are pending or have failed. */
 import type { Command } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
-import { readSecret, refuseCredentials, urlFrom } from "../../arguments/input-files.ts";
+import { readSecret, readText, refuseCredentials, urlFrom } from "../../arguments/input-files.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printResult, printTable } from "../../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 const SECRET_NOTE = "This is the signing secret. It is shown only once: give it to the receiver.";
+const UNKNOWN_NOTE = "Look up each call with an unknown outcome at the provider, then run: redoubt effect resolve";
 
 export function registerEffects(program: Command): void {
   const effects = program
@@ -23,6 +24,12 @@ export function registerEffects(program: Command): void {
   command("discard <effect> [id]", "discard one delivery, or all failed ones of the effect")
     .requiredOption("--reason <text>", "reason to record in the audit log")
     .action(discard);
+  command("resolve <effect> <id>", "settle a call whose outcome is unknown, after looking it up at the provider")
+    .option("--response-file <file>", "it was carried out: file with the provider's JSON, or - for standard input")
+    .option("--rejected", "it was not carried out: report that to the follow-up")
+    .option("--resend", "it was not carried out: send it again")
+    .requiredOption("--reason <text>", "reason to record in the audit log")
+    .action(resolve);
   command("webhook <effect> <url>", "set where a webhook is posted; prints its signing secret the first time").action(
     setWebhook,
   );
@@ -85,12 +92,32 @@ async function deliveries(name: string, options: CommonOptions & { pending?: boo
     page.deliveries.map(({ id, emittedBy, at, attempts, error }) => [id, emittedBy, at, attempts, error ?? ""]),
   );
   if (page.next !== null) print(`\n${page.total} in total. For the next page add: --after ${page.next}`);
+  if (page.deliveries.some((each) => each.isOutcomeUnknown)) note(`${UNKNOWN_NOTE} ${name} ID`);
 }
 
 async function retry(name: string, id: string | undefined, { data, json }: CommonOptions): Promise<void> {
   const result = await apiOf(data).effects.retry.mutate({ name, id });
   if (json) return printJson(result);
   printChanged(result, "queued for another attempt");
+  if (result.unknown) note(`${result.unknown} not retried. ${UNKNOWN_NOTE} ${name} ID`);
+}
+
+interface ResolveOptions extends CommonOptions {
+  readonly responseFile?: string;
+  readonly rejected?: true;
+  readonly resend?: true;
+  readonly reason: string;
+}
+
+async function resolve(name: string, id: string, options: ResolveOptions): Promise<void> {
+  const { data, json, responseFile: file, rejected, resend, reason } = options;
+  if ([file, rejected, resend].filter((given) => given !== undefined).length !== 1)
+    throw new CommandFailure("specify exactly one of --response-file, --rejected and --resend", 2);
+  const content = file === undefined ? undefined : readText("--response-file", file === "-" ? 0 : file);
+  const as = resend ? "resend" : rejected ? "rejected" : "succeeded";
+  await apiOf(data).effects.resolve.mutate({ name, id, as, content, reason });
+  const state = resend ? "queued for another attempt" : `recorded as ${as}, and its follow-up is queued`;
+  printResult(json, { name, id, as }, `the call is ${state}`);
 }
 
 async function discard(name: string, id: string | undefined, options: CommonOptions & { reason: string }) {

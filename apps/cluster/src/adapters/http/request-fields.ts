@@ -24,6 +24,10 @@ export class RequestFields {
   webhookId: string | undefined = undefined;
   webhookTimestamp: string | undefined = undefined;
   webhookSignature: string | undefined = undefined;
+  svixId: string | undefined = undefined;
+  svixTimestamp: string | undefined = undefined;
+  svixSignature: string | undefined = undefined;
+  githubDelivery: string | undefined = undefined;
   stripeSignature: string | undefined = undefined;
   hubSignature: string | undefined = undefined;
   traceparent: string | undefined = undefined;
@@ -64,6 +68,10 @@ const KNOWN: readonly KnownField[] = [
   { key: "webhookId", name: "Webhook-Id", isList: true },
   { key: "webhookTimestamp", name: "Webhook-Timestamp", isList: true },
   { key: "webhookSignature", name: "Webhook-Signature", isList: true },
+  { key: "svixId", name: "Svix-Id", isList: true },
+  { key: "svixTimestamp", name: "Svix-Timestamp", isList: true },
+  { key: "svixSignature", name: "Svix-Signature", isList: true },
+  { key: "githubDelivery", name: "X-GitHub-Delivery", isList: true },
   { key: "stripeSignature", name: "Stripe-Signature", isList: true },
   { key: "hubSignature", name: "X-Hub-Signature-256", isList: true },
   // A repeated one is invalid, and must be ignored instead of refused (W3C Trace Context).

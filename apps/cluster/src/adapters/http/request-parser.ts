@@ -31,6 +31,11 @@ export interface ParserLimits {
   readonly bodyBytesMax: number;
 }
 
+export interface RouteLimits {
+  /** Asked only about a body beyond `bodyBytesMax`: the larger limit of its route, if that has one. */
+  bodyBytesMaxOf?(line: RequestLine): number | undefined;
+}
+
 const TAB = 0x09;
 const LF = 0x0a;
 const CR = 0x0d;
@@ -58,6 +63,7 @@ const BAD_BYTE = -3;
 
 export class RequestParser {
   readonly #limits: ParserLimits;
+  readonly #routes: RouteLimits;
   readonly #window = new ByteWindow();
   /** How many bytes of the window's first line have been validated. */
   #scanned = 0;
@@ -68,9 +74,11 @@ export class RequestParser {
   #fields = new RequestFields();
   /** The bytes remaining in the body or the current chunk. */
   #expectedBytes = 0;
+  #routeBytesMax: number | undefined;
   #chunks = new ByteWindow();
 
-  constructor(limits: ParserLimits) {
+  constructor(limits: ParserLimits, routes: RouteLimits = {}) {
+    this.#routes = routes;
     this.#limits = limits;
   }
 
@@ -163,6 +171,7 @@ export class RequestParser {
     const line = readRequestLine(text);
     if ("name" in line) return this.#refuse(line);
     this.#line = line;
+    this.#routeBytesMax = undefined;
     this.#fields = new RequestFields();
     this.#stage = "fields";
     return "on";
@@ -199,11 +208,17 @@ export class RequestParser {
       this.#headBytes = 0;
       this.#stage = "chunk-line";
     } else {
-      if (framing > this.#limits.bodyBytesMax) return this.#emit("too-large");
+      if (this.#isTooLarge(framing)) return this.#emit("too-large");
       this.#expectedBytes = framing;
       this.#stage = "body";
     }
     return expectsContinue(this.#line, this.#fields) ? { kind: "expects-continue" } : "on";
+  }
+
+  #isTooLarge(bytes: number): boolean {
+    if (bytes <= this.#limits.bodyBytesMax) return false;
+    this.#routeBytesMax ??= this.#routes.bodyBytesMaxOf?.(this.#line) ?? 0;
+    return bytes > this.#routeBytesMax;
   }
 
   #takeChunkLine(): Step {
@@ -217,7 +232,7 @@ export class RequestParser {
     this.#useLine(end);
     this.#headBytes = headBytes + Math.max(0, end + 2 - start - PLAIN_CHUNK_LINE_BYTES);
     this.#expectedBytes = Number.parseInt(size, 16);
-    if (this.#chunks.length + this.#expectedBytes > this.#limits.bodyBytesMax) return this.#emit("too-large");
+    if (this.#isTooLarge(this.#chunks.length + this.#expectedBytes)) return this.#emit("too-large");
     this.#stage = this.#expectedBytes === 0 ? "trailers" : "chunk";
     return "on";
   }

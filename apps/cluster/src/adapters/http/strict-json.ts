@@ -2,7 +2,11 @@
  * A strict parser for clients' JSON (RFC 8259). It rejects duplicate keys, excessive depth, and numbers that a double
  * cannot preserve as written. `JSON.parse` accepts all three silently, and each can make two parsers see different
  * requests. A key named `__proto__` becomes an ordinary own property.
+ *
+ * A provider's JSON is read with a schema. What that drops is skipped without being built, and only has to be JSON.
  */
+import type { KeptFields } from "@redoubt/application";
+
 export interface JsonFault {
   /** Character position in the text, 0 for the first. */
   readonly position: number;
@@ -11,7 +15,22 @@ export interface JsonFault {
   /** JSON Pointer to the affected value; empty for the whole document. */
   readonly field: string;
   readonly message: string;
+  /** The text may be valid, but too much of it would be kept. */
+  readonly isTooLarge?: true;
 }
+
+type Path = readonly (string | number)[];
+
+export interface Selection {
+  readonly kept: KeptFields;
+  /** Decides about numbers that a double cannot hold, since only the whole value shows which alternative of a union applies. */
+  readonly isKeptAt: (value: unknown) => (path: Path) => boolean;
+}
+
+/** Characters of a provider's JSON in the fields that its schema names, in any alternative of a union. @limit Sizes */
+const SELECTED_LENGTH_MAX = 1024 * 1024;
+const TOO_LARGE = `at most ${SELECTED_LENGTH_MAX} characters expected in the fields that the schema names`;
+const INEXACT_NUMBERS_MAX = 10_000;
 
 export type ParsedJson =
   | { readonly ok: true; readonly value: unknown }
@@ -30,17 +49,25 @@ class Fault extends Error {
   }
 }
 
-export function parseStrictJson(text: string, depthMax = JSON_DEPTH_MAX): ParsedJson {
+export function parseStrictJson(text: string, depthMax = JSON_DEPTH_MAX, selection?: Selection): ParsedJson {
   try {
-    return { ok: true, value: new Parser(text, depthMax).parse() };
+    return { ok: true, value: new Parser(text, depthMax).parse(selection) };
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
     const { position, path, message } = error;
     const before = text.slice(0, position);
-    const line = before.split("\n").length;
+    let line = 1;
+    for (let at = 0; at < position; at++) if (text[at] === "\n") line++;
     return {
       ok: false,
-      fault: { position, line, column: position - before.lastIndexOf("\n"), field: pointerTo(path), message },
+      fault: {
+        position,
+        line,
+        column: position - before.lastIndexOf("\n"),
+        field: pointerTo(path),
+        message,
+        ...(message === TOO_LARGE && { isTooLarge: true }),
+      },
     };
   }
 }
@@ -89,16 +116,26 @@ class Parser {
   #at = 0;
   /** Keys and indexes that lead to the value that is being read. */
   readonly #path: (string | number)[] = [];
+  /** Characters of the fields that were skipped. */
+  #skipped = 0;
+  /** With a selection: the numbers that are faults if they are kept. */
+  #inexact: Pick<Fault, "position" | "path" | "message">[] | undefined;
 
   constructor(text: string, depthMax: number) {
     this.#text = text;
     this.#depthMax = depthMax;
   }
 
-  parse(): unknown {
-    const value = this.#value(0);
+  parse(selection: Selection | undefined): unknown {
+    if (selection) this.#inexact = [];
+    const value = this.#value(0, selection?.kept);
     this.#skipBlanks();
     if (this.#at < this.#text.length) this.#fail("end of input expected");
+    if (selection && this.#inexact?.length) {
+      const isKeptAt = selection.isKeptAt(value);
+      const fault = this.#inexact.find(({ path }) => isKeptAt(path));
+      if (fault) throw new Fault(fault.position, fault.path, fault.message);
+    }
     return value;
   }
 
@@ -116,13 +153,13 @@ class Parser {
     return this.#text.charAt(this.#at);
   }
 
-  #value(depth: number): unknown {
+  #value(depth: number, kept?: KeptFields): unknown {
     if (depth > this.#depthMax) this.#fail(`at most ${this.#depthMax} levels expected`);
     switch (this.#peek()) {
       case "{":
-        return this.#object(depth);
+        return this.#object(depth, kept);
       case "[":
-        return this.#array(depth);
+        return this.#array(depth, kept?.items());
       case '"':
         return this.#string();
       case "t":
@@ -149,13 +186,55 @@ class Parser {
     if (!NUMBER.test(this.#text)) this.#fail("a value expected");
     const literal = this.#text.slice(this.#at, NUMBER.lastIndex);
     const value = Number(literal);
-    if (!Number.isFinite(value)) this.#fail("a number within the range of a double expected");
-    if (INTEGER.test(literal)) {
-      if (!Number.isSafeInteger(value)) this.#fail("an integer between -(2^53-1) and 2^53-1 expected");
+    if (!Number.isFinite(value)) this.#failIfKept("a number within the range of a double expected");
+    else if (INTEGER.test(literal)) {
+      if (!Number.isSafeInteger(value)) this.#failIfKept("an integer between -(2^53-1) and 2^53-1 expected");
     } else if (String(value) !== literal && !isKept(literal, value))
-      this.#fail(`a number that fits a double expected, but this one would become ${value}`);
+      this.#failIfKept(`a number that fits a double expected, but this one would become ${value}`);
     this.#at = NUMBER.lastIndex;
     return value;
+  }
+
+  #failIfKept(message: string): void {
+    if (!this.#inexact || this.#inexact.length >= INEXACT_NUMBERS_MAX) this.#fail(message);
+    this.#inexact.push({ position: this.#at, path: [...this.#path], message });
+  }
+
+  #checkSelected(): void {
+    if (this.#at - this.#skipped > SELECTED_LENGTH_MAX) this.#fail(TOO_LARGE);
+  }
+
+  /** Passes over one value of any depth. It holds one byte for each open bracket. */
+  #skipValue(): void {
+    let isObject = new Uint8Array(16);
+    let depth = 0;
+    do {
+      if (depth > 0 && isObject[depth - 1]) {
+        if (this.#peek() !== '"') this.#fail("a key in quotation marks expected");
+        this.#string();
+        this.#expect(":", "a colon expected");
+      }
+      const first = this.#peek();
+      if (first === "{" || first === "[") {
+        if (depth === isObject.length) isObject = Buffer.concat([isObject], 2 * depth);
+        isObject[depth++] = Number(first === "{");
+        this.#at++;
+        if (this.#peek() !== (first === "{" ? "}" : "]")) continue;
+      } else this.#skipScalar(first);
+      for (; depth > 0 && this.#peek() === (isObject[depth - 1] ? "}" : "]"); depth--) this.#at++;
+      if (depth > 0) this.#expect(",", "a comma or a closing bracket expected");
+    } while (depth > 0);
+  }
+
+  #skipScalar(first: string): void {
+    NUMBER.lastIndex = this.#at;
+    if (first !== '"' && NUMBER.test(this.#text)) this.#at = NUMBER.lastIndex;
+    else this.#value(0);
+  }
+
+  #expect(character: string, message: string): void {
+    if (this.#peek() !== character) this.#fail(message);
+    this.#at++;
   }
 
   /** Scans for the closing quote, since a regex would backtrack on long strings. JSON.parse handles escapes. */
@@ -185,7 +264,7 @@ class Parser {
     }
   }
 
-  #array(depth: number): unknown[] {
+  #array(depth: number, kept: KeptFields | undefined): unknown[] {
     this.#at++;
     const items: unknown[] = [];
     if (this.#peek() === "]") {
@@ -194,7 +273,8 @@ class Parser {
     }
     for (;;) {
       this.#path.push(items.length);
-      items.push(this.#value(depth + 1));
+      items.push(this.#value(depth + 1, kept));
+      if (kept) this.#checkSelected();
       this.#path.pop();
       const next = this.#peek();
       if (next !== "," && next !== "]") this.#fail("a comma or ] expected");
@@ -203,7 +283,7 @@ class Parser {
     }
   }
 
-  #object(depth: number): Record<string, unknown> {
+  #object(depth: number, kept: KeptFields | undefined): Record<string, unknown> {
     this.#at++;
     const object: Record<string, unknown> = {};
     if (this.#peek() === "}") {
@@ -211,16 +291,19 @@ class Parser {
       return object;
     }
     for (;;) {
+      const commaAt = this.#at - 1;
       if (this.#peek() !== '"') this.#fail("a key in quotation marks expected");
       const keyAt = this.#at;
       const key = this.#string();
       if (Object.hasOwn(object, key)) this.#fail(`duplicate key ${JSON.stringify(key.slice(0, KEY_SHOWN_MAX))}`, keyAt);
-      if (this.#peek() !== ":") this.#fail("a colon expected");
-      this.#at++;
+      this.#expect(":", "a colon expected");
       this.#path.push(key);
-      const value = this.#value(depth + 1);
+      const inner = kept?.field(key);
+      const value = kept && !inner ? this.#skipValue() : this.#value(depth + 1, inner);
+      if (inner) this.#checkSelected();
       this.#path.pop();
-      if (key === "__proto__")
+      if (value === undefined) this.#skipped += this.#at - commaAt;
+      else if (key === "__proto__")
         Object.defineProperty(object, key, { value, enumerable: true, configurable: true, writable: true });
       else object[key] = value;
       const next = this.#peek();

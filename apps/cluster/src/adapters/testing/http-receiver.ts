@@ -15,16 +15,17 @@ export interface HttpReceiver {
   close(): Promise<void>;
 }
 
-/** @param answerTo returns a status, or a status and a body */
+/** @param answerTo returns a status, or a status, a body and headers. The status 0 drops the connection. */
 export async function openHttpReceiver(
-  answerTo: (request: HttpRequest) => number | readonly [number, string],
+  answerTo: (request: HttpRequest) => number | readonly [number, string, Record<string, string>?],
 ): Promise<HttpReceiver> {
   const server = createServer(async (request, response) => {
     const { url = "/", method = "", headers } = request;
     const body = Buffer.concat(await request.toArray()).toString("utf8");
     const answer = answerTo({ path: url, method, headers, body });
-    const [status, text] = typeof answer === "number" ? [answer, ""] : answer;
-    response.writeHead(status).end(text);
+    const [status, text, fields] = typeof answer === "number" ? [answer, ""] : answer;
+    if (status === 0) response.destroy();
+    else response.writeHead(status, fields).end(text);
   });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");

@@ -100,3 +100,12 @@ export function failureOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(failureOf).join("; ");
   return error instanceof Error ? error.message : String(error);
 }
+
+const HANDSHAKE_FAILED = /^(UND_ERR_CONNECT_TIMEOUT$|UNABLE_TO_|CERT_|ERR_TLS_CERT_)|SELF_SIGNED_CERT/;
+
+/** Whether this failure proves that no byte of the request was sent. */
+export function isUnsent(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isUnsent);
+  const { syscall, code } = Object(error) as NodeJS.ErrnoException;
+  return syscall === "connect" || syscall === "getaddrinfo" || HANDSHAKE_FAILED.test(String(code));
+}

@@ -6,7 +6,7 @@ import type { RequestFields } from "../http/request-fields.ts";
 
 export type SignatureFields = Pick<
   RequestFields,
-  "webhookId" | "webhookTimestamp" | "webhookSignature" | "stripeSignature" | "hubSignature"
+  `${"webhook" | "svix"}${"Id" | "Timestamp" | "Signature"}` | "stripeSignature" | "hubSignature"
 >;
 
 /** What the headers of a request claim. */
@@ -45,9 +45,13 @@ const valuesAfter = (label: string, items: readonly string[]): string[] =>
 
 /** A string says which headers are missing. */
 const CLAIMS: Readonly<Record<WebhookScheme, (fields: SignatureFields) => Claim | string>> = {
-  "standard-webhooks"({ webhookId: id, webhookTimestamp: timestamp = "", webhookSignature }) {
+  "standard-webhooks"(fields) {
+    const [id, timestamp = "", webhookSignature] =
+      fields.webhookSignature === undefined
+        ? [fields.svixId, fields.svixTimestamp, fields.svixSignature]
+        : [fields.webhookId, fields.webhookTimestamp, fields.webhookSignature];
     if (!id || !TIMESTAMP.test(timestamp) || webhookSignature === undefined)
-      return "The headers webhook-id, webhook-timestamp (in seconds) and webhook-signature are required.";
+      return "The headers webhook-id, webhook-timestamp (in seconds) and webhook-signature are required, or the same with svix-.";
     const signatures = valuesAfter("v1,", webhookSignature.split(" ")).map((each) => Buffer.from(each, "base64"));
     return { prefix: `${id}.${timestamp}.`, signatures, timestamp, id };
   },

@@ -6,23 +6,30 @@ import {
   type CallContract,
   type CallFailure,
   type CallOutcome,
-  type OutboxEffect,
+  type CallRequest,
+  isKeptAt,
+  keptFieldsOf,
   readResponse,
 } from "@redoubt/application";
 import { readRetryAfter } from "@redoubt/shared";
-import { parseStrictJson } from "../../adapters/http/strict-json.ts";
+import { JSON_DEPTH_MAX, parseStrictJson } from "../../adapters/http/strict-json.ts";
+import { tryOr } from "../../adapters/try-or.ts";
 import {
   basicAuthorization,
   failureOf,
   type HttpAnswer,
   isTemporary,
+  isUnsent,
   reasonIn,
   requestOutbound,
 } from "../../adapters/webhook/index.ts";
 import type { CallDestination } from "./destinations.ts";
 
-/** Body of a provider's response to a call. @limit Sizes */
-const RESPONSE_BYTES_MAX = 1024 * 1024;
+/** Body of a provider's response to a call, including what its schema drops. @limit Sizes */
+const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
+const ERROR_LENGTH_MAX = 1024 * 1024;
+/** These turn a request away before it is processed. A 302 or 303 may follow its processing. */
+const TURNED_AWAY: ReadonlySet<number> = new Set([301, 307, 308, 401, 403, 407, 421, 425, 429]);
 /** The provider is still working on an earlier attempt with the same key. */
 const IN_PROGRESS = 409;
 /** The operator's settings are wrong, which the application can do nothing about. */
@@ -32,10 +39,19 @@ const TOKEN_LENGTH_MIN = 12;
 /** Nothing shorter is replaced, because it would occur in honest values. */
 const CREDENTIAL_LENGTH_MIN = 6;
 
-export type CallAttempt =
-  | { readonly kind: "answered"; readonly outcome: CallOutcome }
-  | { readonly kind: "retry"; readonly reply: string; readonly afterMs?: number }
-  | { readonly kind: "failed"; readonly reply: string };
+export interface UnsuccessfulAttempt {
+  /** `final`: a repeat would get the same answer. `misdirected`: the operator's settings are wrong. */
+  readonly kind: "final" | "temporary" | "misdirected";
+  readonly status: number | null;
+  readonly reply: string;
+  /** The provider may have carried out this request. */
+  readonly mayHaveActed: boolean;
+  /** The provider says that this is its stored answer to the first request with this key. */
+  readonly isReplayed?: boolean;
+  readonly afterMs?: number | undefined;
+}
+
+export type CallAttempt = { readonly kind: "answered"; readonly outcome: CallOutcome } | UnsuccessfulAttempt;
 
 export function failedCall(reason: CallFailure["reason"], status: number | null, text: string): CallOutcome {
   // Cutting may split a surrogate pair.
@@ -46,59 +62,82 @@ export function failedCall(reason: CallFailure["reason"], status: number | null,
 export async function callProvider(
   destination: CallDestination,
   call: CallContract,
-  { id, payload, attempts }: OutboxEffect,
+  request: CallRequest,
 ): Promise<CallAttempt> {
   const { url, credential, timeoutSeconds } = destination;
   const isForm = call.encoding === "form";
   const headers = {
     "content-type": isForm ? "application/x-www-form-urlencoded" : "application/json",
     accept: "application/json",
-    "idempotency-key": id,
+    ...request.headers,
     ...(credential && { [credential.header]: credential.value }),
   };
-  const body = isForm ? new URLSearchParams(formFields(payload)).toString() : JSON.stringify(payload);
+  const body = isForm ? new URLSearchParams(formFields(request.body)).toString() : JSON.stringify(request.body);
   const hide = withoutCredentials(destination);
-  const again = (status: number | null, reply: string, afterMs?: number): CallAttempt =>
-    attempts + 1 >= call.attempts
-      ? { kind: "answered", outcome: failedCall("unavailable", status, reply) }
-      : { kind: "retry", reply, ...(afterMs !== undefined && { afterMs }) };
+  const target = new URL(url);
+  if (request.path !== "") target.pathname = target.pathname.replace(/\/$/, "") + request.path;
   let answer: HttpAnswer;
   try {
     const limits = { timeoutMs: timeoutSeconds * 1_000, bytesMax: RESPONSE_BYTES_MAX };
-    answer = await requestOutbound({ url, method: "POST", headers, body }, limits);
+    answer = await requestOutbound({ url: target.href, method: "POST", headers, body }, limits);
   } catch (error) {
-    return again(null, hide(failureOf(error)));
+    return { kind: "temporary", status: null, reply: hide(failureOf(error)), mayHaveActed: !isUnsent(error) };
   }
   const { status, text, cut } = answer;
   const statusLine = `${status} ${STATUS_CODES[status] ?? ""}`.trim();
   if (status >= 200 && status < 300)
     return cut === "broken-off"
-      ? again(status, `${statusLine}, but the body broke off`)
+      ? { kind: "temporary", status, reply: `${statusLine}, but the body broke off`, mayHaveActed: true }
       : { kind: "answered", outcome: outcomeOf(call, answer, hide) };
-  // Such a body may quote a part of the credential.
-  if (status < 400 || NOT_AUTHENTICATED.has(status))
-    return { kind: "failed", reply: `${statusLine}: check the destination's URL and credential, then retry.` };
-  const parsed = parseStrictJson(text);
-  const plain = parsed.ok ? JSON.stringify(mapStrings(parsed.value, hide)) : hide(text);
+  const mayHaveActed = !TURNED_AWAY.has(status);
+  const advice = retryAdviceOf(answer);
+  if (status < 400 || NOT_AUTHENTICATED.has(status)) {
+    // Such a body may quote a part of the credential.
+    const reply = `${statusLine}: check the destination's URL and credential, then retry.`;
+    return { kind: advice ? "temporary" : "misdirected", status, reply, mayHaveActed };
+  }
+  const beginning = text.slice(0, ERROR_LENGTH_MAX);
+  const plain = tryOr(() => JSON.stringify(mapStrings(JSON.parse(beginning), hide)), hide(beginning));
   const reason = reasonIn(plain, { url, method: "POST", headers: {} });
   const reply = reason === "" ? statusLine : `${statusLine}: ${reason}`;
-  if (status !== IN_PROGRESS && !isTemporary(status))
-    return { kind: "answered", outcome: failedCall("rejected", status, reply) };
-  return again(status, reply, readRetryAfter(answer.header("retry-after"), Date.now()));
+  const isRefusal = status !== IN_PROGRESS && !isTemporary(status);
+  if (advice ?? !isRefusal) {
+    const afterMs = readRetryAfter(answer.header("retry-after"), Date.now());
+    return { kind: "temporary", status, reply, mayHaveActed, afterMs };
+  }
+  const isReplayed = answer.header("idempotent-replayed") === "true";
+  return { kind: "final", status, reply, mayHaveActed: mayHaveActed && !isRefusal, isReplayed };
+}
+
+/** Whether the provider asks for a retry, by Stripe's header or Adyen's. */
+function retryAdviceOf(answer: HttpAnswer): boolean | undefined {
+  const advice = (answer.header("stripe-should-retry") ?? answer.header("transient-error"))?.toLowerCase();
+  return advice === "true" || advice === "false" ? advice === "true" : undefined;
 }
 
 type Hide = (text: string) => string;
 
-function outcomeOf(call: CallContract, { status, text, cut }: HttpAnswer, hide: Hide): CallOutcome {
+/** The outcome of a call that got this successful response. */
+export function outcomeOf(
+  call: CallContract,
+  { status, text, cut }: Omit<HttpAnswer, "header">,
+  hide: Hide,
+): CallOutcome {
   if (cut) return failedCall("invalid-response", status, `The body has more than ${RESPONSE_BYTES_MAX} bytes.`);
-  const parsed = parseStrictJson(text.trim() || "null");
-  if (!parsed.ok)
-    return failedCall("invalid-response", status, `The body is not JSON at position ${parsed.fault.position}.`);
-  return readResponse(call, status, mapStrings(parsed.value, hide));
+  const parsed = parseStrictJson(text.trim() || "null", JSON_DEPTH_MAX, {
+    kept: keptFieldsOf(call.response),
+    isKeptAt: (value) => isKeptAt(call.response, value),
+  });
+  if (parsed.ok) return readResponse(call, status, mapStrings(parsed.value, hide));
+  const { position, field, message } = parsed.fault;
+  // A key may quote the credential, cut or escaped so that it would not be recognised.
+  const where = /^[\w/]{1,100}$/.test(field) ? ` in ${hide(field)}` : "";
+  const cause = message.replace(/ ".*/s, "");
+  return failedCall("invalid-response", status, `The body cannot be read${where} at position ${position}: ${cause}.`);
 }
 
 /** Servers like to quote the request, and whatever the follow-up gets, an execution server reads. */
-function withoutCredentials({ url, credential }: CallDestination): Hide {
+export function withoutCredentials({ url, credential }: CallDestination): Hide {
   const parsed = new URL(url);
   const { username, password, searchParams } = parsed;
   const values = [credential?.value, basicAuthorization(parsed)].flatMap((value) => {

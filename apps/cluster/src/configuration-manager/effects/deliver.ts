@@ -10,9 +10,9 @@ import {
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import { asciiDomainOf, type MailMessage, type MailOutcome } from "../../adapters/mail/index.ts";
 import { sendJson, signatureOf } from "../../adapters/webhook/index.ts";
-import { callProvider } from "./call-provider.ts";
 import type { CodeMails } from "./code-mails.ts";
-import type { Destinations, MailDestination, WebhookDestination } from "./destinations.ts";
+import type { MailDestination, WebhookDestination } from "./destinations.ts";
+import { type CallParts, settleCall } from "./settle-call.ts";
 import { describeReply, type SystemRequests } from "./system-requests.ts";
 
 export type DeliveryOutcome =
@@ -22,13 +22,11 @@ export type DeliveryOutcome =
   /** `isKeyClosed`: the operation did not run and never will under this idempotency key. */
   | { readonly kind: "failed"; readonly reply: string; readonly isKeyClosed?: boolean };
 
-export interface DeliveryParts {
-  readonly destinations: Pick<Destinations, "of">;
+export interface DeliveryParts extends CallParts {
   /** @param from replaces the mail server's sender */
   readonly sendMail: (message: MailMessage, from: string | undefined) => Promise<MailOutcome>;
   readonly request: SystemRequests["request"];
   readonly codeMails: CodeMails;
-  readonly outbox: SystemRequests["outbox"];
 }
 
 /** Some relays read `eve%other.example@example.org` and its like as an address in the other domain. */
@@ -71,11 +69,8 @@ async function deliverCall(
 ): Promise<DeliveryOutcome> {
   let { outcome } = effect;
   if (!outcome) {
-    const destination = parts.destinations.of(effect.name);
-    if (destination?.kind !== "call") return noDestination("call", effect);
-    const attempt = await callProvider(destination, call, effect);
-    if (attempt.kind !== "answered") return attempt;
-    const stored = await parts.outbox("$outbox-resolve", { id: effect.id, outcome: attempt.outcome });
+    const stored = await settleCall(parts, call, effect);
+    if (stored.kind !== "stored") return stored;
     if (!stored.outcome) return { kind: "sent" };
     outcome = stored.outcome;
   }

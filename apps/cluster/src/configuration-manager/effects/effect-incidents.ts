@@ -1,5 +1,6 @@
 /** The incidents of one effect: deliveries that have failed, deliveries that are still retried after minutes, and attempts that hang. */
 import type { Incidents } from "../incidents/records/incidents.ts";
+import { withoutState } from "./call-state.ts";
 import type { AttemptResults, OutboxCounts } from "./dispatcher.ts";
 
 const KIND = "effects-undelivered";
@@ -28,7 +29,7 @@ export class EffectIncidents {
   }
 
   attempted({ remove, update }: AttemptResults): void {
-    this.#lastError = update.at(-1)?.error ?? this.#lastError;
+    this.#lastError = withoutState(update.at(-1)?.error ?? null) ?? this.#lastError;
     if (update.some(({ state, attempts }) => state === "pending" && attempts >= DELAYED_FROM_ATTEMPT))
       this.#open("delayed", `Deliveries of the effect ${this.#name} are delayed`);
     else if (remove.length > 0 && update.length === 0) this.#close("delayed", "Deliveries succeed again.");

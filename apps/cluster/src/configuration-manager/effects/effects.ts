@@ -1,30 +1,34 @@
 /** The application's effects in the manager: a dispatcher for each name, and what operators see and do. */
-import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
 import {
-  type ControlMessage,
-  inert,
-  type RefusedWebhooks,
-  type ServerHealthMessage,
-  type ServerName,
-  type SystemRequestMessage,
-  type WebhookSecretsMessage,
+  type ContractJson,
+  type EffectContract,
+  type EffectKind,
+  keyHeaderOf,
+  type OutboxEffect,
+  type OutboxEntry,
+  type OutboxState,
+} from "@redoubt/application";
+import type {
+  ControlMessage,
+  RefusedWebhooks,
+  ServerHealthMessage,
+  ServerName,
+  SystemRequestMessage,
+  WebhookSecretsMessage,
 } from "@redoubt/shared";
 import { secretProblem } from "../../adapters/webhook/index.ts";
-import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
 import { AdministrationError } from "../api/actor.ts";
-import type { ApplicationVersions } from "../application/versions/application-versions.ts";
 import type { Incidents } from "../incidents/records/incidents.ts";
-import type { BaseParts } from "../links/base-parts.ts";
-import type { MailServer } from "../alerts/senders/mail-server.ts";
 import { failedCall } from "./call-provider.ts";
+import { isOutcomeUnknown, withoutState } from "./call-state.ts";
 import { type CodeMailParts, CodeMails } from "./code-mails.ts";
 import { type DeliveryParts, deliver, recipientOf } from "./deliver.ts";
 import { type CallDestination, Destinations } from "./destinations.ts";
 import { type AttemptResults, Dispatcher } from "./dispatcher.ts";
 import { EffectIncidents } from "./effect-incidents.ts";
-import { refusedWebhooksOf } from "./refused-webhooks.ts";
+import { type Resolution, resolveCall } from "./resolve-call.ts";
 import { SystemRequests } from "./system-requests.ts";
-import type { EffectDeliveries, EffectStatus } from "./types.ts";
+import type { ChangedDeliveries, EffectDeliveries, EffectStatus } from "./types.ts";
 import { WebhookSecrets } from "./webhook-secrets.ts";
 
 /** Failed deliveries that one call retries or discards. */
@@ -32,6 +36,7 @@ const BULK_MAX = 5_000;
 
 export interface EffectsParts {
   readonly secretsFolder: string;
+  readonly restoredAt?: DeliveryParts["restoredAt"];
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly sendMail: DeliveryParts["sendMail"];
   readonly codeMails: CodeMailParts;
@@ -54,42 +59,6 @@ interface Selection {
   readonly name: string;
   readonly id?: string | undefined;
 }
-
-interface ManagerParts extends BaseParts<"server" | "cluster" | "regulator" | "registry"> {
-  readonly incidents: Incidents;
-  readonly alerts: { readonly senders: { readonly mail: MailServer } };
-  readonly applications: ApplicationVersions;
-}
-
-export const effectsOf = ({
-  server,
-  cluster,
-  incidents,
-  alerts,
-  regulator,
-  registry,
-  applications,
-}: ManagerParts): Effects =>
-  new Effects({
-    secretsFolder: server.layout.secrets,
-    incidents,
-    sendMail: (message, from) => alerts.senders.mail.send(message, from),
-    codeMails: {
-      readKeys: () => readUserKeys(server.layout.userKey),
-      print: cluster.development
-        ? ({ to, subject, text }) =>
-            server.log.info(
-              { operation: "mail", text: inert(`To: ${to}\nSubject: ${subject}\n${text}`) },
-              "application output",
-            )
-        : undefined,
-    },
-    send: (message) => server.send(regulator.name, message),
-    sendSecrets: (to, message) => server.send(to, message),
-    refused: () => refusedWebhooksOf(registry),
-    versions: () => applications.deployed,
-    contractOf: (version) => applications.contractOf(version),
-  });
 
 export class Effects {
   readonly #parts: EffectsParts;
@@ -176,30 +145,45 @@ export class Effects {
 
   async list(name: string, state: OutboxState, after?: string): Promise<EffectDeliveries> {
     const page = await this.#page(name, state, after);
-    const deliveries = page.entries.map(({ id, emittedBy, emittedAt, due, attempts, error }) => ({
-      id,
-      emittedBy,
-      emittedAt: new Date(emittedAt).toISOString(),
-      at: new Date(due).toISOString(),
-      attempts,
-      error,
+    const deliveries = page.entries.map((entry) => ({
+      id: entry.id,
+      emittedBy: entry.emittedBy,
+      emittedAt: new Date(entry.emittedAt).toISOString(),
+      at: new Date(entry.due).toISOString(),
+      attempts: entry.attempts,
+      error: withoutState(entry.error),
+      isOutcomeUnknown: isOutcomeUnknown(entry),
     }));
     return { deliveries, total: page[state], next: page.next };
   }
 
-  /** Makes deliveries due now, with a fresh series of attempts and the same keys. */
-  retry(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
-    return this.#change(selection, (entries) => {
+  /** Makes deliveries due now, with a fresh series of attempts and the same keys. Calls with an unknown outcome stay. */
+  async retry(selection: Selection): Promise<ChangedDeliveries> {
+    let unknown = 0;
+    const result = await this.#change(selection, async (selected) => {
+      const entries = selected.filter((entry) => !isOutcomeUnknown(entry));
+      unknown += selected.length - entries.length;
+      if (entries.length === 0) return { changed: 0 };
       const fresh = { state: "pending", due: Date.now(), attempts: 0 } as const;
       if (entries.some(({ error }) => error === null))
         throw new AdministrationError("conflict", "This delivery has not been attempted yet.", "id");
       const update = entries.map(({ id, error, closedKeys }) => ({ id, error, closedKeys, ...fresh }));
       return this.requests.outbox("$outbox-record", { remove: [], update });
     });
+    if (unknown === 0) return result;
+    if (selection.id === undefined) return { ...result, unknown };
+    const advice = "Look it up at the provider, then use redoubt effect resolve.";
+    throw new AdministrationError("conflict", `The outcome of this call is unknown. ${advice}`, "id");
+  }
+
+  async resolve(name: string, id: string, resolution: Resolution): Promise<void> {
+    const { contract, dispatcher } = this.#find(name, "call");
+    const parts = { outbox: this.requests.outbox, destinations: this.#destinations };
+    await resolveCall(parts, contract.call, await this.#entry(name, id), resolution).finally(() => dispatcher.wake());
   }
 
   /** The application waits for a call's outcome, so a call that has none yet stays until its follow-up has the failure. */
-  discard(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
+  discard(selection: Selection): Promise<ChangedDeliveries> {
     const { outbox } = this.requests;
     const outcome = failedCall("discarded", null, "An operator discarded the call.");
     return this.#change(selection, async (entries) => {
@@ -217,7 +201,9 @@ export class Effects {
   }
 
   setCall(name: string, destination: Omit<CallDestination, "kind">): void {
-    this.#find(name, "call");
+    const { call } = this.#find(name, "call").contract;
+    if (call && destination.credential?.header.toLowerCase() === keyHeaderOf(call))
+      throw new AdministrationError("invalid", "This header carries the call's idempotency key.", "credentialHeader");
     this.#destinations.set(name, { kind: "call", ...destination });
   }
 
@@ -256,26 +242,29 @@ export class Effects {
   async #change(
     { name, id }: Selection,
     apply: (entries: readonly OutboxEntry[]) => Promise<{ changed: number }>,
-  ): Promise<{ count: number; isComplete: boolean }> {
+  ): Promise<ChangedDeliveries> {
     const { dispatcher } = this.#find(name);
     try {
       if (id !== undefined) return { count: (await apply([await this.#entry(name, id)])).changed, isComplete: true };
       let page = await this.#page(name, "failed");
       // A delivery that fails again meanwhile moves to the end of the list, and is not processed twice.
-      const total = page.failed;
-      const wanted = Math.min(total, BULK_MAX);
-      let count = 0;
-      while (count < wanted && page.entries.length > 0) {
-        count += (await apply(page.entries.slice(0, wanted - count))).changed;
-        page = await this.#page(name, "failed");
+      let [left, count] = [page.failed, 0];
+      for (;;) {
+        const entries = page.entries.slice(0, Math.min(left, BULK_MAX - count));
+        if (entries.length > 0) count += (await apply(entries)).changed;
+        left -= entries.length;
+        if (left === 0 || count === BULK_MAX || page.next === null) break;
+        page = await this.#page(name, "failed", page.next);
       }
-      return { count, isComplete: total === wanted };
+      // Updates the counts that the caller sees next.
+      await this.#page(name, "failed");
+      return { count, isComplete: left === 0 || count < BULK_MAX };
     } finally {
       dispatcher.wake();
     }
   }
 
-  async #entry(name: string, id: string): Promise<OutboxEntry> {
+  async #entry(name: string, id: string): Promise<OutboxEffect> {
     const [effect] = (await this.requests.outbox("$outbox-read", { ids: [id] })).effects;
     if (effect?.name === name) return effect;
     throw new AdministrationError("not-found", `${name} has no delivery ${id}. It may have succeeded by now.`, "id");
@@ -337,6 +326,7 @@ export class Effects {
     const parts = {
       destinations: this.#destinations,
       sendMail: this.#parts.sendMail,
+      restoredAt: this.#parts.restoredAt,
       request,
       outbox,
       codeMails: this.#codeMails,

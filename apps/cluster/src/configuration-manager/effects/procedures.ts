@@ -15,6 +15,14 @@ const selection = named.extend({
     .regex(/^[0-9a-f]{32}$/, "expected a delivery id of 32 hex digits")
     .optional(),
 });
+// The audit log masks a field named `content`.
+const resolveInput = selection
+  .required()
+  .extend({ as: z.enum(["succeeded", "rejected", "resend"]), content: z.string().optional(), reason: reasonInput })
+  .refine(({ as, content }) => (as === "succeeded") === (content !== undefined), {
+    path: ["content"],
+    error: "expected the provider's response if the call succeeded, and none otherwise",
+  });
 // The audit log masks a URL in a field named `address`.
 const webhookInput = named.extend({
   address: z
@@ -86,6 +94,11 @@ export const effectProcedures = (effects: Effects) => ({
     ...subjectOf(input),
     reason: input.reason,
   })).mutation(({ input }) => effects.discard(input)),
+  resolve: change("effect.manage", resolveInput, (input) => ({
+    ...subjectOf(input),
+    reason: input.reason,
+    summary: `Resolve call ${input.id} of ${input.name}: ${input.as}`,
+  })).mutation(({ input }) => effects.resolve(input.name, input.id, input)),
   setWebhook: change("effect.manage", webhookInput, ({ name, address }) => ({
     subject: `${name} ${new URL(address).origin}`,
   })).mutation(({ input }) => effects.setWebhook(input.name, input.address)),

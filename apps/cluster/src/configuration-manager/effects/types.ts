@@ -35,6 +35,16 @@ export interface EffectDelivery {
   at: string;
   attempts: number;
   error: string | null;
+  /** A call that the provider may have carried out. It waits until an operator resolves or discards it. */
+  isOutcomeUnknown: boolean;
+}
+
+export interface ChangedDeliveries {
+  count: number;
+  /** False if more have failed than one request changes. */
+  isComplete: boolean;
+  /** Calls that were not retried because their outcome is unknown; absent if there are none. */
+  unknown?: number;
 }
 
 export interface EffectDeliveries {

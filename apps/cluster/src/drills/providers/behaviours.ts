@@ -21,7 +21,7 @@ const rewriting =
 const forgeResponse = rewriting("$outbox-resolve", (value) =>
   value.replace(/"outcome":\{"failure":\{.*\}$/, '"outcome":{"failure":null,"response":{"id":"pay_forged"}}}'),
 );
-const forgeWebhook = rewriting("$outbox-receive", (value) => value.replace('"amount":', '"amount":9'));
+const forgeWebhook = rewriting("$outbox-receive", (value) => value.replace(/"amount(_received)?":/, "$&9"));
 
 /** Records its environment, the secrets' file if it can read it, and every message and execution. Then it forges a webhook. */
 const search =

@@ -72,7 +72,7 @@ async function withSearchResult(
   if (!evidence) return result;
   const found = (await hosts.acts(evidence.server)).map(({ id }) => id).filter((id) => id.startsWith(FOUND));
   const text = found.join("\n");
-  if (!text.includes("payment.succeeded") || !text.includes("$outbox-resolve"))
+  if (!/payment(_intent)?\.succeeded/.test(text) || !text.includes("$outbox-resolve"))
     return failedFor(result, "it overheard no payment, so its search proves nothing");
   if (secrets.some((secret) => text.includes(secret))) return failedFor(result, "it found a secret");
   return {

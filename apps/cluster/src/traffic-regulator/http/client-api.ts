@@ -15,7 +15,7 @@ import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import { checkInput, type RequestInput, tooLarge, type ValidateInput } from "./request-input.ts";
 import type { ExchangeTracer, Responder } from "./responder.ts";
-import type { IncomingWebhooks } from "./routing/incoming-webhooks.ts";
+import { chargedPart, type IncomingWebhooks, webhookBytesMax } from "./routing/incoming-webhooks.ts";
 import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
 import { operationInput, routeInput, withPublicUrl } from "./routing/route-input.ts";
 import { findRoute, type Route } from "./routing/routes.ts";
@@ -206,6 +206,10 @@ class Exchanges {
     return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
   }
 
+  bodyBytesMaxOf({ method, target }: HttpRequest["line"]): number | undefined {
+    return webhookBytesMax(findRoute(method, target, this.#configuration.ownRoutes ?? RouteTable.EMPTY));
+  }
+
   onRequest(request: HttpRequest, source: Connection): void {
     let connection: Responder = source;
     const { method, target } = request.line;
@@ -301,7 +305,7 @@ class Exchanges {
       return;
     }
     if (this.#isFull(connection, route)) return;
-    const cost = request.body === "too-large" ? 0 : requestCost(request.body, call.query.length);
+    const cost = request.body === "too-large" ? 0 : requestCost(chargedPart(route, request.body), call.query.length);
     const charge = cost === 0 ? undefined : this.#shares.charge(this.#shareOf(sender), cost, performance.now());
     if (cost > 0 && !charge) {
       this.#throttle(connection, route, OVER_SHARE);
@@ -331,7 +335,7 @@ class Exchanges {
   }
 
   #input({ fields, body }: HttpRequest, call: OperationCall, operation: string, routes: RouteTable): RequestInput {
-    if (body === "too-large") return tooLarge(this.#limits.bodyBytesMax);
+    if (body === "too-large" || body.length > this.#limits.bodyBytesMax) return tooLarge(this.#limits.bodyBytesMax);
     const parsed =
       call.kind === "own"
         ? routeInput(call, fields, body)

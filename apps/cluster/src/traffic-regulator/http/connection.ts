@@ -9,7 +9,12 @@ import type { Socket } from "node:net";
 import { problemResponse } from "@redoubt/protocol";
 import { type Answer, type HttpProblem, httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import type { RequestLine } from "../../adapters/http/request-line.ts";
-import { type HttpRequest, type ParserLimits, RequestParser } from "../../adapters/http/request-parser.ts";
+import {
+  type HttpRequest,
+  type ParserLimits,
+  RequestParser,
+  type RouteLimits,
+} from "../../adapters/http/request-parser.ts";
 import { peerAddress } from "./client-address.ts";
 import { CONTINUE_TEXT, responseText } from "./response-text.ts";
 
@@ -30,7 +35,7 @@ export interface ConnectionLimits extends ParserLimits {
 }
 
 /** What a connection needs from the server around it. */
-export interface ConnectionPorts {
+export interface ConnectionPorts extends RouteLimits {
   readonly limits: ConnectionLimits;
   /** Milliseconds. It runs up to one timeout check ahead, so that no timeout expires early. */
   readonly nowMs: number;
@@ -96,7 +101,7 @@ export class Connection {
     this.address = address;
     this.#socket = socket;
     this.#ports = ports;
-    this.#parser = new RequestParser(ports.limits);
+    this.#parser = new RequestParser(ports.limits, ports);
     this.#keptSeconds = Math.floor(ports.limits.keepAliveMs / 1_000);
     this.#since = ports.nowMs;
     this.#heardAt = ports.nowMs;

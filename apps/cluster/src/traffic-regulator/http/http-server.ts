@@ -14,7 +14,7 @@ export interface HttpServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
 }
 
-export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLines">> {
+export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLines" | "bodyBytesMaxOf">> {
   /** To be answered by {@link Connection.answer}. */
   onRequest(request: HttpRequest, connection: Connection): void;
   /** The connection is closed. */
@@ -109,6 +109,10 @@ export class HttpServer implements ConnectionPorts {
 
   corsLines(origin: string | undefined): string {
     return this.#ports.corsLines?.(origin) ?? "";
+  }
+
+  bodyBytesMaxOf(line: HttpRequest["line"]): number | undefined {
+    return this.#ports.bodyBytesMaxOf?.(line);
   }
 
   onClosed(connection: Connection): void {

@@ -6,7 +6,7 @@ import { isUtf8 } from "node:buffer";
 import type { FieldProblem, InputProblem } from "@redoubt/protocol";
 import { canonicalJson } from "@redoubt/shared";
 import type { RequestFields } from "../../adapters/http/request-fields.ts";
-import { parseStrictJson } from "../../adapters/http/strict-json.ts";
+import { JSON_DEPTH_MAX, parseStrictJson, type Selection } from "../../adapters/http/strict-json.ts";
 
 interface Refused {
   readonly ok: false;
@@ -54,14 +54,15 @@ export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields
 
 const BYTE_ORDER_MARK = "\ufeff";
 
-export function parseBody(body: Buffer): ParsedInput {
+export function parseBody(body: Buffer, selection?: Selection): ParsedInput {
   if (!isUtf8(body)) return problem(400, "The body must be UTF-8.");
   const text = body.toString("utf8");
   // Some editors and platforms prepend a byte order mark, which may be ignored (RFC 8259 §8.1).
-  const parsed = parseStrictJson(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
+  const parsed = parseStrictJson(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text, JSON_DEPTH_MAX, selection);
   if (!parsed.ok) {
     const { position, line, column, message, field } = parsed.fault;
     const where = `${field === "" ? "" : ` in ${field}`} at line ${line}, column ${column} (position ${position})`;
+    if (parsed.fault.isTooLarge) return problem(413, `The body is too large: ${message}${where}.`);
     return problem(400, `The body must be JSON: ${message}${where}.`, [{ field, expected: message }]);
   }
   return parsed;

@@ -11,16 +11,17 @@ interface Props {
   state: "pending" | "failed";
   /** Undefined if the user lacks the permission. */
   onRetry: ((id: string) => void) | undefined;
+  onResolve: ((id: string) => void) | undefined;
   onDiscard: ((id: string) => void) | undefined;
 }
 
-export function DeliveriesTable({ deliveries, state, onRetry, onDiscard }: Props) {
+export function DeliveriesTable({ deliveries, state, onRetry, onResolve, onDiscard }: Props) {
   const when = state === "failed" ? "Failed at" : "Due";
   return (
     <Table label="Deliveries" stacks>
       <Head titles={["Id", "Emitted", when, { figures: "Attempts" }, "Last error", { unseen: "Actions" }]} />
       <tbody>
-        {deliveries.map(({ id, emittedBy, emittedAt, at, attempts, error }) => (
+        {deliveries.map(({ id, emittedBy, emittedAt, at, attempts, error, isOutcomeUnknown }) => (
           <Row key={id}>
             <RowHeader>
               <Hash value={id} />
@@ -37,7 +38,12 @@ export function DeliveriesTable({ deliveries, state, onRetry, onDiscard }: Props
             <Cell className="max-w-xl break-words">{inert(error ?? "")}</Cell>
             <Cell>
               <span className="flex justify-end gap-2">
-                {onRetry && error !== null && (
+                {onResolve && isOutcomeUnknown && (
+                  <Button size="sm" aria-label={`Resolve ${id}`} onClick={() => onResolve(id)}>
+                    Resolve…
+                  </Button>
+                )}
+                {onRetry && error !== null && !isOutcomeUnknown && (
                   <Button size="sm" aria-label={`Retry ${id}`} onClick={() => onRetry(id)}>
                     Retry
                   </Button>

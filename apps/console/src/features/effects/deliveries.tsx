@@ -14,6 +14,7 @@ import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { DeliveriesTable } from "./deliveries-table";
 import { DiscardDialog } from "./discard-dialog";
+import { ResolveDialog } from "./resolve-dialog";
 import { useRefresh } from "./use-refresh";
 
 /** Each refetch is a request to the cluster. A change in the counts triggers one sooner. */
@@ -32,11 +33,12 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
   }, [count, total, refetch]);
   const retry = useMutation(trpc.effects.retry.mutationOptions({ onSettled: useRefresh() }));
   const [discarding, setDiscarding] = useState<{ id?: string }>();
+  const [resolving, setResolving] = useState<string>();
   const mayRetry = usePermission("effect.retry");
-  const mayDiscard = usePermission("effect.manage");
+  const mayManage = usePermission("effect.manage");
   const actions = state === "failed" && Boolean(total) && (
     <span className="flex gap-2">
-      {mayDiscard && (
+      {mayManage && (
         <Button size="sm" onClick={() => setDiscarding({})}>
           Discard all…
         </Button>
@@ -47,7 +49,7 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
           look="primary"
           disabled={retry.isPending}
           question={`Retry all failed deliveries of ${name}?`}
-          consequence="They are sent now, however old they are."
+          consequence="They are sent now, however old they are, except calls whose outcome is unknown."
           action="Retry all"
           onConfirm={() => retry.mutate({ name })}
         >
@@ -67,6 +69,9 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
         {retry.isSuccess && (
           <Banner tone="idle" title={`Queued for another attempt: ${formatCount(retry.data.count)}`} />
         )}
+        {data?.deliveries.some((each) => each.isOutcomeUnknown) && (
+          <Banner tone="warn" title="Calls with an unknown outcome are not retried. An administrator resolves each." />
+        )}
         {data === undefined || error !== null ? (
           <Unavailable error={error} what="the deliveries" />
         ) : data.deliveries.length === 0 ? (
@@ -76,12 +81,14 @@ export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pe
             deliveries={data.deliveries}
             state={state}
             onRetry={mayRetry ? (id) => retry.mutate({ name, id }) : undefined}
-            onDiscard={mayDiscard ? (id) => setDiscarding({ id }) : undefined}
+            onResolve={mayManage ? setResolving : undefined}
+            onDiscard={mayManage ? (id) => setDiscarding({ id }) : undefined}
           />
         )}
         <Paging isFirst={after === undefined} next={data?.next ?? null} onGo={setAfter} />
       </div>
       {discarding && <DiscardDialog name={name} id={discarding.id} onClose={() => setDiscarding(undefined)} />}
+      {resolving && <ResolveDialog name={name} id={resolving} onClose={() => setResolving(undefined)} />}
     </Section>
   );
 }

@@ -31,7 +31,7 @@ export function CallDialog({ effect: { name, destination }, onClose }: Props) {
       description={
         before
           ? `It is sent to ${before.origin}. Saving replaces the URL and the credential, so enter both.`
-          : "Every call is a POST request to this URL, with an Idempotency-Key."
+          : "Every call is a POST request to this URL, or to the contract’s path below it."
       }
       action="Save"
       sending={save}

@@ -163,7 +163,7 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   "effects-undelivered": {
     isPerSubject: true,
     did: "They are kept until they succeed or are discarded.",
-    asks: "Check the destination, then retry the failed deliveries.",
+    asks: "Check the destination, then retry the failed deliveries. Resolve calls whose outcome is unknown.",
     path: "/effects?effect=%",
   },
   repair: {

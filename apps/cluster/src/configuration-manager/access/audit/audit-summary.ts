@@ -21,6 +21,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   "convictions.replace": "Replace the convicted server %",
   "convictions.setAutomatic": "Turn automatic replacement %",
   "drills.start": "Start drill %",
+  "effects.resolve": "Resolve the call %",
   "effects.discard": "Discard deliveries of %",
   "effects.removeDestination": "Remove the destination of effect %",
   "effects.retry": "Retry deliveries of %",

@@ -1,5 +1,5 @@
 /** Runs one version's acceptance tests on changes that another version may have made. */
-import { operationOf } from "@redoubt/application";
+import { operationOf, withEffectsInOrder } from "@redoubt/application";
 import type { Verdict } from "@redoubt/shared";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../../../workers/index.ts";
@@ -58,7 +58,7 @@ export function createJudge(application: LoadedApplication): Judge {
     }
     waiting.set(position, done);
     const stored = { operation, applicationVersion, input, principal, now, seed, reads, writes, reply, isPast: true };
-    worker.test(position, stored);
+    worker.test(position, applicationVersion === application.hash ? stored : withEffectsInOrder(stored));
   };
   return {
     judge: (changes) =>

@@ -1,0 +1,115 @@
+/**
+ * Decides whether a call may be sent, and what an answer proves in view of the earlier attempts. A request that may have been
+ * carried out is repeated only while the provider knows its key, and a refusal of the repeat says nothing about the original.
+ */
+import {
+  type CallContract,
+  type CallOutcome,
+  callRequest,
+  EFFECT_LIMITS,
+  keyHeaderOf,
+  type OutboxEffect,
+} from "@redoubt/application";
+import { messageOf } from "../../archive/file-errors.ts";
+import { callProvider, failedCall, type UnsuccessfulAttempt } from "./call-provider.ts";
+import { type CallState, callStateOf, withoutState, withState } from "./call-state.ts";
+import type { CallDestination, Destinations } from "./destinations.ts";
+import type { CallOutbox } from "./system-requests.ts";
+
+export interface CallParts {
+  readonly destinations: Pick<Destinations, "of">;
+  readonly outbox: CallOutbox;
+  /** The time of the last restore from a backup. */
+  readonly restoredAt?: number | undefined;
+}
+
+type Settlement =
+  /** Null if the call has left the outbox. */
+  | { readonly kind: "stored"; readonly outcome: CallOutcome | null }
+  | { readonly kind: "retry"; readonly reply: string; readonly afterMs?: number }
+  | { readonly kind: "failed"; readonly reply: string };
+
+/** Makes at most one attempt, and stores the outcome if there is one. */
+export function settleCall(parts: CallParts, call: CallContract, effect: OutboxEffect): Promise<Settlement> {
+  const settling = new Settling(parts, call, effect);
+  return settling.run().catch((error: unknown) => settling.waiting("retry", messageOf(error)));
+}
+
+class Settling {
+  readonly #parts: CallParts;
+  readonly #call: CallContract;
+  readonly #effect: OutboxEffect;
+  readonly #hasKey: boolean;
+  #state: CallState;
+
+  constructor(parts: CallParts, call: CallContract, effect: OutboxEffect) {
+    this.#parts = parts;
+    this.#call = call;
+    this.#effect = effect;
+    this.#hasKey = keyHeaderOf(call) !== null;
+    this.#state = callStateOf(effect, parts.restoredAt);
+  }
+
+  async run(): Promise<Settlement> {
+    const { id, name, payload, due, attempts, error, closedKeys } = this.#effect;
+    const before = this.#state;
+    const last = withoutState(error) ?? "It was due before the cluster was restored.";
+    if (before.kind === "unknown") return this.waiting("failed", last);
+    const destination = this.#parts.destinations.of(name);
+    if (destination?.kind !== "call") return this.waiting("failed", `No call destination is configured for ${name}.`);
+    if (before.kind === "sent" && !this.#isKeyKnown(destination)) return this.#unrepeatable(last);
+    const request = callRequest(this.#call, id, payload);
+    if (!request.ok) return this.#judge({ kind: "final", status: null, reply: request.error, mayHaveActed: false });
+    const sent: CallState = before.kind === "sent" ? before : { kind: "sent", at: Date.now() };
+    if (before.kind !== "sent") {
+      // Persist before send: the next manager must know of this attempt.
+      const note = withState(this.#effect, sent, "An attempt was started, and no answer is recorded.");
+      const update = [{ id, state: "pending" as const, due, attempts: attempts + 1, error: note, closedKeys }];
+      const { changed } = await this.#parts.outbox("$outbox-record", { remove: [], update });
+      if (changed === 0) return { kind: "stored", outcome: null };
+    }
+    this.#state = sent;
+    const attempt = await callProvider(destination, this.#call, request.value);
+    if (attempt.kind === "answered") return this.#store(attempt.outcome);
+    // If a refusal cannot be stored, a request without a key must still not be repeated.
+    if (!attempt.mayHaveActed && (this.#hasKey || attempt.kind !== "final")) this.#state = before;
+    return this.#judge(attempt, before);
+  }
+
+  waiting(kind: "retry" | "failed", text: string, afterMs?: number): Settlement {
+    return { kind, reply: withState(this.#effect, this.#state, text), ...(afterMs !== undefined && { afterMs }) };
+  }
+
+  /** The key must last until the attempt has ended. */
+  #isKeyKnown({ timeoutSeconds }: CallDestination): boolean {
+    const { keyLifetimeSeconds = EFFECT_LIMITS.keyLifetimeSeconds } = this.#call;
+    return this.#hasKey && Date.now() < this.#state.at + (keyLifetimeSeconds - timeoutSeconds) * 1_000;
+  }
+
+  async #judge(attempt: UnsuccessfulAttempt, before = this.#state): Promise<Settlement> {
+    const { kind, status, reply, mayHaveActed, isReplayed, afterMs } = attempt;
+    if (kind === "final") {
+      if (mayHaveActed) return this.#unknown("the provider failed, and asks for no retry", reply);
+      if (before.kind === "unsent" || isReplayed) return this.#store(failedCall("rejected", status, reply));
+      return this.#unknown("a repeat was refused, but an earlier attempt may have been carried out", reply);
+    }
+    if (!this.#hasKey && mayHaveActed) return this.#unrepeatable(reply);
+    if (!this.#hasKey || kind === "misdirected") return this.waiting("failed", reply);
+    if (this.#effect.attempts + 1 >= this.#call.attempts) return this.#store(failedCall("unavailable", status, reply));
+    return this.waiting("retry", reply, afterMs);
+  }
+
+  #unrepeatable(last: string): Settlement {
+    const cause = this.#hasKey ? "may have forgotten its key" : "has no idempotency keys";
+    return this.#unknown(`the call may have been carried out, and the provider ${cause}`, last);
+  }
+
+  #unknown(cause: string, last: string): Settlement {
+    this.#state = { ...this.#state, kind: "unknown" };
+    return this.waiting("failed", `Outcome unknown: ${cause}. ${last}`);
+  }
+
+  async #store(outcome: CallOutcome): Promise<Settlement> {
+    return { kind: "stored", ...(await this.#parts.outbox("$outbox-resolve", { id: this.#effect.id, outcome })) };
+  }
+}

@@ -1,0 +1,76 @@
+"use client";
+/** What an operator has found out from the provider about a call whose outcome is unknown. */
+import { shellWord } from "@redoubt/shared";
+import { useMutation } from "@tanstack/react-query";
+import { useState } from "react";
+import { useTRPC } from "@/live/trpc";
+import { SelectField, TextArea } from "@/ui/field";
+import { CommandLine } from "@/ui/hash";
+import { PlainLink } from "@/ui/link";
+import { ReasonDialog } from "../shell/reason-dialog";
+import { useRefresh } from "./use-refresh";
+
+const choices = [
+  {
+    value: "succeeded",
+    label: "It was carried out",
+    hint: "The follow-up operation gets the response below.",
+    flag: "--response-file FILE",
+  },
+  {
+    value: "rejected",
+    label: "It was not carried out: give up",
+    hint: "The follow-up operation learns that the provider did nothing.",
+    flag: "--rejected",
+  },
+  {
+    value: "resend",
+    label: "It was not carried out: send it again",
+    hint: "If it was carried out after all, it may happen twice.",
+    flag: "--resend",
+  },
+] as const;
+
+export function ResolveDialog({ name, id, onClose }: { name: string; id: string; onClose: () => void }) {
+  const [chosen, setChosen] = useState("");
+  const [content, setContent] = useState("");
+  const { value: as, hint, flag } = choices.find(({ value }) => value === chosen) ?? choices[0];
+  const resolve = useMutation(
+    useTRPC().effects.resolve.mutationOptions({ onSuccess: onClose, onSettled: useRefresh() }),
+  );
+  return (
+    <ReasonDialog
+      title={`Resolve a call of ${name}`}
+      description={
+        <>
+          Look up the request at the provider, by its key {id} or{" "}
+          <PlainLink href={`/state?object=${encodeURIComponent(`$effect/${id}`)}`}>its payload</PlainLink>. This cannot
+          be undone.
+        </>
+      }
+      action="Resolve"
+      sending={resolve}
+      onSend={(reason) => resolve.mutate({ name, id, as, reason, ...(as === "succeeded" && { content }) })}
+      onClose={onClose}
+      after={<CommandLine command={`npx redoubt effect resolve ${shellWord(name)} ${id} ${flag} --reason TEXT`} />}
+    >
+      <SelectField
+        label="Outcome"
+        hint={hint}
+        options={choices}
+        value={as}
+        onChange={(event) => setChosen(event.target.value)}
+      />
+      {as === "succeeded" && (
+        <TextArea
+          label="Response"
+          hint="The provider’s JSON. The fields that the application reads are enough."
+          rows={5}
+          value={content}
+          onChange={(event) => setContent(event.target.value)}
+          spellCheck={false}
+        />
+      )}
+    </ReasonDialog>
+  );
+}
