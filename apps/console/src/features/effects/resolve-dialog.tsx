@@ -6,7 +6,7 @@ import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
 import { SelectField, TextArea } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
-import { PlainLink } from "@/ui/link";
+import { NameLink } from "@/ui/link";
 import { ReasonDialog } from "../shell/reason-dialog";
 import { useRefresh } from "./use-refresh";
 
@@ -44,8 +44,8 @@ export function ResolveDialog({ name, id, onClose }: { name: string; id: string;
       description={
         <>
           Look up the request at the provider, by its key {id} or{" "}
-          <PlainLink href={`/state?object=${encodeURIComponent(`$effect/${id}`)}`}>its payload</PlainLink>. This cannot
-          be undone.
+          <NameLink href={`/state/${encodeURIComponent(`$effect/${id}`)}`}>its payload</NameLink>. This cannot be
+          undone.
         </>
       }
       action="Resolve"
