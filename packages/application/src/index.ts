@@ -28,7 +28,13 @@ export * from "./contract/http-contract.ts";
 export { inputProblems, sealedInputProblems } from "./contract/input-problems.ts";
 export { nearestName } from "./contract/nearest.ts";
 export * from "./contract/refusal-problem.ts";
-export { type Narrowing, projected } from "./contract/schema/schema-inclusion.ts";
+export {
+  addedOptionalFields,
+  declaredFields,
+  hasFieldAt,
+  withoutUnknownFields,
+} from "./contract/schema/optional-fields.ts";
+export { type Narrowing, narrowings, projected } from "./contract/schema/schema-inclusion.ts";
 export { definitionName, mapSchemas } from "./contract/schema/schema-walk.ts";
 export * from "./contract/template.ts";
 export * from "./contract/title.ts";

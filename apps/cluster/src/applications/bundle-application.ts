@@ -76,6 +76,7 @@ async function bundleInto(
     version: version ?? evaluated.value.version,
     derivesInTestThread: true,
     buildsIndexes: true,
+    dropsUnknownFields: true,
   };
   const unservable = servingProblems(contract);
   if (unservable.length > 0) return fail(unservable);

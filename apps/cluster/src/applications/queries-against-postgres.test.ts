@@ -92,6 +92,13 @@ const INDEXES: readonly Index[] = [
 ];
 const fieldOf = (order: string): Name => order.replace("-", "") as Name;
 
+const OPERATORS = { min: ">=", above: ">", max: "<=", below: "<" };
+type Bounds = readonly ["min" | "above", "max" | "below"];
+const BOUNDS = (["min", "above"] as const).flatMap((low): Bounds[] => [
+  [low, "max"],
+  [low, "below"],
+]);
+
 const SORTS = { newest: ["-day"], largest: ["-whole", "flag"] };
 
 /** One object type for each index, all with the same rows. */
@@ -112,12 +119,15 @@ function contractOf(): ContractJson {
       after: z.string().optional(),
     });
     const where = Object.fromEntries(by.map((name) => [name, name === "tags" ? "{tags}" : `{${name}[]}`]));
-    const query = { query: `row${at}`, where, ...paging, ...(first && { min: "{min}", max: "{max}" }) };
+    const queries = BOUNDS.map(([low, high]) => {
+      const query = { query: `row${at}`, where, ...paging, ...(first && { [low]: "{min}", [high]: "{max}" }) };
+      return [`query${at}-${low}-${high}`, { ...read, input, access: [query] }];
+    });
     const distinct = DISTINCT_LIMITS.map((limit) => [
       `distinct${at}-${limit}`,
       { ...read, input: z.object({}), access: [{ distinct: `row${at}`, field: by[0], limit, as: "found" }] },
     ]);
-    return [[`query${at}`, { ...read, input, access: [query] }], ...(by.length > 0 ? distinct : [])];
+    return [...queries, ...(by.length > 0 ? distinct : [])];
   });
   const objects = INDEXES.map((index, at) => [`row${at}`, { key: "{id}", schema, indexes: { index } }]);
   const ledger = {
@@ -244,7 +254,11 @@ function inputsOf({ by, order: [first] }: Index): fc.Arbitrary<Input> {
 }
 
 /** The keys of two pages and one more row, and the number of all matches. */
-async function select({ by, order }: Index, input: Input): Promise<{ keys: string[]; count: number }> {
+async function select(
+  { by, order }: Index,
+  input: Input,
+  [low, high]: Bounds,
+): Promise<{ keys: string[]; count: number }> {
   const parameters: unknown[] = [];
   const parameter = (value: unknown): string => `$${parameters.push(value)}`;
   const conditions = by.map((name) => {
@@ -253,8 +267,8 @@ async function select({ by, order }: Index, input: Input): Promise<{ keys: strin
     return `("${name}" = ANY(${parameter(values)})${values.includes(null) ? ` OR "${name}" IS NULL` : ""})`;
   });
   for (const [bound, operator] of [
-    [input.min, ">="],
-    [input.max, "<="],
+    [input.min, OPERATORS[low]],
+    [input.max, OPERATORS[high]],
   ])
     if (bound !== undefined) conditions.push(`"${fieldOf(order[0] ?? "")}" ${operator} ${parameter(bound)}`);
   const sorting = order.map(
@@ -272,15 +286,17 @@ test(`${QUERIES} queries give the same rows, counts and following pages`, async 
     for (const [run, input] of fc
       .sample(inputsOf(index), { seed: SEED + at, numRuns: QUERIES / INDEXES.length })
       .entries()) {
-      const { keys, count } = await select(index, input);
-      const first = ask(`query${at}`, input, run % 25 === 0);
+      const bounds = BOUNDS[run % BOUNDS.length] as Bounds;
+      const name = `query${at}-${bounds.join("-")}`;
+      const { keys, count } = await select(index, input, bounds);
+      const first = ask(name, input, run % 25 === 0);
       const second =
-        first.next === null ? undefined : ask(`query${at}`, { ...input, offset: 0, after: first.next }, run % 25 === 1);
+        first.next === null ? undefined : ask(name, { ...input, offset: 0, after: first.next }, run % 25 === 1);
       const pages = [first, second].map((page) => page?.objects.map((object) => object.split("/")[1]) ?? []);
       const { limit } = input;
       expect(
         { pages, count: first.count, hasMore: typeof second?.next === "string" },
-        JSON.stringify({ index, input }),
+        JSON.stringify({ index, input, bounds }),
       ).toEqual({
         pages: [keys.slice(0, limit), keys.slice(limit, 2 * limit)],
         count,

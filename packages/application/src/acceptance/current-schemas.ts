@@ -1,9 +1,10 @@
 /** Upgrades every value of a change record to the current schema, using the acceptance tests' own upgrade functions. */
 import { objectContractOf } from "../contract/contract-json.ts";
+import { knownValue } from "../contract/schema/optional-fields.ts";
 import { valueNow } from "../contract/upgrades.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
-import type { AcceptanceRecord, RecordedWrite } from "./record.ts";
+import type { AcceptanceRecord, RecordedRead, RecordedWrite } from "./record.ts";
 
 /** New versions must be written in this application version's schema, or readers would misinterpret them. */
 export function schemaFailure({ contract }: AcceptanceApplication, record: AcceptanceRecord): CheckFailure | undefined {
@@ -22,10 +23,16 @@ export function inCurrentSchemas(
   record: AcceptanceRecord,
 ): AcceptanceRecord {
   const now = (object: string, value: unknown, schemaVersion: number | undefined): unknown =>
-    schemaVersion === undefined ? value : valueNow(contract, upgrades, object, { schemaVersion, value });
-  const isOld = ({ schema }: { readonly schema?: number }): boolean => schema !== undefined;
-  const hasOld = ({ beforeSchema, afterSchema }: RecordedWrite): boolean => (beforeSchema ?? afterSchema) !== undefined;
-  if (!record.reads.some(isOld) && !record.writes.some(hasOld)) return record;
+    knownValue(
+      contract,
+      object,
+      schemaVersion === undefined ? value : valueNow(contract, upgrades, object, { schemaVersion, value }),
+    );
+  const hasUnknown = (object: string, value: unknown): boolean => knownValue(contract, object, value) !== value;
+  const isOld = ({ object, value, schema }: RecordedRead): boolean => schema !== undefined || hasUnknown(object, value);
+  const hasOld = ({ object, before, beforeSchema, afterSchema }: RecordedWrite): boolean =>
+    (beforeSchema ?? afterSchema) !== undefined || hasUnknown(object, before);
+  if (!record.isPast && !record.reads.some(isOld) && !record.writes.some(hasOld)) return record;
   return {
     ...record,
     reads: record.reads.map(({ object, value, schema }) => ({ object, value: now(object, value, schema) })),

@@ -13,6 +13,7 @@ import { compareUsers } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
+import { addedOptionalFields, withoutAddedFields } from "./schema/optional-fields.ts";
 import { fieldsLost, isSameSchema, narrowings, readableBy } from "./schema/schema-inclusion.ts";
 
 export interface ContractComparison {
@@ -124,11 +125,11 @@ function compareObject(
   compareStorage(before, after, (field, message) => problem(where, field, message));
   if (after.version < before.version) problem(where, "version", `must be at least ${before.version}`);
   const isSame = isSameSchema(before.schema, after.schema);
-  if (!isSame && after.version === before.version)
+  if (after.version === before.version && !addedOptionalFields(before.schema, after.schema))
     problem(
       where,
       "schema",
-      `changed, so it needs version ${before.version + 1} and an upgrade from ${before.version}`,
+      `changed, so it needs version ${before.version + 1} and an upgrade from ${before.version}; only new optional fields without a default need none`,
     );
   if (isSame && after.version > before.version) note(where, "version", "was raised, but the schema is unchanged");
   for (const { field } of before.confidential)
@@ -143,7 +144,7 @@ export function storedProblems(stored: ObjectContract, reader: ObjectContract): 
   if (stored.version < reader.version) return [];
   const found =
     stored.version === reader.version
-      ? narrowings(stored.schema, reader.schema)
+      ? narrowings(withoutAddedFields(reader.schema, stored.schema).rest, reader.schema)
       : readableBy(reader.schema, stored.schema);
   return found.map(({ path, message }) => at(path, message));
 }
@@ -155,9 +156,15 @@ function compareBack(before: ContractJson, after: ContractJson): ContractCompari
   for (const object of Object.values(before.objects)) {
     const next = Object.hasOwn(after.objects, object.type) ? after.objects[object.type] : undefined;
     if (!next || isSameSchema(object.schema, next.schema)) continue;
-    const [first] = readableBy(object.schema, next.schema);
+    const { rest, added } =
+      object.version === next.version
+        ? withoutAddedFields(object.schema, next.schema)
+        : { rest: next.schema, added: [] };
+    if (added.length > 0 && !before.dropsUnknownFields)
+      unreadable.push(`${object.type}/${added[0]}: a bundle of an earlier release cannot skip this field`);
+    const [first] = readableBy(object.schema, rest);
     if (first) unreadable.push(`${object.type}${first.path}: ${first.message}`);
-    for (const field of fieldsLost(object.schema, next.schema)) lost.push(`${object.type}/${field}`);
+    for (const field of [...added, ...fieldsLost(object.schema, rest)]) lost.push(`${object.type}/${field}`);
   }
   if (unreadable.length > 0) {
     const sentence = `Version ${before.version} cannot read what version ${after.version} writes (${unreadable.join("; ")}): rollback is impossible after the first such write.`;

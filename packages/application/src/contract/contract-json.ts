@@ -211,6 +211,8 @@ export interface ContractJson {
   readonly derivesInTestThread?: boolean;
   /** Added by the bundler: the workers in this bundle can build indexes, and use those that were built. */
   readonly buildsIndexes?: boolean;
+  /** Added by the bundler: the workers in this bundle can read objects to which a later version added optional fields. */
+  readonly dropsUnknownFields?: boolean;
   /** In a bundle that the manager derived: the hash of the uploaded one (ADR 0046). */
   readonly source?: string;
   /** Only in the bundle that carries out a change of indexes: the number of that build. */

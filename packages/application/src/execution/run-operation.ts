@@ -12,6 +12,7 @@ import type { ContractJson, OperationContract } from "../contract/contract-json.
 import { objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { refusalProblem } from "../contract/refusal-problem.ts";
+import { knownValue } from "../contract/schema/optional-fields.ts";
 import { builtInHandler } from "../data/built-ins.ts";
 import { NO_DATA, namedData } from "../data/named-data.ts";
 import { userOf } from "../data/names.ts";
@@ -65,7 +66,7 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   if (!operation || (!handler && !change && needsHandler(operation)))
     throw new Error(`the application has no operation "${run.operation}"`);
   const buffer = new TransactionBuffer(
-    run.read,
+    async (object) => knownValue(run.contract, object, await run.read(object)),
     emitterOf({ contract: run.contract, operation }, { now: run.now, id: run.deriveId }),
   );
   const loaded = operation.scoped ? await loadScope(run, operation, buffer) : undefined;

@@ -15,6 +15,7 @@ import {
 } from "@redoubt/shared";
 import { z } from "zod";
 import { type ContractJson, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
+import { knownValue } from "../contract/schema/optional-fields.ts";
 import { nameHash } from "../data/name-hash.ts";
 import { maintainedPrefixesOf, NOTHING_LINKED, type Reach } from "../data/plan.ts";
 import { readersOf, valueProblem } from "../rules/contract-readers.ts";
@@ -108,6 +109,8 @@ export function runRepair(
 function schemaProblem(contract: ContractJson, { object, schema, value }: RepairWrite): string | undefined {
   const type = objectContractOf(contract, object);
   if (value === null || type?.version !== schema) return undefined;
-  const isValid = valueProblem(readersOf(contract).object(type.type), value) === undefined;
+  // A restored value may have an optional field of a version that was rolled back.
+  const known = contract.dropsUnknownFields ? knownValue(contract, object, value) : value;
+  const isValid = valueProblem(readersOf(contract).object(type.type), known) === undefined;
   return isValid ? undefined : "its new value does not match the schema";
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type ObjectContract, projected } from "@redoubt/application";
+import { type ObjectContract, projected, withoutUnknownFields } from "@redoubt/application";
 import { parseStored } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../../../env.ts";
 import { nodePermissionFlags } from "../../../runtime/permission-flags.ts";
@@ -74,7 +74,7 @@ export class Upgrader {
         "refused",
         `The upgrade of ${type.type} in acceptance.ts fails on ${failed.object}.`,
       );
-    return new Map(present.map(({ object }, at) => [object, values[at]]));
+    return new Map(present.map(({ object }, at) => [object, withoutUnknownFields(type.schema, values[at])]));
   }
 
   /** The text of the type's upgrade functions. */

@@ -73,3 +73,22 @@ test("a version that converts values never runs beside its predecessor, but does
   expect(indexLayoutOf(change.contract)).not.toEqual(indexLayoutOf(first.contract));
   expect(indexLayoutOf(change.contract)).toEqual(indexLayoutOf(next.contract));
 });
+
+test("an optional field that was rolled back keeps its type while an object has it", async () => {
+  const { stored, first, version, judge, schemas } = bank();
+  const [second, other] = [version({ note: text.optional() }), version({ note: z.int().optional() })];
+  const dropping = { ...first, contract: { ...first.contract, dropsUnknownFields: true } };
+  stored.set("account/a", "{}");
+  expect(await judge(other, [second, dropping])).toBe("");
+  stored.set("account/b", '{"note":"text"}');
+  expect(await judge(dropping, [dropping, second])).toBe("");
+  expect(await judge(second, [second, dropping])).toBe("");
+  expect(await judge(other, [second, dropping])).toMatch(
+    /^refused: Version 2 has stored account\/b with the field note/,
+  );
+  expect(await judge(first, [second, dropping])).toMatch(/^refused.*Deploy its source again/);
+  expect([await schemas.converted(first, second), await schemas.converted(dropping, second)]).toEqual([
+    ["account"],
+    [],
+  ]);
+});

@@ -1,6 +1,15 @@
 /** Judges a version against every schema in which objects may be stored, including those of versions that were rolled back. */
 import { join } from "node:path";
-import { type ContractJson, isReserved, type ObjectContract, storedProblems } from "@redoubt/application";
+import {
+  addedOptionalFields,
+  type ContractJson,
+  declaredFields,
+  hasFieldAt,
+  isReserved,
+  narrowings,
+  type ObjectContract,
+  storedProblems,
+} from "@redoubt/application";
 import { parseStored, RecentlyUsed } from "@redoubt/shared";
 import type { ApplicationCheck } from "./types.ts";
 import { type Side, type Trial, tryUpgrades } from "./upgrade-trials.ts";
@@ -63,17 +72,53 @@ export class StoredSchemas {
         const message = `${stored}, which version ${target.contract.version} would misread (${problem}). Deploy a version that keeps that schema and its upgrade, or upgrades from it.`;
         found.problems.push({ ...about, message });
       }
+      const message = active && (await this.#leftoverField(target, type, active.type, served, running));
+      if (message) found.problems.push({ ...about, field: "schema", message });
     }
     return found;
   }
 
-  /** The types whose objects would be converted twice if `before` rewrote what `after` has stored. */
+  /** Objects keep a field that the active version does not know until they are rewritten, and no schema number shows it. */
+  async #leftoverField(
+    { contract }: Source,
+    reader: ObjectContract,
+    active: ObjectContract,
+    served: readonly Source[],
+    running: readonly string[],
+  ): Promise<string | undefined> {
+    // A new upgrade gets the field, and decides what becomes of it.
+    if (reader.version > active.version) return undefined;
+    const [known, wanted] = [declaredFields(active.schema), declaredFields(reader.schema)];
+    for (const source of served) {
+      const type = source.contract.objects[reader.type];
+      if (!type?.schema || (reader.version < active.version && type.version !== reader.version)) continue;
+      for (const [name, { path, schema }] of declaredFields(type.schema)) {
+        const own = wanted.get(name);
+        const isMisread = own
+          ? !known.has(name) && narrowings(schema, own.schema).length > 0
+          : type.version === reader.version && !contract.dropsUnknownFields;
+        if (!isMisread) continue;
+        const evidence = running.includes(source.hash) ? `writes ${type.type}` : await this.#search(type, path);
+        if (evidence === undefined) continue;
+        const remedy = own
+          ? "Give the field another name, or add an upgrade"
+          : "Deploy its source again under a higher version number";
+        return `Version ${source.contract.version} ${evidence} with the field ${name}, which version ${contract.version} would misread. ${remedy}.`;
+      }
+    }
+    return undefined;
+  }
+
+  /** The types of which `before` must not rewrite what `after` has stored: it would fail, or they would be converted twice. */
   async converted(before: Source, after: Source): Promise<string[]> {
     const types: string[] = [];
     for (const type of Object.keys(after.contract.objects)) {
       const [older, newer] = isReserved(type) ? [] : this.#writersOf(type, [before, after]);
       if (older && newer?.source === after && (await this.#try(older, newer, older)).converted.length > 0)
         types.push(type);
+      const [old, next] = [before, after].map(({ contract }) => contract.objects[type]);
+      if (old && old.version === next?.version && !before.contract.dropsUnknownFields && !isReserved(type))
+        if (addedOptionalFields(old.schema, next.schema)?.length) types.push(type);
     }
     return types;
   }
@@ -118,12 +163,13 @@ export class StoredSchemas {
     return trial;
   }
 
-  /** Undefined if no object is stored in this schema. */
-  async #search({ type, version }: ObjectContract): Promise<string | undefined> {
+  /** Undefined if no object is stored in this schema, with a field at this path. */
+  async #search({ type, version }: ObjectContract, path: readonly string[] = []): Promise<string | undefined> {
     let searched = 0;
     for await (const [object, bytes] of this.#objects(type)) {
       if (++searched > SCHEMA_SEARCH_MAX) return `may have stored ${type} objects`;
-      if (bytes !== null && parseStored(bytes).schemaVersion === version) return `has stored ${object}`;
+      const stored = bytes === null ? undefined : parseStored(bytes);
+      if (stored?.schemaVersion === version && hasFieldAt(JSON.parse(stored.text), path)) return `has stored ${object}`;
     }
     return undefined;
   }
