@@ -80,8 +80,11 @@ async function bundleInto(
   };
   const unservable = servingProblems(contract);
   if (unservable.length > 0) return fail(unservable);
+  await writeFile(join(work, "execution.mjs"), execution.value);
+  const complete = await evaluateExecution(work, contract);
+  if (!complete.ok) return complete;
   const contents: Record<BundleFile, string> = {
-    "contract.json": JSON.stringify(contract),
+    "contract.json": JSON.stringify(complete.value),
     "execution.mjs": execution.value,
     "acceptance.mjs": acceptance.value,
     "execution-worker.mjs": await workerCode("execution-worker-entry"),
@@ -89,10 +92,8 @@ async function bundleInto(
     "acceptance-worker.mjs": await workerCode("acceptance-worker-entry"),
   };
   for (const name of BUNDLE_FILES) await writeFile(join(work, name), contents[name]);
-  const problems = await evaluateExecution(work, contract);
-  if (problems.length > 0) return fail(problems);
   const files = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(contents[name])]));
-  return ok({ contract, files: files as Record<BundleFile, string> });
+  return ok({ contract: complete.value, files: files as Record<BundleFile, string> });
 }
 
 /** Redoubt's workers, bundled with the application so that they need to read no other folder. */

@@ -80,30 +80,36 @@ process.stdout.write("\\n" + JSON.stringify({
 }) + "\\n", () => process.exit(0));
 `;
 
-/** Loads `execution.mjs` of a bundle and names the operations that have no handler. */
-export async function evaluateExecution(work: string, contract: ContractJson): Promise<readonly ContractProblem[]> {
+/** Loads `execution.mjs` of a bundle, and notes in the contract which operations have a `change` in place of a handler. */
+export async function evaluateExecution(
+  work: string,
+  contract: ContractJson,
+): Promise<Result<ContractJson, readonly ContractProblem[]>> {
   await writeFile(join(work, "evaluate-execution.mjs"), EVALUATE_EXECUTION);
   const output = await evaluate(work, "evaluate-execution.mjs", "execution.ts");
-  if (!output.ok) return output.error;
+  if (!output.ok) return output;
   const { handlers, upgrades } = JSON.parse(output.value) as {
     readonly handlers: readonly string[];
     readonly upgrades: Readonly<Record<string, readonly string[]>>;
   };
-  const missing = Object.values(contract.operations)
-    .filter((operation) => needsHandler(operation) && !handlers.includes(operation.name))
+  const unhandled = Object.values(contract.operations).filter(
+    (each) => needsHandler(each) && !handlers.includes(each.name),
+  );
+  const problems = unhandled
     .filter(({ name }) => !contract.strength?.[name]?.combinators.change)
     .map(({ name, derived }) => ({
       where: `operation ${name}`,
       field: "execution",
       message: `has no handler in execution.ts${derived ? ", and no change in acceptance.ts" : ""}`,
     }));
-  // The worker then uses the upgrades of acceptance.ts.
-  if (Object.keys(upgrades).length === 0) return missing;
   const steps = Object.entries(upgrades).map(([type, versions]) => [
     type,
     Object.fromEntries(versions.map((version) => [version, () => undefined])),
   ]);
-  return [...missing, ...upgradeProblems(contract, Object.fromEntries(steps), "execution.ts")];
+  // Without upgrades of its own, the worker uses those of acceptance.ts.
+  if (steps.length > 0) problems.push(...upgradeProblems(contract, Object.fromEntries(steps), "execution.ts"));
+  if (problems.length > 0) return fail(problems);
+  return ok(unhandled.length > 0 ? { ...contract, withoutHandler: unhandled.map(({ name }) => name) } : contract);
 }
 
 async function evaluate(

@@ -213,6 +213,8 @@ export interface ContractJson {
   readonly buildsIndexes?: boolean;
   /** Added by the bundler: the workers in this bundle can read objects to which a later version added optional fields. */
   readonly dropsUnknownFields?: boolean;
+  /** Added by the bundler: the operations that have a `change` and no handler. */
+  readonly withoutHandler?: readonly string[];
   /** In a bundle that the manager derived: the hash of the uploaded one (ADR 0046). */
   readonly source?: string;
   /** Only in the bundle that carries out a change of indexes: the number of that build. */

@@ -23,6 +23,8 @@ export interface RegulatedOperation {
   readonly secretFields?: readonly string[];
   /** Its reply is computed by the acceptance module. If it is read-only too, it has no handler. */
   readonly isDerived?: boolean;
+  /** The acceptance module computes its writes too. */
+  readonly hasNoHandler?: boolean;
   /** It runs with all object clusters in one domain. */
   readonly spansClusters?: boolean;
   /** The field names that its input schema declares, at any depth. */

@@ -17,7 +17,7 @@ import type { RegulatedApplication } from "./types.ts";
 const first: RegulatedApplication = {
   ...application,
   hasUsers: true,
-  operationOf: (name) => ({ allow: ["anonymous"], isDerived: name === "derived" }),
+  operationOf: (name) => ({ allow: ["anonymous"], isDerived: name === "derived", hasNoHandler: name === "changed" }),
   isReadOnly: (name) => name === "get" || name === "derived",
   ordinaryInputs: (_operation, inputText) => ({
     onSameObjects: [JSON.stringify({ ...JSON.parse(inputText), text: "ordinary" })],

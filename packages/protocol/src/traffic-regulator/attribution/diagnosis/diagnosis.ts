@@ -62,13 +62,13 @@ function failureOf(regulator: AttributionContext, { record, blame }: PendingRequ
   const made = application.ordinaryInputs(operation, inputText, examples, nonce);
   const usable = (inputs: readonly string[]): string[] =>
     inputs.filter((text) => application.validate(operation, text).length === 0).slice(0, INPUTS_MAX);
-  const isDerived = application.operationOf(operation)?.isDerived === true;
+  const { isDerived, hasNoHandler } = application.operationOf(operation) ?? {};
   return {
     inputText,
     check: blame.check,
     reads: blame.reads,
     ordinary: { onSameObjects: usable(made.onSameObjects), onOtherObjects: usable(made.onOtherObjects) },
-    hasHandler: !(isDerived && (application.isReadOnly(operation) || blame.check === "reply-schema")),
+    hasHandler: !hasNoHandler && !(isDerived && (application.isReadOnly(operation) || blame.check === "reply-schema")),
     hasWorked: examples.length > 0 || regulator.attribution.versions.done.of(record) > 0,
   };
 }

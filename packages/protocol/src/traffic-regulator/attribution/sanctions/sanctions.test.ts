@@ -150,8 +150,8 @@ describe.each([
     expectSpared(site, { as }, { cause: "operation" });
   });
 
-  test("for a failure without a handler", () => {
-    expectSpared(new Site(STRICT), { as, operation: "derived", text: "bad" }, { cause: "operation" });
+  test.each(["derived", "changed"])("for a failure without a handler: %s", (operation) => {
+    expectSpared(new Site(STRICT), { as, operation, text: "bad" }, { cause: "operation" });
   });
 
   test.each([0, 1, 2])("when server %i makes the ordinary input pass on poisoned data", (index) => {
