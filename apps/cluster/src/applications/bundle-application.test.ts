@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { createHasher } from "../runtime/hasher.ts";
 import { bundleApplication } from "./bundle-application.ts";
 import { BUNDLE_FILES, loadApplication } from "./load-application.ts";
@@ -183,12 +183,51 @@ describe("a helper file of trusted code", () => {
       error: [{ where: "acceptance.ts", field: "import" }],
     });
   });
+});
 
-  test("cannot bring the handlers into the contract", async () => {
-    const files = { contract: `import "./names.ts";${CONTRACT}`, helpers: { "names.ts": 'import "./execution.ts";' } };
-    expect(await problemsOf(files)).toContain(
-      'names.ts|import|imports "./execution.ts"; contract.ts imports this file',
-    );
+describe("a contract that imports execution.ts", () => {
+  const helpers = {
+    "names.ts": 'export { MAX, default as handlers } from "./execution.ts";',
+    "node_modules/pad/index.js": 'require("node:os"); globalThis.padding = 100; exports.width = 5;',
+  };
+  const files = (max: string) => ({
+    helpers,
+    execution: `import "pad"; export const MAX = 7;${EXECUTION}`,
+    contract: `import { MAX, handlers } from "./names.ts";${CONTRACT.replace("by: z.int()", `by: z.int().max(${max})`)}`,
+    acceptance: `import contract from "./contract.ts"; export const { name } = contract;${ACCEPTANCE}`,
+  });
+
+  async function deployed(sources: Parameters<typeof application>[0]) {
+    const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => stderr.mockRestore());
+    const outcome = await bundleApplication(application(sources), out);
+    if (!outcome.ok) throw new Error(JSON.stringify(outcome.error));
+    const read = (name: string) => readFileSync(join(outcome.value.directory, name), "utf8");
+    for (const untrusted of ["globalThis.padding = 100", "value + by"])
+      expect(BUNDLE_FILES.filter((name) => read(name).includes(untrusted))).toEqual(["execution.mjs"]);
+    return { contract: read("contract.json"), warning: stderr.mock.calls.join() };
+  }
+
+  test("deploys with a warning, and the handlers' package reaches neither the contract nor the tests", async () => {
+    const { contract, warning } = await deployed(files("globalThis.padding ?? MAX"));
+    expect(contract).toMatch(/"maximum":7\b/);
+    expect(warning).toMatch(/^warning: contract.ts imports execution.ts.*: MAX\. Move.*\n$/);
+  });
+
+  test.each([
+    ["a handler", files("handlers.count.length + 3"), "cannot import the handlers", "uses the handlers themselves"],
+    [
+      "a package",
+      { ...files("MAX"), execution: `export { width as MAX } from "pad";${EXECUTION}` },
+      'imports "pad"',
+      'the module "pad"',
+    ],
+  ])("may use %s only if the tests do not load the contract", async (_, sources, problem, warning) => {
+    expect(await problemsOf(sources)).toContain(problem);
+    expect(await deployed({ ...sources, acceptance: ACCEPTANCE })).toEqual({
+      contract: expect.stringMatching(/"maximum":5\b/),
+      warning: expect.stringContaining(warning),
+    });
   });
 });
 

@@ -9,7 +9,12 @@ import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import type { BuildFailure, BuildResult, Plugin } from "esbuild";
 import { build, stop } from "esbuild";
-import { ALLOWED_PACKAGES, acceptanceImportProblems, type ImportGraph } from "./trusted-imports.ts";
+import {
+  ALLOWED_PACKAGES,
+  acceptanceImportProblems,
+  contractImportsHandlers,
+  type ImportGraph,
+} from "./trusted-imports.ts";
 import { mentionsLocales, englishZod } from "./zod-locales.ts";
 
 export interface BundleEntry {
@@ -18,8 +23,11 @@ export interface BundleEntry {
   readonly entry: string;
   /** The entry's source text, if it is not a file. */
   readonly contents?: string;
-  /** `acceptance`: only the application's own files, @redoubt/application and zod may be imported. `any`: no limits. */
-  readonly rules: "any" | "acceptance";
+  /**
+   * `any`: no limits. `contract`: the contract gets only what it uses of execution.ts. `acceptance`: in addition, only
+   * the application's own files, @redoubt/application and zod may be imported, and never a handler.
+   */
+  readonly rules: "any" | "contract" | "acceptance";
   /** `cjs` for code that Node must preload; default: an ES module. */
   readonly format?: "esm" | "cjs";
   /** Append a source map without the sources' text, so that errors can name the author's file and line. */
@@ -36,20 +44,36 @@ export async function bundleEntry(entry: BundleEntry): Promise<Result<string, Pr
 
 export async function bundleWithGraph(
   entry: BundleEntry,
-): Promise<Result<{ readonly code: string; readonly graph: ImportGraph }, Problems>> {
+): Promise<Result<{ readonly code: string; readonly graph: ImportGraph; readonly warning?: string }, Problems>> {
   building++;
   try {
-    const small = await buildWith(entry, [englishZod]);
-    const result = (await mentionsLocales(entry.folder, small.metafile.inputs)) ? await buildWith(entry, []) : small;
+    const whole = await buildWith(entry, [englishZod]);
+    const separated = await withoutHandlers(entry, whole.metafile.inputs);
+    const plugins = separated ? [separated.plugin] : [];
+    const small = separated ? await buildWith(entry, [...plugins, englishZod]) : whole;
+    const result = (await mentionsLocales(entry.folder, small.metafile.inputs))
+      ? await buildWith(entry, plugins)
+      : small;
     const graph = result.metafile.inputs;
     const problems = entry.rules === "acceptance" ? acceptanceImportProblems(graph, entry.entry) : [];
-    return problems.length > 0 ? fail(problems) : ok({ code: result.outputFiles[0]?.text ?? "", graph });
+    return problems.length > 0
+      ? fail(problems)
+      : ok({ code: result.outputFiles[0]?.text ?? "", graph, warning: separated?.warning });
   } catch (error) {
     return fail(buildProblems(error, entry.entry));
   } finally {
     building--;
     if (building === 0) await stop();
   }
+}
+
+async function withoutHandlers({ folder, rules }: BundleEntry, graph: ImportGraph) {
+  if (rules === "any" || !contractImportsHandlers(graph)) return undefined;
+  // Few applications need the parser.
+  const { separateContract } = await import("./handler-imports/separate-contract.ts");
+  const separated = await separateContract(folder);
+  // The import then stays, and is refused.
+  return rules === "acceptance" && separated.hasHandlers ? undefined : separated;
 }
 
 function buildWith(
@@ -73,15 +97,15 @@ function buildWith(
     metafile: true,
     format: entry.format ?? "esm",
     target: "node20",
-    platform: entry.rules === "any" ? "node" : "neutral",
+    platform: entry.rules !== "acceptance" ? "node" : "neutral",
     conditions: ["source", "import"],
     sourcemap: entry.isMapped ? "inline" : false,
     sourcesContent: false,
     legalComments: "none",
     logLevel: "silent",
-    plugins: [...(entry.rules === "any" ? [] : [foreignImports(entry.folder)]), platformPackages, ...plugins],
+    plugins: [...(entry.rules !== "acceptance" ? [] : [foreignImports(entry.folder)]), platformPackages, ...plugins],
     // Packages in the CommonJS form call `require` for Node's modules; an ES module has none.
-    banner: entry.rules === "any" && entry.format !== "cjs" ? { js: REQUIRE_BANNER } : {},
+    banner: entry.rules !== "acceptance" && entry.format !== "cjs" ? { js: REQUIRE_BANNER } : {},
   });
 }
 

@@ -14,7 +14,7 @@ import { fail, ok } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleWithGraph } from "./bundle-entry.ts";
-import { handlerImportProblems, helperFilesOf } from "./trusted-imports.ts";
+import { helperFilesOf } from "./trusted-imports.ts";
 
 const run = promisify(execFile);
 /** Evaluation needs half a second of CPU time, but a busy machine can take much longer. */
@@ -49,11 +49,11 @@ export async function evaluateContract(
   work: string,
 ): Promise<Result<ContractJson, readonly ContractProblem[]>> {
   const entry = "evaluate-contract.ts";
-  const bundled = await bundleWithGraph({ folder, entry, contents: EVALUATE_CONTRACT, rules: "any" });
+  const bundled = await bundleWithGraph({ folder, entry, contents: EVALUATE_CONTRACT, rules: "contract" });
   if (!bundled.ok) return bundled;
-  const { code, graph } = bundled.value;
-  const imports = handlerImportProblems(graph, "contract.ts");
-  if (imports.length > 0) return fail(imports);
+  const { code, graph, warning } = bundled.value;
+  // Every command that bundles shows this process's standard error.
+  if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`);
   await writeFile(join(work, "evaluate-contract.mjs"), code);
   await writeFile(join(work, SOURCES), await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")));
   const output = await evaluate(work, "evaluate-contract.mjs", "contract.ts");

@@ -9,9 +9,9 @@ export type ImportGraph = Metafile["inputs"];
 
 export const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
 
-const isInFolder = (path: string): boolean => !/(^|\/)(\.\.|node_modules)\//.test(path);
+export const isInFolder = (path: string): boolean => !/(^|\/)(\.\.|node_modules)\//.test(path);
 /** Some file systems ignore case. */
-const isHandlers = (path: string): boolean => path.toLowerCase() === "execution.ts";
+export const isHandlers = (path: string): boolean => path.toLowerCase() === "execution.ts";
 
 interface Import {
   readonly file: string;
@@ -47,7 +47,10 @@ const problemOf = ({ file, specifier }: Import, entry: string, rule: string): Co
   message: `imports "${specifier}"; ${file === entry ? "" : `${entry} imports this file, and `}${rule}`,
 });
 
-export const handlerImportProblems = (graph: ImportGraph, entry: string): ContractProblem[] =>
+export const contractImportsHandlers = (graph: ImportGraph): boolean =>
+  importsFrom(graph, "contract.ts").some(({ path }) => isHandlers(path));
+
+const handlerImportProblems = (graph: ImportGraph, entry: string): ContractProblem[] =>
   importsFrom(graph, entry)
     .filter(({ path }) => isHandlers(path))
     .map((each) => problemOf(each, entry, "trusted code cannot import the handlers: move what they share to a file"));
