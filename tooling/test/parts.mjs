@@ -32,6 +32,7 @@ export const fullParts = [
   { name: "browser-pages", minutes: 15, browser: true, env: { E2E_PAGES: "yes" } },
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
+  { name: "client", minutes: 6, e2e: "conduit/client" },
   { name: "remote", minutes: 10, e2e: "access/remote" },
   { name: "support", minutes: 6, e2e: "access/support" },
   { name: "users", minutes: 10, e2e: "access/users" },

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
 import { z } from "zod";
-import { type Client, type ClientOptions, createClient } from "./client.ts";
+import { type Client, type ClientOptions, createClient } from "./index.ts";
 import { type ReceivedCall, reply, startTestService, type TestService } from "./testing.ts";
 
 const open: { close: () => unknown }[] = [];
@@ -233,8 +233,11 @@ test("a redirect is returned and never followed", async () => {
 });
 
 test.each([
-  [{ url: "https://127.0.0.1:1", key: "k" }, "url"],
-  [{ url: "http://127.0.0.1:1/path", key: "k" }, "url"],
+  [{ url: "ftp://127.0.0.1:1", key: "k" }, "url"],
+  [{ url: "http://127.0.0.1:1/path?query", key: "k" }, "url"],
+  [{ url: "/api" }, "url"],
+  [{ url: "http://127.0.0.1:1", fetch, localAddress: "127.0.0.2" }, "localAddress"],
+  [{ url: "https://127.0.0.1:1", fetch, ca: "" }, "ca"],
   [{ url: "nothing", key: "k" }, "url"],
   [{ url: "http://127.0.0.1:1/#part", key: "k" }, "url"],
   [{ url: "http://:secret@127.0.0.1:1", key: "k" }, "url"],

@@ -7,8 +7,10 @@ export type {
   NoAnswer,
   Outcome,
   RequestStatus,
-  Service,
-} from "./client.ts";
+  ResponseHeaders,
+} from "./types.ts";
+export type { InputOf, OperationOf, RefusalOf, ReplyOf, Service } from "./contract-types.ts";
+export { CallError } from "./call-error.ts";
 export { createClient } from "./client.ts";
 export {
   driveLoad,

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { createClient } from "./client.ts";
+import { createClient } from "./index.ts";
 import { type LoadResult, runLoad } from "./load.ts";
 import { reply, startTestService } from "./testing.ts";
 

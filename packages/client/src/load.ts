@@ -3,8 +3,8 @@
  * so a stall shows in full. In closed-loop mode a fixed number of callers each wait for their response. Every response
  * is passed to `onResult` unchecked.
  */
-import { setTimeout as pause } from "node:timers/promises";
-import type { Client, Outcome } from "./client.ts";
+import { pause } from "./transport.ts";
+import type { Client, Outcome } from "./types.ts";
 
 export interface LoadOperation {
   readonly operation: string;
@@ -82,6 +82,9 @@ export async function runLoad<Operation extends LoadOperation>(options: LoadOpti
     const result = { operation, outcome, startedAt: wallMs, latencyMs: performance.now() - scheduledAt };
     tally.add(outcome, result.latencyMs);
     options.onResult?.(result);
+    // A 429 whose wait exceeds the deadline returns at once, and this caller would ask again in a tight loop.
+    if (options.kind === "closed" && outcome.kind === "answer" && outcome.status === 429 && outcome.retryAfterMs)
+      await pause(Math.min(outcome.retryAfterMs, startedAt + options.durationMs - performance.now()), options.signal);
   };
 
   const isOver = (): boolean => options.signal?.aborted === true || performance.now() - startedAt >= options.durationMs;

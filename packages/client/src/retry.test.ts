@@ -1,8 +1,9 @@
+import { readRetryAfter } from "@redoubt/shared";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { pauseBefore } from "./retry.ts";
 
-const question = { attempts: 1, leftMs: 60_000, chance: 0, wallMs: 1_000_000 };
+const question = { attempts: 1, leftMs: 60_000, chance: 0 };
 
 test("pauses grow and stay below a second", () => {
   const pauses = [1, 2, 3, 4, 5, 6, 7, 20, 1_000].map((attempts) => pauseBefore({ ...question, attempts }) ?? 0);
@@ -16,8 +17,18 @@ test.each([
   [new Date(1_001_500).toUTCString(), 1_000],
   ["soon", 12.5],
   [undefined, 12.5],
-])("Retry-After %s leads to a pause of %i ms", (retryAfter, expected) => {
-  expect(pauseBefore({ ...question, retryAfter })).toBe(expected);
+])("503 with Retry-After %s leads to a pause of %i ms", (retryAfter, expected) => {
+  const answer = { status: 503, retryAfterMs: readRetryAfter(retryAfter, 1_000_000) };
+  expect(pauseBefore({ ...question, answer })).toBe(expected);
+});
+
+test.each([
+  [8_000, 0, 8_000],
+  [8_000, 0.5, 9_000],
+  [59_000, 0.5, 59_250],
+  [61_000, 0.9, undefined],
+])("429 asks for %i ms: with jitter %d the pause is %s", (retryAfterMs, chance, expected) => {
+  expect(pauseBefore({ ...question, chance, answer: { status: 429, retryAfterMs } })).toBe(expected);
 });
 
 test("no pause ever ends after the deadline", () => {
