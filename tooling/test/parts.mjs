@@ -79,6 +79,7 @@ export const fullParts = [
   { name: "external-databases", minutes: 10, e2e: "storage/external-databases" },
   { name: "import-export", minutes: 40, e2e: "storage/import-export" },
   { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
+  { name: "invariants", minutes: 15, e2e: "storage/invariants" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
   { name: "torture", minutes: 10, e2e: "torture" },

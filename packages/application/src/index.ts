@@ -77,6 +77,11 @@ export { derivedId } from "./execution/derived-id.ts";
 export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";
 export { type StoredOutput, storedOutput } from "./execution/stored-output.ts";
+export { hasInvariants, invariantNamesOf, violatedBy } from "./invariants/check-values.ts";
+export { withPredicates } from "./invariants/predicates.ts";
+export { RangeHistory } from "./invariants/range-history.ts";
+export { enforces, entangledObjects, rangeIndexesOf } from "./invariants/ranges.ts";
+export { InvariantViolated } from "./invariants/violation.ts";
 export { type RepairInput, type RepairWrite, repairWriteOf } from "./repair/repair-operation.ts";
 export { ObjectExists } from "./execution/transaction-buffer.ts";
 export {

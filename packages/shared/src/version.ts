@@ -4,4 +4,4 @@ export const PRODUCT_VERSION = "0.2.0";
 export const DATA_FORMAT = 16;
 
 /** Rises when servers learn a message that older ones would refuse. They report it, so the manager knows when to use it. */
-export const PROTOCOL_REVISION = 1;
+export const PROTOCOL_REVISION = 2;

@@ -136,6 +136,10 @@ export const PROBLEMS = {
     "The request would create an object that exists or store a unique value twice, and the operation has no refusal for that. Nothing was changed.",
     "Do not retry unchanged. Remove the duplicate, and use a new key.",
   ],
+  invariant: [
+    "The request would violate an invariant of an object type, which `detail` names, and the operation has no refusal for that. Nothing was changed.",
+    "Do not retry unchanged. Correct the request, and use a new key.",
+  ],
   "key-reused": [
     "The client has already used this `Idempotency-Key` with another operation or input.",
     "Use a new key for a new request. A retry must have the same input.",

@@ -79,7 +79,7 @@ const INFRASTRUCTURE_PROBLEMS: readonly (readonly [status: string, description: 
   ["400", "The request is malformed; the problem names each field"],
   ["401", "The client key or token is missing or invalid"],
   ["403", "The request was blocked or quarantined"],
-  ["409", "The request would store a duplicate, or was cancelled"],
+  ["409", "The request would store a duplicate or violate an invariant, or was cancelled"],
   ["410", "The idempotency key has expired"],
   ["413", "The request is too large"],
   ["415", "The request body is not JSON"],

@@ -7,6 +7,7 @@ import {
   type ContractProblem,
   derivedReadsOf,
   indexLayoutOf,
+  invariantNamesOf,
   type JsonSchema,
   sealedInputProblems,
 } from "@redoubt/application";
@@ -70,6 +71,7 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
     ...inputFormsOf(contract),
     operationOf,
     derivedReads: derivedReadsOf(contract),
+    invariants: new Set(Object.values(contract.objects).flatMap(invariantNamesOf)),
     indexLayout: indexLayoutOf(contract),
     hasUsers: contract.users !== undefined,
     validate: (operation, inputText) =>

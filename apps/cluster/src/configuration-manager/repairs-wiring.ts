@@ -1,10 +1,9 @@
 /** Connects repairs to the rest of the manager. */
 import { join } from "node:path";
 import { StoredData } from "@redoubt/application";
-import { PROTOCOL_REVISION } from "@redoubt/shared";
 import { tryOr } from "../adapters/try-or.ts";
 import { AdministrationError } from "./api/actor.ts";
-import { currentValues } from "./application/versions/current-values.ts";
+import { currentValues, Upgrader } from "./application/versions/current-values.ts";
 import type { Version } from "./application/repairs/planning/reexecution.ts";
 import { RepairStore } from "./application/repairs/repair-store.ts";
 import { Repairs } from "./application/repairs/repairs.ts";
@@ -19,6 +18,7 @@ import type { StoredData as Subjects } from "./stored-data.ts";
 /** Execution servers are left out, because a compromised one could block every repair by what it reports. */
 const TRUSTED = ["traffic-regulator", "state-replica", "acceptance-test-server"] as const;
 
+const REVISION_OF_REPAIRS = 1;
 const ERASE_MS = 10_000;
 
 interface Parts extends BaseParts<"server" | "database" | "regulator" | "registry"> {
@@ -63,11 +63,16 @@ export function repairsOf(manager: Parts): Repairs {
       valuesAt: (objects, cursor) => history.valuesAt(objects, cursor),
       replay: (request) => regulator.replay(request),
       upgrade: (hash, type, stored) => currentValues(join(manager.server.layout.applications, hash), type, stored),
+      violation({ hash, contract }, type, stored) {
+        const upgrader = new Upgrader(join(manager.server.layout.applications, hash));
+        return upgrader.violation(contract, type, stored).finally(() => upgrader.close());
+      },
       versionOf: (hash) => tryOr(() => load(hash), undefined),
     },
     checkServers() {
       const older = TRUSTED.flatMap((component) => registry.of(component)).find(
-        ({ state, health }) => state === "up" && health && (health.counters.protocolRevision ?? 0) < PROTOCOL_REVISION,
+        ({ state, health }) =>
+          state === "up" && health && (health.counters.protocolRevision ?? 0) < REVISION_OF_REPAIRS,
       );
       if (older)
         throw new AdministrationError(

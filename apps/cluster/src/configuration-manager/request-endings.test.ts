@@ -78,7 +78,7 @@ const ENDINGS: [name: string, scene: Scene, status: number, summary: string, fin
     "an exceeded limit",
     (desk) => desk.fail("oversize"),
     422,
-    "Quarantined: it exceeded a limit or would have stored a duplicate",
+    "Quarantined: it exceeded a limit, or would have stored a duplicate or violated an invariant",
     "unproved",
   ],
   ["an open circuit", withheld, 500, `Withheld: ${FAILED}`],

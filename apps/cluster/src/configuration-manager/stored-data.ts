@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../archive/file-errors.ts";
 import { inStep } from "../runtime/in-step.ts";
+import { objectNames } from "./application/data-export/object-names.ts";
 import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
 import { Timeline } from "./application/history/timeline.ts";
@@ -85,7 +86,15 @@ export class StoredData {
     this.timeline = new Timeline(this.history, memory.value.restores);
     const { database, applications } = manager;
     const removed = () => manager.repairs.removedBy();
-    this.checks = new HistoryChecks({ history: this.history, applications, database, log, jobs, removed });
+    this.checks = new HistoryChecks({
+      history: this.history,
+      names: objectNames(state),
+      applications,
+      database,
+      log,
+      jobs,
+      removed,
+    });
     this.retention = new Retention(manager, () => this.history.holds);
     this.relay = {
       agents: manager.agents,

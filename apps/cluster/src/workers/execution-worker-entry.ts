@@ -15,7 +15,14 @@ import { readFileSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import { pathToFileURL } from "node:url";
 import type { ContractJson } from "@redoubt/application";
-import { derivedId, ObjectExists, runOperation, valueNow } from "@redoubt/application";
+import {
+  derivedId,
+  hasInvariants,
+  InvariantViolated,
+  ObjectExists,
+  runOperation,
+  valueNow,
+} from "@redoubt/application";
 import { duplicateReport } from "@redoubt/shared";
 import { captureConsole } from "./console-output.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
@@ -55,6 +62,7 @@ const application = (await import(pathToFileURL(`${directory}/execution.mjs`).hr
 };
 const ownUpgrades = Object.keys(application.upgrades ?? {}).length > 0 ? application.upgrades : undefined;
 const needsAcceptance =
+ hasInvariants(contract) ||
   Object.values(contract.operations).some(({ derived, preconditions }) => derived || preconditions) ||
   (!ownUpgrades && Object.values(contract.objects).some(({ version }) => version > 1));
 /** What is written once is computed with a copy of the acceptance tests. Testers load their own and trust nothing of this one. */
@@ -146,6 +154,7 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
 }
 
 function failureOf(error: unknown): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
+  if (error instanceof InvariantViolated) return { reason: "oversize", detail: error.message };
   if (error instanceof ObjectExists)
     return { reason: "oversize", detail: duplicateReport(error.message + places.framesOf(error)) };
   const detail = error instanceof Error ? describe(error) : "the handler threw a value that is not an Error";

@@ -3,7 +3,7 @@
  * justified. Acceptance tests are pure and synchronous, and are built from the combinators in this folder.
  */
 import type { ChangeOf, ChangeView } from "../change/types.ts";
-import type { ContractDefinition, InputOf, OperationName, OutputOf, RefusalName } from "../contract/define-contract.ts";
+import type { ContractDefinition, InputOf, ObjectType, OperationName, OutputOf, RefusalName, ValueOf } from "../contract/define-contract.ts";
 import type { DataOf, IsDerived, ResultsOf } from "../data/data-types.ts";
 import type { EmittedEffect } from "../effects/effect-contract.ts";
 import type { CallerOf, GuardedBy, GuardName, GuardNamed, PreconditionRefusal } from "../preconditions/types.ts";
@@ -97,6 +97,11 @@ type GuardView<Contract extends ContractDefinition, Guard> = ChangeView<
 
 export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
+} & {
+  /** By object type and name: what must be true of every stored object, whichever operation writes it. */
+  readonly $invariants?: {
+    readonly [Type in ObjectType<Contract>]?: Readonly<Record<string, (value: ValueOf<Contract, Type>) => boolean>>;
+  };
 } & ([GuardName<Contract>] extends [never]
   ? unknown
   : {

@@ -11,13 +11,14 @@ import { builtInRoutine } from "../data/built-ins.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { INVALID_CODE, takesCode } from "../users/code-text.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
+import { genesisProblems, type Invariants } from "../invariants/check-values.ts";
+import { PREDICATES_KEY, predicateProblems, predicatesIn } from "../invariants/predicates.ts";
 import { ownField } from "./json-values.ts";
 
 const GUARDS = "$guards";
 
 /** A contract ready to test changes with. */
-export interface AcceptanceApplication {
-  readonly contract: ContractJson;
+export interface AcceptanceApplication extends Invariants {
   readonly routines: ReadonlyMap<string, AcceptanceRoutine>;
   /** The `upgrades` export of acceptance.ts: the upgrade steps for object schemas. */
   readonly upgrades: unknown;
@@ -49,15 +50,18 @@ export function prepareAcceptance(
   }
   if (isRecord(routines))
     for (const name of Object.keys(routines))
-      if (name !== GUARDS && !Object.hasOwn(contract.operations, name))
+      if (name !== GUARDS && name !== PREDICATES_KEY && !Object.hasOwn(contract.operations, name))
         problems.push({
           where: `operation ${name}`,
           field: "",
           message: "has an acceptance test but is not in the contract",
         });
+  const predicates = predicatesIn(routines);
+  problems.push(...predicateProblems(contract, predicates));
+  if (problems.length === 0) problems.push(...genesisProblems({ contract, predicates }));
   if (problems.length > 0) return fail(problems);
   openReaders(contract);
-  return ok({ contract, routines: found, upgrades });
+  return ok({ contract, routines: found, upgrades, predicates });
 }
 
 const isFunction = (value: unknown): boolean => typeof value === "function";

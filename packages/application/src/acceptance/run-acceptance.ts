@@ -31,6 +31,7 @@ import { jsonEqual } from "./json-values.ts";
 import { mismatchOf } from "./mismatch.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "./record.ts";
+import { checkInvariants } from "../invariants/check-values.ts";
 
 export interface AcceptanceHelpers {
   /** Searches the caller's store for confidential strings. Without it, the leak check is left to the caller. */
@@ -44,7 +45,7 @@ export interface AcceptanceHelpers {
 /**
  * Decides whether a change is accepted. Stable names of the built-in checks: `operation`, `access-template`, `access-log`, `read-only`,
  * `reply-status`, `reply-schema`, `object-schema`, `completeness`, `refusal-unknown`, `refusal-with-writes`,
- * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`, `index`, `unique`, `limit`,
+ * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`, `index`, `unique`, `invariant`, `limit`,
  * `credential`, `reply-derived`, `refusal-missed`, `effects`, `effects-unjudged`; of the combinators `conserves`,
  * `only-changes`, `unchanged`; `must` gives its own.
  */
@@ -72,6 +73,9 @@ function firstFailure(
     const written = schemaFailure(application, given);
     if (written) return written;
     const record = normalizedRecord(application, given);
+    // They apply even if this version cannot judge the operation.
+    const violation = record.isPast ? checkInvariants(application, record.writes, true) : undefined;
+    if (violation) return violation;
     const operation = operationOf(application.contract, record.operation);
     if (!operation) return { check: "operation", detail: `"${record.operation}" is not an operation of the contract` };
     const change = operation.scoped
@@ -190,6 +194,8 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     const wrong = valueProblem(readers.object(type), after);
     if (wrong !== undefined) return { check: "object-schema", detail: `${object}: ${wrong}` };
   }
+  const violation = record.isPast ? undefined : checkInvariants(application, record.writes);
+  if (violation) return violation;
   const read = new Set(record.reads.map(({ object }) => object));
   const written = new Set(record.writes.map(({ object }) => object));
   for (const { object, mode, complete } of access)
@@ -200,7 +206,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
   const routine = application.routines.get(operation.name);
   const view = viewOf(record, results);
   for (const { check } of BUILT_INS) {
-    const failure = check?.({ contract, operation, record, view });
+    const failure = check?.({ contract, predicates: application.predicates, operation, record, view });
     if (failure) return failure;
   }
   const mayEmit = operation.effects !== undefined;

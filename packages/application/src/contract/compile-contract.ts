@@ -33,6 +33,7 @@ import { isKeySchema, schemaAt } from "./schema/schema-path.ts";
 import type { PathStep } from "./template.ts";
 import { parseTemplate } from "./template.ts";
 import { reportUnsatisfiable } from "./unsatisfiable.ts";
+import { compileInvariants, withRangeIndexes } from "../invariants/compile-invariants.ts";
 
 /** `where` is `operation transfer`, `object account`, `genesis` or `contract`; `field` is the field within it. */
 export interface ContractProblem {
@@ -150,7 +151,8 @@ function compileObject(type: string, object: ObjectDefinition, report: Report): 
     schema: schema?.json ?? {},
     ...(schema ? { rules: schema.rules } : {}),
     confidential: object.confidential ?? [],
-    ...compileIndexes(type, object, schema?.json, report),
+    ...compileIndexes(type, withRangeIndexes(object), schema?.json, report),
+    ...compileInvariants(object, schema?.json, report),
     ...(object.deletable ? { deletable: true } : {}),
   };
 }

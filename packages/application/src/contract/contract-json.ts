@@ -9,6 +9,7 @@ import type { Precondition } from "../preconditions/types.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 import type { AccountContract, SecretsContract, UsersContract } from "../users/types.ts";
 import type { CorsContract, ErrorsContract, OperationRoute } from "./http-contract.ts";
+import type { Exclusion, InvariantsContract } from "../invariants/types.ts";
 
 export type { OperationRoute };
 
@@ -64,6 +65,7 @@ export interface IndexContract {
   readonly sum?: readonly string[];
   /** No query counts its groups, so their sizes are not stored. */
   readonly uncounted?: true;
+  readonly exclusion?: Exclusion;
 }
 
 /** One line of an operation's access list. */
@@ -141,7 +143,7 @@ export interface ConfidentialField {
   readonly visibleTo: "naming-operations";
 }
 
-export interface ObjectContract {
+export interface ObjectContract extends InvariantsContract {
   readonly type: string;
   readonly title: string;
   readonly version: number;

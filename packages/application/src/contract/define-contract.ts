@@ -16,8 +16,9 @@ import type {
   RefusalContract,
 } from "./contract-json.ts";
 import type { CorsContract, ErrorsContract } from "./http-contract.ts";
+import type { InvariantsDefinition } from "../invariants/types.ts";
 
-export interface ObjectDefinition {
+export interface ObjectDefinition extends InvariantsDefinition {
   readonly title?: string;
   readonly schema: z.ZodType;
   /** Parts of the key after `type/`: `{customer}`, `{branch}/{teller}`. */

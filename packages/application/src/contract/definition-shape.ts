@@ -7,6 +7,7 @@ import { ACCOUNT_SHAPE, USERS_SHAPE } from "../users/shapes.ts";
 import { ROUTE_METHODS, WEBHOOK_SCHEMES } from "./http-contract.ts";
 import { nearestName } from "./nearest.ts";
 import { describe } from "./template.ts";
+import { invariantShapes } from "../invariants/compile-invariants.ts";
 
 type Report = (field: string, message: string) => void;
 
@@ -88,6 +89,7 @@ export const SHAPES = {
     linked: z.boolean().optional(),
     anyKey: z.boolean().optional(),
     deletable: z.boolean().optional(),
+    ...invariantShapes(),
   }),
   operation: z.strictObject({
     title: text,

@@ -5,16 +5,17 @@
 import type { AcceptanceView } from "../acceptance/acceptance-view.ts";
 import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-acceptance.ts";
 import type { AcceptanceRecord } from "../acceptance/record.ts";
-import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
+import type { OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { OUTBOX_BUILT_IN } from "../effects/outbox-built-in.ts";
 import { CREDENTIALS } from "../users/credentials.ts";
 import { INDEX_BUILT_IN } from "./index-builds/index-built-in.ts";
+import type { Invariants } from "../invariants/check-values.ts";
 
 export interface BuiltIn {
   /** Adds its object types, operations and access entries to a contract that uses the feature, before that is compiled. */
   readonly extend?: (definition: ContractDefinition) => ContractDefinition;
-  /** Handlers of its operations, by name. They run in the execution server's worker and are not trusted. Their fourth argument is the contract. */
+  /** Handlers of its operations, by name. They run in the execution server's worker and are not trusted. Their last arguments are the contract and its predicates. */
   readonly handlers?: Readonly<Record<string, unknown>>;
   /** Acceptance tests of its operations, by name. */
   readonly routines?: Readonly<Record<string, AcceptanceRoutine>>;
@@ -22,8 +23,7 @@ export interface BuiltIn {
   readonly check?: (change: JudgedChange) => CheckFailure | undefined;
 }
 
-export interface JudgedChange {
-  readonly contract: ContractJson;
+export interface JudgedChange extends Invariants {
   readonly operation: OperationContract;
   readonly record: AcceptanceRecord;
   readonly view: AcceptanceView;

@@ -45,9 +45,9 @@ export function compileIndexes(
   report: Report,
 ): Pick<ObjectContract, "indexes" | "unique" | "upgradedFields" | "linked" | "anyKey"> {
   const indexes: Record<string, IndexContract> = {};
-  for (const [name, { by = [], order = [], sum = [] }] of Object.entries(object.indexes ?? {})) {
-    indexes[name] = { by, order, ...(sum.length > 0 && { sum }) };
-    const reportIndex = (message: string): void => report("indexes", `${name}: ${message}`);
+  for (const [name, { by = [], order = [], sum = [], exclusion }] of Object.entries(object.indexes ?? {})) {
+    indexes[name] = { by, order, ...(sum.length > 0 && { sum }), ...(exclusion && { exclusion, uncounted: true }) };
+    const reportIndex = (message: string): void => report(exclusion ? "noOverlap" : "indexes", `${name}: ${message}`);
     if (!INDEX_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
     const fields = [...by, ...order.map(orderPath)];
     if (schema) {
@@ -57,7 +57,7 @@ export function compileIndexes(
       checkSums(schema, sum, reportIndex);
     }
     for (const { field } of object.confidential ?? [])
-      if (fields.includes(field) || sum.includes(field))
+      if (fields.includes(field) || sum.includes(field) || Object.hasOwn(exclusion?.where ?? {}, field))
         reportIndex(`"${field}" is confidential, but index pages store their values in clear text`);
   }
   const unique = object.unique ?? [];

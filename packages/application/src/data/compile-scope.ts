@@ -231,7 +231,8 @@ class EntryCompiler {
   }
 
   distinct({ field = "", limit }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
-    const [index = ""] = Object.entries(type.indexes ?? {}).find(([, { by }]) => by[0] === field) ?? [];
+    const [index = ""] =
+      Object.entries(type.indexes ?? {}).find(([, { by, exclusion }]) => !exclusion && by[0] === field) ?? [];
     if (index === "") this.#report(`distinct needs an index of ${type.type} whose first "by" field is "${field}"`);
     if (typeof limit === "string") this.#report("the limit of distinct must be a number");
     else this.#paging("limit", limit, LIMITS.queryRowsMax);

@@ -45,6 +45,7 @@ export function findIndex(
 ): readonly [name: string, index: IndexContract] | undefined {
   return Object.entries(type.indexes ?? {}).find(
     ([, index]) =>
+      !index.exclusion &&
       index.by.length === fields.length &&
       fields.every((field) => index.by.includes(field)) &&
       sum.every((field) => index.sum?.includes(field)) &&

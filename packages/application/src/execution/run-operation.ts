@@ -27,6 +27,9 @@ import type { ExecutionContext, Transaction } from "./define-execution.ts";
 import { plainJson } from "./plain-json.ts";
 import { Refusal, refusalNameOf } from "./refusal.ts";
 import { TransactionBuffer } from "./transaction-buffer.ts";
+import { constrainedType } from "../invariants/check-values.ts";
+import { refuseViolation } from "../invariants/own-check.ts";
+import { predicatesIn } from "../invariants/predicates.ts";
 
 export interface OperationRun {
   readonly contract: ContractJson;
@@ -94,10 +97,16 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
     );
     await buffer.finished();
     const writes = buffer.writes();
-    const body = derived
-      ? derivedReply(run.contract, routine, viewOfRun(run, derived, writes))
-      : plainJson(given, "the reply");
+    const changed = derived && viewOfRun(run, derived, writes);
+    const body = changed ? derivedReply(run.contract, routine, changed) : plainJson(given, "the reply");
     const result = { reply: { status: 200, body }, reads: reads(), writes };
+    const invariants = { contract: run.contract, predicates: predicatesIn(run.routines) };
+    const constrained = writes.filter(({ object }) => constrainedType(invariants, object));
+    if (constrained.length > 0) {
+      const after = changed ?? viewOfRun(run, loaded ?? { before: await valuesBefore(buffer) }, writes);
+      const handlersTest = handler && routineOf(run.routines, operation.name);
+      refuseViolation(invariants, handlersTest, { ...after, reply: result.reply }, constrained);
+    }
     return account ? withAccount(operation, account, result) : result;
   } catch (thrown) {
     const reply = refusalReply(run.contract, operation, thrown);
@@ -134,10 +143,16 @@ async function loadScope(
   return { scope, before: new Map(objects.map((object, at) => [object, values[at]])) };
 }
 
+/** Of the objects that the handler has read or written. */
+async function valuesBefore(buffer: TransactionBuffer): Promise<LoadedScope["before"]> {
+  const objects = [...buffer.reads(), ...buffer.writes().map(({ object }) => object)];
+  return new Map(await Promise.all(objects.map(async (object) => [object, await buffer.before(object)] as const)));
+}
+
 /** The view that a tester will have of this run. */
 function viewOfRun(
   run: OperationRun,
-  { scope, before }: LoadedScope,
+  { scope, before }: Pick<LoadedScope, "before"> & Partial<LoadedScope>,
   writes: OperationResult["writes"],
 ): AcceptanceView {
   const { contract, operation, input, principal, now } = run;
@@ -159,12 +174,14 @@ function viewOfRun(
     })),
     reply: { status: 200, body: undefined },
   };
-  return viewOf(record, scope.results, run.deriveId);
+  return viewOf(record, scope?.results, run.deriveId);
 }
 
-function builtInOf({ contract, operation }: OperationRun): AnyHandler | undefined {
+function builtInOf({ contract, operation, routines }: OperationRun): AnyHandler | undefined {
   const handler = builtInHandler(operation) as ((...all: unknown[]) => unknown) | undefined;
-  return handler && ((transaction, input, context) => handler(transaction, input, context, contract));
+  return (
+    handler && ((transaction, input, context) => handler(transaction, input, context, contract, predicatesIn(routines)))
+  );
 }
 
 function handlerOf(handlers: unknown, name: string): AnyHandler | undefined {

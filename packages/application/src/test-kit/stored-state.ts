@@ -3,7 +3,7 @@
  * an acceptance test sees exactly what it will see on a replica, including key order.
  */
 import { createHash } from "node:crypto";
-import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, inCanonicalOrder } from "@redoubt/shared";
+import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, inCanonicalOrder, invariantIn } from "@redoubt/shared";
 import type { AcceptanceRecord } from "../acceptance/record.ts";
 import { recordOfStored } from "../acceptance/stored-record.ts";
 import type { ContractJson } from "../contract/contract-json.ts";
@@ -12,6 +12,7 @@ import { StoredData } from "../data/stored-data.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
 import { type StoredOutput, storedOutput } from "../execution/stored-output.ts";
 import { normalizedInput } from "../rules/contract-readers.ts";
+import { InvariantViolated } from "../invariants/violation.ts";
 
 export const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
@@ -42,6 +43,7 @@ export function indexWritesOf(
   storedOf: (object: string) => string | null,
 ): Pick<StoredOutput, "reads" | "writes"> {
   const derived = new StoredData(contract).deriveIndexWrites(writes, storedOf);
+  if (derived.kind === "failed" && invariantIn(derived.detail)) throw new InvariantViolated(derived.detail);
   if (derived.kind === "failed") throw new Error(derived.detail);
   return derived;
 }

@@ -105,7 +105,7 @@ export class TestKit {
     this.#confidential.update(object, value);
   }
 
-  /** Runs an operation, judges it, and applies its writes if they were accepted. Rejects if the handler throws. */
+  /** Runs an operation, judges it, and applies its writes if they were accepted. Rejects if the handler throws, or on a duplicate or a violated invariant. */
   async run(operation: string, input: unknown, request: TrialRequest = {}): Promise<Trial> {
     const facts = factsOf(this.contract, operation, input, request);
     const refusal = admissionProblem(this.contract, operation, input, { ...facts, roles: request.roles });

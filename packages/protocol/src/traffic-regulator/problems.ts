@@ -17,6 +17,7 @@ const PROBLEMS = {
   "unknown-request": { status: 404, title: "Unknown request" },
   cancelled: { status: 409, title: "An administrator cancelled the request" },
   duplicate: { status: 409, title: "The request would store a duplicate" },
+  invariant: { status: 409, title: "The request would violate an invariant" },
   "key-expired": { status: 410, title: "The idempotency key has expired" },
   "too-large": { status: 413, title: "The request is too large" },
   "unsupported-media-type": { status: 415, title: "The body must be JSON" },

@@ -53,6 +53,8 @@ export interface RegulatedApplication extends ApplicationPort {
   readonly hasUsers?: boolean;
   /** By object type: differs between two versions if one cannot use the indexes that the other maintains. */
   readonly indexLayout?: ReadonlyMap<string, string>;
+  /** Names of the invariants of all object types. */
+  readonly invariants?: ReadonlySet<string>;
   /** Names of the contract's initial objects. */
   readonly genesisObjects: readonly string[];
 }

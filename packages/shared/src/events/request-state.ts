@@ -50,7 +50,7 @@ const OTHER_STOPS: ReadonlyMap<string, string> = new Map([
   ["request-cancelled", "was cancelled by an administrator"],
   ["attempt-limit", "was interrupted too often"],
   ["thrown", "made its handler throw an error"],
-  ["oversize", "exceeded a limit or would have stored a duplicate"],
+  ["oversize", "exceeded a limit, or would have stored a duplicate or violated an invariant"],
   ["crash", "crashed its worker"],
   ["process-gone", "crashed its server"],
   ["timeout", "timed out"],

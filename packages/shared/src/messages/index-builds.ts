@@ -16,6 +16,8 @@ export type IndexConflict = {
   readonly fields: readonly string[];
   /** Both had that value at one moment. Otherwise the holder may have changed since it was indexed. */
   readonly isDuplicate: boolean;
+  /** Instead of `fields`: the invariant that the two violate. For a predicate, `holder` is the object itself. */
+  readonly invariant?: string;
 };
 
 export type IndexBatchReply = {

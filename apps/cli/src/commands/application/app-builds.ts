@@ -1,5 +1,6 @@
 /** Follows and cancels the deployments that change indexes. */
 import { setTimeout as pause } from "node:timers/promises";
+import { conflictSentence } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -31,9 +32,7 @@ export function describeBuild({ version, state, detail, duplicates, isCleaning }
   if (state === "building") return `changing indexes for version ${version}: ${detail}`;
   const cleaning = isCleaning ? ["unused index objects are being deleted in the background"] : [];
   if (state === "done") return [`the indexes of version ${version} are in place`, ...cleaning].join("; ");
-  const pairs = duplicates.map(
-    ({ fields, objects }) => `${objects.join(" and ")} have the same ${fields.join(" and ")}`,
-  );
+  const pairs = duplicates.map(conflictSentence);
   return [`version ${version} was not activated: ${detail}`, ...pairs].join("\n");
 }
 

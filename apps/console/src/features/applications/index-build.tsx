@@ -68,13 +68,13 @@ function Outcome({ build: { version, state, detail, duplicates } }: { build: Bui
       />
       {duplicates.length > 0 && (
         <Table label="Duplicates">
-          <Head titles={["Object", "Same values as", "Fields"]} />
+          <Head titles={["Object", "Conflicts with", "Unique fields or invariant"]} />
           <tbody>
-            {duplicates.map(({ fields, objects: [holder, object] }) => (
+            {duplicates.map(({ fields, invariant, objects: [holder, object] }) => (
               <Row key={object}>
                 <Cell className="break-all font-mono">{inert(object)}</Cell>
-                <Cell className="break-all font-mono">{inert(holder)}</Cell>
-                <Cell>{inert(fields.join(", "))}</Cell>
+                <Cell className="break-all font-mono">{holder === object ? "–" : inert(holder)}</Cell>
+                <Cell>{inert(invariant ?? fields.join(", "))}</Cell>
               </Row>
             ))}
           </tbody>

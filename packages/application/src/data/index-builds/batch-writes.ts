@@ -8,7 +8,9 @@ import { type ContractJson, type ObjectContract, objectContractOf } from "../../
 import { type IndexStore, type ObjectChange, updateIndex } from "../indexes/index-store.ts";
 import { buildOf, declaredName, type IndexRecord } from "../indexes/stored-names.ts";
 import { keyOfObject, recordsPrefix, typeOfObject } from "../names.ts";
-import { BATCH_OBJECT, type Batch, type BatchRow, conflictsName } from "./batch.ts";
+import { BATCH_OBJECT, type Batch, type BatchRow, conflictsName, partsBeingBuilt } from "./batch.ts";
+import { entriesOf } from "../indexes/object-entries.ts";
+import { claimRange, movedRanges, objectOf, rangeIndexesOf, rangeTree } from "../../invariants/ranges.ts";
 
 /** Throws if the batch is malformed. */
 export function deriveBatchWrites(store: IndexStore, contract: ContractJson, changes: readonly ObjectChange[]): void {
@@ -16,8 +18,16 @@ export function deriveBatchWrites(store: IndexStore, contract: ContractJson, cha
   const { indexBuild: build = 0 } = contract;
   for (const object of batch?.drop ?? []) if (store.before(object) !== null) store.set(object, null);
   if (!batch?.rows.length) return;
-  for (const row of batch.rows) indexRow(store, objectContractOf(contract, row[0]) as ObjectContract, build, row);
-  claimValues(store, build, batch.rows);
+  const typeOf = ([object]: BatchRow): ObjectContract => objectContractOf(contract, object) as ObjectContract;
+  const indexed = batch.rows.filter((row) => partsBeingBuilt(contract, typeOf(row)).length > 0);
+  for (const row of indexed) indexRow(store, typeOf(row), build, row);
+  const overlaps = indexed.flatMap((row) => claimRanges(store, typeOf(row), build, row));
+  const wrong = Object.entries(batch.violations ?? {}).map(([object, invariant]) => ({
+    object,
+    holder: object,
+    invariant,
+  }));
+  claimValues(store, build, batch.rows, [...overlaps, ...wrong]);
 }
 
 function indexRow(store: IndexStore, type: ObjectContract, build: number, [object, next]: BatchRow): void {
@@ -29,19 +39,46 @@ function indexRow(store: IndexStore, type: ObjectContract, build: number, [objec
   store.set(name, next);
   const change = { object, before: previous?.values ?? null, after: next?.values ?? null };
   for (const [stored, index] of Object.entries(type.indexes ?? {}))
-    if (buildOf(stored) === build) updateIndex(store, type.type, stored, index, change);
+    if (buildOf(stored) === build && !index.exclusion) updateIndex(store, type.type, stored, index, change);
+  for (const index of rangesBeingBuilt(type, build))
+    for (const entry of movedRanges(index, change).released)
+      store.attempt(() => void rangeTree(store, index).update(entry, false));
   for (const [stored, holder] of Object.entries(previous?.holders ?? {}))
     if (next?.holders[stored] !== holder && store.before(holder) === key) store.set(holder, null);
+}
+
+type Violation = Pick<IndexConflict, "object" | "holder" | "invariant">;
+
+const rangesBeingBuilt = (type: ObjectContract, build: number) =>
+  rangeIndexesOf(type).filter(({ stored }) => buildOf(stored) === build);
+
+/** A range that is taken stays out of the index, and is a conflict like a unique value. */
+function claimRanges(store: IndexStore, type: ObjectContract, build: number, [object, record]: BatchRow): Violation[] {
+  const violations: Violation[] = [];
+  for (const index of rangesBeingBuilt(type, build))
+    for (const entry of entriesOf(index, keyOfObject(object), record?.values ?? null))
+      store.attempt(() => {
+        const other = claimRange(rangeTree(store, index), index, entry);
+        if (other) violations.push({ object, holder: objectOf(index, other), invariant: index.exclusion.name });
+      });
+  return violations;
 }
 
 /**
  * A value that is taken is no failure here, because its holder may have changed since it was indexed. It is a duplicate only
  * if both objects are in this batch. The conflict stays listed until its object is indexed without one.
  */
-function claimValues(store: IndexStore, build: number, rows: readonly BatchRow[]): void {
+function claimValues(
+  store: IndexStore,
+  build: number,
+  rows: readonly BatchRow[],
+  violations: readonly Violation[],
+): void {
   const objects = new Set(rows.map(([object]) => object));
   const listed = (store.before(conflictsName(build)) ?? []) as readonly IndexConflict[];
   const conflicts = new Map(listed.filter(({ object }) => !objects.has(object)).map((each) => [each.object, each]));
+  for (const each of violations)
+    conflicts.set(each.object, { ...each, fields: [], isDuplicate: objects.has(each.holder) });
   for (const [object, record] of rows)
     for (const [stored, name] of Object.entries(record?.holders ?? {}))
       store.attempt(() => {

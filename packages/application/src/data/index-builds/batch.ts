@@ -5,8 +5,11 @@
  */
 import { canonicalJson } from "@redoubt/shared";
 import { type ContractJson, type ObjectContract, objectContractOf } from "../../contract/contract-json.ts";
-import { entriesOf, fieldValue, scalarOf } from "../indexes/index-entries.ts";
+import { fieldValue, scalarOf } from "../indexes/index-entries.ts";
 import { buildOf, holderOf, type IndexPart, type IndexRecord, partsOf } from "../indexes/stored-names.ts";
+import { entriesOf } from "../indexes/object-entries.ts";
+import { violatedBy } from "../../invariants/check-values.ts";
+import type { Predicates } from "../../invariants/types.ts";
 
 export const BATCH_OBJECT = "$build/batch";
 
@@ -14,7 +17,7 @@ export const conflictsPrefix = (build: number): string => `$indexed/conflicts/${
 
 export const conflictsName = (build: number): string => `${conflictsPrefix(build)}all`;
 
-/** The record is null for an object that does not exist. */
+/** The record is null for an object that does not exist, or is only checked. */
 export type BatchRow = readonly [object: string, record: IndexRecord | null];
 
 export interface Batch {
@@ -22,6 +25,8 @@ export interface Batch {
   readonly serial: number;
   readonly rows: readonly BatchRow[];
   readonly drop: readonly string[];
+  /** By object: the invariant that its value violates. */
+  readonly violations?: Readonly<Record<string, string>>;
 }
 
 export interface BatchInput {
@@ -42,7 +47,9 @@ export function nextBatch(
   contract: ContractJson,
   { objects = [], drop = [] }: BatchInput,
   read: (object: string) => unknown,
+  predicates?: Predicates,
 ): Batch {
+  const violations: Record<string, string> = {};
   const rows: BatchRow[] = [];
   let [bytes, indexObjects] = [0, 0];
   for (const object of objects) {
@@ -50,14 +57,22 @@ export function nextBatch(
     if (!type) throw new Error(`${object} is of no type of the contract`);
     const parts = partsBeingBuilt(contract, type);
     const value = read(object);
-    const row: BatchRow = [object, value === null ? null : recordOf(type, parts, value)];
-    bytes += new TextEncoder().encode(canonicalJson(row)).length;
+    const row: BatchRow = [object, value === null || parts.length === 0 ? null : recordOf(type, parts, value)];
+    const violated =
+      type.checkedAt === contract.indexBuild ? violatedBy({ contract, predicates }, object, value) : undefined;
+    bytes += new TextEncoder().encode(canonicalJson(violated ? [row, object, violated] : row)).length;
     indexObjects += parts.reduce((sum, part) => sum + costOf(type, part, value), 1);
     // Two objects with the same unique value must fit into one batch.
     if (rows.length >= 2 && (bytes > BYTES_MAX || indexObjects > INDEX_OBJECTS_MAX)) break;
     rows.push(row);
+    if (violated) violations[object] = violated;
   }
-  return { serial: ((read(BATCH_OBJECT) as Batch | null)?.serial ?? 0) + 1, rows, drop };
+  return {
+    serial: ((read(BATCH_OBJECT) as Batch | null)?.serial ?? 0) + 1,
+    rows,
+    drop,
+    ...(Object.keys(violations).length > 0 && { violations }),
+  };
 }
 
 /** An entry takes a leaf, perhaps its parent, and a count. */

@@ -28,10 +28,10 @@ const recordsIn = (types: Iterable<ObjectContract>): string[] =>
 
 export function buildScopeOf(
   stored: ReadonlyMap<string, ObjectContract>,
-  { contract, built, dropped }: IndexChange,
+  { contract, built, dropped, checked }: IndexChange,
   build: number,
 ): BuildScope {
-  const types = [...new Set(built.map(({ type }) => type))];
+  const types = [...new Set([...built.map(({ type }) => type), ...checked])];
   const own = types.flatMap((type) => [recordsPrefix(type, build), conflictsPrefix(build)]);
   const earlier = recordsIn(Object.keys(contract.objects).flatMap((type) => stored.get(type) ?? []));
   const kept = recordsIn(Object.values(contract.objects));

@@ -7,24 +7,29 @@ import type { ContractDefinition } from "../../contract/define-contract.ts";
 import type { Transaction } from "../../execution/define-execution.ts";
 import type { BuiltIn, JudgedChange } from "../built-ins.ts";
 import { BATCH_OBJECT, type Batch, type BatchInput, nextBatch } from "./batch.ts";
+import type { Predicates } from "../../invariants/types.ts";
 
 async function writeBatch(
   transaction: Transaction<ContractDefinition>,
   input: BatchInput,
   _context: unknown,
   contract: ContractJson,
+  predicates: Predicates | undefined,
 ): Promise<void> {
   const values = new Map<string, unknown>();
   for (const object of [BATCH_OBJECT, ...(input.objects ?? [])])
     values.set(object, await transaction.get(object as `${string}/${string}`));
-  const batch = nextBatch(contract, input, (object) => values.get(object));
+  const batch = nextBatch(contract, input, (object) => values.get(object), predicates);
   transaction.set(BATCH_OBJECT, batch);
 }
 
-function checkBatch({ contract, operation: { name }, view }: JudgedChange): CheckFailure | undefined {
+function checkBatch({ contract, predicates, operation: { name }, view }: JudgedChange): CheckFailure | undefined {
   if (name !== INDEX_BUILD_OPERATION && name !== INDEX_DROP_OPERATION) return undefined;
-  const expected = nextBatch(contract, view.input as BatchInput, (object) =>
-    view.before.get(object as `${string}/${string}`),
+  const expected = nextBatch(
+    contract,
+    view.input as BatchInput,
+    (object) => view.before.get(object as `${string}/${string}`),
+    predicates,
   );
   if (jsonEqual(view.after.get(BATCH_OBJECT), expected)) return undefined;
   return { check: "index", detail: "the batch does not match the stored objects as acceptance.ts upgrades them" };

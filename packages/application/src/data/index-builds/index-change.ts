@@ -6,6 +6,7 @@ import { canonicalJson } from "@redoubt/shared";
 import type { ContractJson, IndexContract, ObjectContract, OperationContract } from "../../contract/contract-json.ts";
 import { changedFields } from "../compare-data.ts";
 import { buildOf, type IndexPart, partsOf, storedAs } from "../indexes/stored-names.ts";
+import { rangeIndexesOf } from "../../invariants/ranges.ts";
 
 export interface ChangedPart extends IndexPart {
   readonly type: string;
@@ -21,6 +22,8 @@ export interface IndexChange {
   /** Types whose objects move to the linked object cluster. */
   readonly moved: readonly string[];
   readonly converted: readonly string[];
+  /** Types whose stored objects must be checked against invariants. */
+  readonly checked: readonly string[];
 }
 
 /** What the contracts do not show. */
@@ -31,8 +34,8 @@ export interface StoredFindings {
   readonly converted?: readonly string[];
 }
 
-export const hasWork = ({ built, dropped, moved, converted }: IndexChange): boolean =>
-  built.length + dropped.length + moved.length + converted.length > 0;
+export const hasWork = ({ built, dropped, moved, converted, checked }: IndexChange): boolean =>
+  built.length + dropped.length + moved.length + converted.length + checked.length > 0;
 
 /** Each type as the version that served it last has it. `served` is oldest first. */
 export const storedTypes = (served: readonly ContractJson[]): ReadonlyMap<string, ObjectContract> =>
@@ -47,19 +50,26 @@ export function planIndexChange(
 ): IndexChange {
   const [built, dropped, moved]: [ChangedPart[], ChangedPart[], string[]] = [[], [], []];
   const objects: Record<string, ObjectContract> = {};
+  const checked: string[] = [];
   for (const declared of Object.values(target.objects)) {
     const { type } = declared;
     const old = stored.get(type);
     const next = old ? withStoredNames(old, declared, build, damaged) : declared;
     const convertedAt = converted.includes(type) ? declared.version : old?.convertedAt;
-    objects[type] = convertedAt === undefined ? next : { ...next, convertedAt };
+    if (old && needsCheck(old, next, build)) checked.push(type);
+    const checkedAt = checked.includes(type) ? build : old?.checkedAt;
+    objects[type] = {
+      ...next,
+      ...(convertedAt !== undefined && { convertedAt }),
+      ...(checkedAt !== undefined && { checkedAt }),
+    };
     if (!old) continue;
     built.push(...lackedBy(old, next));
     dropped.push(...lackedBy(next, old));
     if (next.linked && !old.linked) moved.push(type);
   }
   if (canonicalJson(objects) === canonicalJson(target.objects))
-    return { contract: target, built, dropped, moved, converted };
+    return { contract: target, built, dropped, moved, converted, checked };
   const operations = Object.values(target.operations).map((each) => [each.name, withIndexNames(each, target, objects)]);
   return {
     contract: { ...target, objects, operations: Object.fromEntries(operations) },
@@ -67,8 +77,16 @@ export function planIndexChange(
     dropped,
     moved,
     converted,
+    checked,
   };
 }
+
+/** An upgrade may lead to values that an unchanged predicate rejects. */
+const needsCheck = (old: ObjectContract, next: ObjectContract, build: number): boolean =>
+  rangeIndexesOf(next).some(({ stored }) => buildOf(stored) === build) ||
+  Object.entries(next.predicates ?? {}).some(
+    ([name, digest]) => next.version > old.version || old.predicates?.[name] !== digest,
+  );
 
 function lackedBy(one: ObjectContract, other: ObjectContract): ChangedPart[] {
   const has = (part: IndexPart): boolean =>
@@ -92,8 +110,8 @@ function withStoredNames(
   const indexOf = ({ indexes }: ObjectContract, { kind, stored }: IndexPart): IndexContract | undefined =>
     kind === "index" ? indexes?.[stored] : undefined;
   const definitionOf = (type: ObjectContract, part: IndexPart): string => {
-    const { by = [], order = [], sum = [] } = indexOf(type, part) ?? {};
-    return canonicalJson([part.kind, part.fields, by, order, sum]);
+    const { by = [], order = [], sum = [], exclusion = null } = indexOf(type, part) ?? {};
+    return canonicalJson([part.kind, part.fields, by, order, sum, exclusion]);
   };
   // An index that has counts keeps them, because the active version may go on reading them.
   const serves = (kept: IndexPart, part: IndexPart): boolean =>
@@ -150,6 +168,7 @@ export const indexLayoutOf = ({ objects }: ContractJson): ReadonlyMap<string, st
   new Map(
     Object.values(objects).map((type) => {
       const parts = partsOf(type).map(({ kind, stored }) => `${kind} ${stored}`);
+      if (type.checkedAt !== undefined) parts.push(`checked ${type.checkedAt}`);
       return [type.type, [type.linked === true, ...parts.sort(), type.convertedAt ?? []].flat().join()];
     }),
   );

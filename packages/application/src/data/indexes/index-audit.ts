@@ -3,10 +3,11 @@ import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { IndexContract, ObjectContract } from "../../contract/contract-json.ts";
 import { countName, countsPrefix, holdersPrefix, keyOfObject, treeName } from "../names.ts";
 import { countIn, sumIn, withRow } from "./group-totals.ts";
-import { differsIn, type Entry, entriesOf, indexComparator } from "./index-entries.ts";
+import { differsIn, type Entry, indexComparator } from "./index-entries.ts";
 import { asPage, LAST, type Page, ROOT } from "./index-tree.ts";
 import { holderOf, type IndexPart, type IndexRecord, recordsOf } from "./stored-names.ts";
 import { Tally } from "./tally.ts";
+import { entriesOf } from "./object-entries.ts";
 
 /** Objects that `data verify` names for one index. @limit Administration */
 const EXAMPLES_MAX = 20;

@@ -1,4 +1,4 @@
-/** What an object contributes to an index, and how entries are ordered. */
+/** The values in the entries of an index, and how entries are ordered. */
 import type { IndexContract, ObjectContract } from "../../contract/contract-json.ts";
 import { sha256 } from "../hashes.ts";
 
@@ -49,27 +49,11 @@ export const isDescending = (orderField: string): boolean => orderField.startsWi
 
 export const orderPath = (orderField: string): string => (isDescending(orderField) ? orderField.slice(1) : orderField);
 
-/** One entry, or one for each distinct item where a `by` field is an array. None for an object that does not exist. */
-export function entriesOf(index: IndexContract, key: string, value: unknown): Entry[] {
-  if (value === null) return [];
-  let groups: Scalar[][] = [[]];
-  for (const field of index.by) {
-    const found = fieldValue(value, field);
-    const values = Array.isArray(found) ? [...new Set(found.map(groupValue))] : [groupValue(found)];
-    // The contract allows one array in an index. A value that breaks its schema must not multiply the entries.
-    const used = groups.length > 1 ? values.slice(0, 1) : values;
-    const longer: Scalar[][] = [];
-    for (const group of groups) for (const each of used) longer.push([...group, each]);
-    groups = longer;
-  }
-  const order = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
-  return groups.map((group) => [...group, ...order, key]);
-}
-
-export const fieldsOfIndex = ({ by, order, sum = [] }: IndexContract): string[] => [
+export const fieldsOfIndex = ({ by, order, sum = [], exclusion }: IndexContract): string[] => [
   ...by,
   ...order.map(orderPath),
   ...sum,
+  ...Object.keys(exclusion?.where ?? {}),
 ];
 
 /** The fields of all indexes and unique entries of a type. */

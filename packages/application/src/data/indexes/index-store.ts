@@ -4,9 +4,10 @@ import type { IndexContract } from "../../contract/contract-json.ts";
 import { countName, keyOfObject, treeName } from "../names.ts";
 import { LimitExceeded, type ObjectReader } from "../object-reader.ts";
 import { withRow } from "./group-totals.ts";
-import { type Entry, entriesOf, fieldValue, indexComparator, orderPath } from "./index-entries.ts";
+import { type Entry, fieldValue, indexComparator, orderPath } from "./index-entries.ts";
 import { IndexTree, type PageStore } from "./index-tree.ts";
 import type { PageLayout } from "./page-layout.ts";
+import { entriesOf } from "./object-entries.ts";
 
 /** Stored values; null: the object does not exist. */
 export interface ObjectChange {

@@ -99,6 +99,26 @@ export class IndexTree {
     return true;
   }
 
+  /** The entries just before and after this one, if they agree with it in the first `columns`. It need not be in the tree. */
+  neighbours(entry: Entry, columns: number): Entry[] {
+    const group = entry.slice(0, columns);
+    const inGroup = (other: Entry | undefined) => (other && this.#compare(other, group) === 0 ? other : undefined);
+    const search = ({ entries, children, height = 1 }: Page, step: -1 | 1): Entry | undefined => {
+      const position = this.#positionAfter(entries, entry);
+      if (!children)
+        return step > 0
+          ? entries[position]
+          : entries.slice(0, position).findLast((other) => this.#compare(other, entry) < 0);
+      for (let at = position; ; at += step) {
+        const found = search(this.#load(children[at] as number, height - 1), step);
+        // Beyond a separator of another group, there is no entry of this one.
+        if (found || !inGroup(entries[step > 0 ? at : at - 1])) return found;
+      }
+    };
+    const root = this.#load(ROOT, undefined);
+    return [search(root, -1), search(root, 1)].map(inGroup).filter((other) => other !== undefined);
+  }
+
   /** The page after the update, not yet saved; the same page when only pages below it changed; undefined when nothing did. */
   #updated(page: Page, entry: Entry, isPresent: boolean): Page | undefined {
     const { entries, children, height = 1 } = page;

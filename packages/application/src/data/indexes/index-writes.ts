@@ -9,11 +9,13 @@ import { LimitExceeded, ObjectReader, type ReadObject } from "../object-reader.t
 import { IndexStore, type ObjectChange, updateIndex } from "./index-store.ts";
 import { BY_COUNT, COMPACT, type PageLayout } from "./page-layout.ts";
 import { holderOf, type IndexRecord, recordsOf, storedUnique } from "./stored-names.ts";
+import { moveRanges, type RangeMove, rangeIndexesOf } from "../../invariants/ranges.ts";
+import { InvariantViolated } from "../../invariants/violation.ts";
 
 /** Why a scope or the index writes cannot be computed. */
 export interface DataFailure {
   readonly kind: "failed";
-  readonly check: "limit" | "unique" | "index";
+  readonly check: "limit" | "unique" | "invariant" | "index";
   readonly detail: string;
 }
 
@@ -31,6 +33,7 @@ export type IndexWrites =
 class DuplicateValue extends Error {}
 
 export function failureOf(error: unknown): DataFailure {
+  if (error instanceof InvariantViolated) return { kind: "failed", check: "invariant", detail: error.message };
   const check = error instanceof LimitExceeded ? "limit" : error instanceof DuplicateValue ? "unique" : "index";
   return { kind: "failed", check, detail: error instanceof Error ? error.message : "an index cannot be read" };
 }
@@ -46,13 +49,15 @@ export function deriveIndexWrites(
   const store = new IndexStore(reader, layout);
   try {
     const moves: UniqueMove[] = [];
+    const ranges: RangeMove[] = [];
     for (const change of changes) {
       const type = objectContractOf(contract, change.object);
-      if (type) updateObject(store, type, change, moves);
+      if (type) updateObject(store, type, change, moves, ranges);
     }
     // All values are released before any is claimed, so that two objects can swap them.
     for (const { from } of moves) if (from !== undefined) store.set(from, null);
     for (const move of moves) store.attempt(() => claim(store, move));
+    if (ranges.length > 0) moveRanges(store, ranges);
     if (contract.indexBuild !== undefined) deriveBatchWrites(store, contract, changes);
   } catch (error) {
     return failureOf(error);
@@ -69,16 +74,25 @@ interface UniqueMove {
   readonly to: string | undefined;
 }
 
-function updateObject(store: IndexStore, type: ObjectContract, change: ObjectChange, moves: UniqueMove[]): void {
+function updateObject(
+  store: IndexStore,
+  type: ObjectContract,
+  change: ObjectChange,
+  moves: UniqueMove[],
+  ranges: RangeMove[],
+): void {
   const { object, before, after } = change;
   const recordFor = (stored: string): IndexRecord | null | undefined => {
     const records = before === null ? undefined : recordsOf(type, stored);
     return records === undefined ? null : (store.before(records + keyOfObject(object)) as IndexRecord | null);
   };
-  for (const [name, index] of Object.entries(type.indexes ?? {})) {
-    const record = recordFor(name);
-    updateIndex(store, type.type, name, index, record ? { object, before: record.values, after } : change);
-  }
+  const changeIn = (stored: string): ObjectChange => {
+    const record = recordFor(stored);
+    return record ? { object, before: record.values, after } : change;
+  };
+  for (const [name, index] of Object.entries(type.indexes ?? {}))
+    if (!index.exclusion) updateIndex(store, type.type, name, index, changeIn(name));
+  for (const index of rangeIndexesOf(type)) ranges.push({ index, change: changeIn(index.stored) });
   for (const fields of type.unique ?? []) {
     const stored = storedUnique(type, fields);
     const record = recordFor(stored);

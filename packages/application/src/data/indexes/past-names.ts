@@ -32,8 +32,10 @@ function addPrefixes(now: ObjectContract, past: ObjectContract, prefixes: Map<st
       if (same) pair(holdersPrefix, stored, same.stored);
       continue;
     }
+    if (index.exclusion) continue;
     const records = recordsOf(now, stored);
-    for (const [name, { by, order, sum = [], uncounted }] of Object.entries(past.indexes ?? {})) {
+    for (const [name, { by, order, sum = [], uncounted, exclusion }] of Object.entries(past.indexes ?? {})) {
+      if (exclusion) continue;
       // An index is only usable together with the records of its build.
       const pastRecords = recordsOf(past, name) ?? null;
       const paired = records === undefined ? null : prefixes.get(records);

@@ -6,6 +6,7 @@
 import {
   type Digest,
   type ExecutionFailedMessage,
+  isConflictReport,
   isDryRunId,
   type RefusalReportMessage,
   type ServerGoneMessage,
@@ -60,6 +61,8 @@ export function failAttempt(regulator: AttributionContext, request: PendingReque
     const { server, incarnation, number } = attempt;
     const reason = reasonOf(detector, check);
     request.blame = { detector, check, detail, reason, server, incarnation, attempt: number, reads, direct: true };
+    if (detector === "crash" && check === "oversize" && isConflictReport(detail))
+      request.blame = { ...request.blame, conflict: { epoch: attempt.epoch, startedAt: attempt.startedAt } };
     request.failures++;
     regulator.attribution.guards.attemptFailed(request.record, regulator.step.wall);
     noteAttempt(regulator, request, attempt, { outcome: "failed", check, detail });

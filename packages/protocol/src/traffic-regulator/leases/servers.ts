@@ -26,6 +26,8 @@ export interface ExecutionServer {
   capacity: number;
   /** Requests it has answered. */
   served: number;
+  /** By epoch: when a conflict that it had reported was excused (attribution/shadow-runs/newest-versions.ts). */
+  excused?: Map<number, number>;
 }
 
 /**

@@ -32,6 +32,7 @@ export interface LeasesState {
   readonly keySentAt: Map<ServerName, number>;
   /** A request that every member holds, used for liveness probes. */
   lastReleased: { readonly requestId: RequestId; readonly attempt: number } | undefined;
+  lastReleasedAt: number;
   /** Questions of this step, sent together at its end. */
   readonly asks: Map<ServerName, Map<RequestId, Ask>>;
   placementSavedThrough: number;
@@ -64,6 +65,7 @@ export const createLeasesState = (
   probedAt: new Map(),
   keySentAt: new Map(),
   lastReleased: undefined,
+  lastReleasedAt: Number.NEGATIVE_INFINITY,
   asks: new Map(),
   placementSavedThrough: 0,
   savedPlacement: undefined,

@@ -78,6 +78,7 @@ function endVerified(
   if (isJournalled(request)) {
     moveReadPoint(regulator, request, ending.changeDigest);
     regulator.leases.lastReleased = { requestId, attempt: request.current?.number ?? request.attempt };
+    regulator.leases.lastReleasedAt = regulator.step.now;
     regulator.attribution.fates.released(ending.changeDigest);
     settleChange(regulator, request, ending.changeDigest);
   }

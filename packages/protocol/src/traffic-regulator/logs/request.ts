@@ -172,6 +172,8 @@ export interface Blame {
   readonly reads: readonly VersionReference[];
   /** Its reads were aborted, so a shadow run that passes on newer versions does not show who was at fault. */
   readonly areReadsAborted?: true;
+  /** Of an attempt whose server reported a duplicate or a violated invariant. */
+  readonly conflict?: Pick<Attempt, "epoch" | "startedAt">;
   /** False if it was only co-resident in a crashed worker. It is then checked alone before it runs again. */
   readonly direct: boolean;
   /** Set once distinct processes have confirmed it. */

@@ -174,7 +174,7 @@ function verdictOf(outcome: Outcome): Verdict {
   const { type = "", title = "", detail = title } = (outcome.body ?? {}) as Partial<Record<string, string>>;
   const problem = type.slice(type.lastIndexOf("/") + 1);
   if (outcome.refusal !== undefined) return { kind: "refused", reason: `${outcome.refusal}: ${detail}` };
-  if (["limit-exceeded", "duplicate", "too-large", "malformed-request"].includes(problem))
+  if (["limit-exceeded", "duplicate", "invariant", "too-large", "malformed-request"].includes(problem))
     return { kind: "refused", reason: detail };
   const request = outcome.requestId === undefined ? "" : ` (request ${outcome.requestId})`;
   const isClosed = ["too-many-attempts", "cancelled"].includes(problem);

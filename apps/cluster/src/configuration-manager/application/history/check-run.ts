@@ -7,6 +7,7 @@ import type { Judge, Judgement } from "./judge.ts";
 import type { ChangeFacts, History, HistoryChange } from "./stream-types.ts";
 import { summaryOf } from "./summary.ts";
 import type { CheckedChange, CheckSummary } from "./types.ts";
+import type { PastRanges } from "./past-ranges.ts";
 
 /** Failing changes that a history check lists. Further ones are only counted. @limit Administration */
 export const FAILURES_MAX = 50_000;
@@ -17,6 +18,7 @@ export interface RunParts {
   readonly history: History;
   readonly range: FilteredRange;
   readonly judge: Judge;
+  readonly ranges?: Pick<PastRanges, "follows" | "take">;
   /** Requests that a repair has removed. */
   readonly removed: Pick<ReadonlySet<string>, "has">;
 }
@@ -32,16 +34,20 @@ export class CheckRun {
   progress = 0;
 
   /** The thread tests one page while the next is read. */
-  async check({ history, range, judge, removed }: RunParts, signal: AbortSignal): Promise<void> {
+  async check({ history, range, judge, ranges, removed }: RunParts, signal: AbortSignal): Promise<void> {
     const [first, last] = [parseCursor(range.from).slot, parseCursor(range.to).slot];
-    const select: FilteredRange["select"] = (change, written) =>
+    const isJudged: FilteredRange["select"] = (change, written) =>
       isOfApplication(change) && range.select(change, written);
+    const select: FilteredRange["select"] = (change, written) =>
+      isJudged(change, written) || ranges?.follows(written) === true;
     let resume = (): void => undefined;
     signal.addEventListener("abort", () => resume());
     let testing = Promise.resolve();
-    for await (const { changes, cursor } of history.read({ ...range, select, job: "A history check", signal })) {
+    for await (const { changes: read, cursor } of history.read({ ...range, select, job: "A history check", signal })) {
+      const changes = read.filter((change) => isJudged(change, change.writes));
       const earlier = testing;
       const judged = judge.judge(changes);
+      const overlaps = await ranges?.take(read);
       await earlier;
       signal.throwIfAborted();
       testing = new Promise<Judgement[]>((resolve) => {
@@ -49,7 +55,14 @@ export class CheckRun {
         void judged.then(resolve);
       }).then((judgements) => {
         if (signal.aborted) return;
-        for (const [index, change] of changes.entries()) this.#count(change, judgements[index] as Judgement, removed);
+        for (const [index, change] of changes.entries()) {
+          const detail = overlaps?.get(change);
+          this.#count(
+            change,
+            detail ? { kind: "fail", check: "invariant", detail } : (judgements[index] as Judgement),
+            removed,
+          );
+        }
         this.progress = last === first ? 1 : (parseCursor(cursor).slot - first) / (last - first);
       });
     }

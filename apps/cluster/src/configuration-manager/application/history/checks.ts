@@ -1,6 +1,7 @@
 /** Starts history checks, one at a time, and keeps the latest results in memory. The next manager repeats a running one. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { type ContractJson, rangeIndexesOf } from "@redoubt/application";
 import type { RequestId } from "@redoubt/shared";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
@@ -16,6 +17,10 @@ import type { CheckedChange, CheckOverview, CheckReport, CheckSummary } from "./
 import { cancelled, done, failed, type Job, type Status } from "../../cluster/jobs/job.ts";
 import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 import { working } from "../../membership/waits.ts";
+import { tryOr } from "../../../adapters/try-or.ts";
+import type { ObjectNames } from "../data-export/object-names.ts";
+import { Upgrader } from "../versions/current-values.ts";
+import { PastRanges } from "./past-ranges.ts";
 
 /** The version that last checked the whole history. */
 const SETTING = "history.checked";
@@ -31,8 +36,9 @@ type About = z.infer<typeof aboutSchema>;
 
 export interface CheckParts extends BaseParts<"database" | "log"> {
   readonly history: History;
+  readonly names: ObjectNames;
   readonly jobs: JobRunner;
-  readonly applications: Pick<ApplicationVersions, "current" | "deployed" | "candidate" | "bundle">;
+  readonly applications: Pick<ApplicationVersions, "current" | "deployed" | "candidate" | "bundle" | "contractOf">;
   /** Requests that a repair has removed. */
   readonly removed: () => Promise<Pick<ReadonlySet<string>, "has">>;
 }
@@ -98,7 +104,19 @@ export class HistoryChecks {
     const application = applications.bundle(version.hash);
     const contractOf = (hash: string) => applications.bundle(hash).contract;
     const judge = new PastReadsJudge(createJudge(application), { contract: application.contract, contractOf, history });
-    await run.check({ history, range, removed, judge }, job.signal).finally(() => judge.close());
+    const upgrader = new Upgrader(application.directory);
+    const release = history.hold("A history check", range.from);
+    try {
+      const served = applications.deployed.map((hash) => tryOr(() => applications.contractOf(hash), undefined));
+      const ranges = new PastRanges({ contract: application.contract, served, upgrader });
+      if (since !== null || (await history.start()).droppedBefore !== null)
+        await ranges.load(history, this.#parts.names, range.from, job.signal);
+      await run.check({ history, range, removed, judge, ranges }, job.signal);
+    } finally {
+      release();
+      upgrader.close();
+      await judge.close();
+    }
     // Without this note, the check is only offered again.
     if (since === null && !job.signal.aborted)
       await database
@@ -160,7 +178,10 @@ export class HistoryChecks {
     if (this.#offer?.versions !== hashes.join()) {
       const [before, now] = hashes.map((hash) => applications.bundle(hash));
       const testsOf = ({ directory }: { directory: string }): Buffer => readFileSync(join(directory, "acceptance.mjs"));
-      const isChanged = before && now && !testsOf(before).equals(testsOf(now));
+      const isChanged =
+        before &&
+        now &&
+        (!testsOf(before).equals(testsOf(now)) || invariantsOf(before.contract) !== invariantsOf(now.contract));
       this.#offer = {
         versions: hashes.join(),
         offer: isChanged ? { hash: now.hash, version: now.contract.version } : null,
@@ -169,6 +190,14 @@ export class HistoryChecks {
     return this.#offer.offer;
   }
 }
+
+/** Those that the contract declares. */
+const invariantsOf = ({ objects }: ContractJson): string =>
+  JSON.stringify(
+    Object.values(objects).flatMap((type) =>
+      [type.immutable ?? [], type.transitions ?? [], rangeIndexesOf(type)].flat(),
+    ),
+  );
 
 const describe = ({ progress, counts }: Pick<CheckSummary, "progress" | "counts">): string =>
   `${counts.checked} changes checked (${Math.floor(100 * progress)} %): ${counts.failed} failed, ${counts.unjudged} not judged`;

@@ -1,5 +1,5 @@
 /** Runs one version's acceptance tests on changes that another version may have made. */
-import { operationOf, withEffectsInOrder } from "@redoubt/application";
+import { hasInvariants, operationOf, withEffectsInOrder } from "@redoubt/application";
 import type { Verdict } from "@redoubt/shared";
 import type { LoadedApplication } from "../../../applications/load-application.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../../../workers/index.ts";
@@ -50,9 +50,10 @@ export function createJudge(application: LoadedApplication): Judge {
       waiting.delete(id);
     },
   });
+  const judgesAnyWrite = hasInvariants(application.contract);
   const judgeOne = (change: HistoryChange, done: (judgement: Judgement) => void): void => {
     const { position, operation, applicationVersion, input, principal, now, seed, reads, writes, reply } = change;
-    if (!operationOf(application.contract, operation)) {
+    if (!judgesAnyWrite && !operationOf(application.contract, operation)) {
       done({ kind: "unjudged", check: "operation", detail: `this version has no operation ${operation}` });
       return;
     }

@@ -28,7 +28,9 @@ const buildSchema = z.object({
     .object({
       state: z.enum(["done", "failed", "cancelled"]),
       detail: z.string(),
-      duplicates: z.array(z.object({ fields: names, objects: z.tuple([z.string(), z.string()]) })),
+      duplicates: z.array(
+        z.object({ fields: names, objects: z.tuple([z.string(), z.string()]), invariant: z.string().optional() }),
+      ),
       at: z.number(),
     })
     .optional(),
@@ -76,8 +78,12 @@ export function stepOf({ progress: { since, done }, total, scope }: Build, leftM
     : `${Math.min(done, total)} of ${total} objects indexed${timeLeftClause(leftMs)}`;
 }
 
-export function duplicatesSentence(count: number): string {
+export function duplicatesSentence(duplicates: BuildEnd["duplicates"]): string {
+  const count = duplicates.length;
   const objects =
     count === 1 ? "1 object has" : `${count}${count < DUPLICATES_LISTED_MAX ? "" : " or more"} objects have`;
-  return `${objects} a unique value that another has too. Change or delete them, and try again.`;
+  const what = duplicates.some(({ invariant }) => invariant)
+    ? "values that this version does not allow"
+    : "a unique value that another has too";
+  return `${objects} ${what}. Change or delete them, and try again.`;
 }

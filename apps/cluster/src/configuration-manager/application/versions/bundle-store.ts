@@ -59,7 +59,7 @@ export function planTakeover(
   return { source, change, served, number, obstacle, forgetsLogouts: contract !== withLogouts };
 }
 
-export function takeoverNotes({ change: { built, dropped, moved } }: Takeover): ApplicationProblem[] {
+export function takeoverNotes({ change: { built, dropped, moved, checked } }: Takeover): ApplicationProblem[] {
   const noteOn = (message: string) => (part: ChangedPart) => ({
     where: `object ${part.type}`,
     field: part.kind === "index" ? "indexes" : "unique",
@@ -70,6 +70,11 @@ export function takeoverNotes({ change: { built, dropped, moved } }: Takeover): 
   return [
     ...built.map(noteOn("will be built from the stored objects before the version is activated")),
     ...dropped.filter((part) => !isReplaced(part)).map(noteOn("will be dropped")),
+    ...checked.map((type) => ({
+      where: `object ${type}`,
+      field: "invariants",
+      message: "the stored objects will be checked before the version is activated",
+    })),
     ...moved.map((type) => ({ where: `object ${type}`, field: "linked", message: linked })),
   ];
 }
@@ -123,9 +128,10 @@ export class BundleStore {
     const { scanned, obsolete, abandoned } = buildScopeOf(storedTypes(served), change, number);
     const scope = { scanned: [...scanned], obsolete: [...obsolete], abandoned: [...abandoned] };
     const [code, base] = change.contract.buildsIndexes ? [source, change.contract] : [active, this.contractOf(active)];
-    const contract = { ...builderContract(base, scope, number, change.moved.length > 0), source: code };
+    const spansClusters = change.moved.length > 0 || change.checked.some((type) => !base.objects[type]?.linked);
+    const contract = { ...builderContract(base, scope, number, spansClusters), source: code };
     const builder = await deriveBundle(code, contract, this.#folder);
-    const builds = change.built.map(titleOf);
+    const builds = [...change.built.map(titleOf), ...change.checked.map((type) => `invariants of ${type}`)];
     return { builder, scope, builds, drops: change.dropped.map(titleOf).filter((title) => !builds.includes(title)) };
   }
 }

@@ -1,9 +1,9 @@
-/** Converts stored values to a version's schemas. Upgrades are application code, so they run in a confined process. */
+/** Converts stored values to a version's schemas. Upgrades and predicates are application code, so they run in a confined process. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type ObjectContract, projected, withoutUnknownFields } from "@redoubt/application";
+import { type ContractJson, type ObjectContract, projected, violatedBy, withoutUnknownFields } from "@redoubt/application";
 import { parseStored } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../../../env.ts";
 import { nodePermissionFlags } from "../../../runtime/permission-flags.ts";
@@ -11,13 +11,14 @@ import { AdministrationError } from "../../api/actor.ts";
 
 const ANSWER_MS = 30_000;
 const UPGRADE = `
-let upgrades;
-process.on("disconnect", () => process.exit(0)).on("message", async ({ code, type, version, old }) => {
-  if (code) ({ upgrades } = await import("data:text/javascript;base64," + code));
+let upgrades, tests;
+const holds = (test, value) => { try { return test(structuredClone(value)) === true; } catch { return false; } };
+process.on("disconnect", () => process.exit(0)).on("message", async ({ code, type, version, old, checks }) => {
+  if (code) ({ upgrades, default: tests } = await import("data:text/javascript;base64," + code));
   const results = old.map(({ from, value }) => {
     try {
       while (from < version) value = JSON.parse(JSON.stringify(upgrades[type][++from](value)));
-      return { value };
+      return { value, violated: checks ? Object.entries(tests.$invariants[type]).find(([, test]) => !holds(test, value))?.[0] : undefined };
     } catch {
       return {};
     }
@@ -32,7 +33,7 @@ interface Versioned {
 }
 
 interface Answer {
-  readonly results: readonly { readonly value?: unknown }[];
+  readonly results: readonly { readonly value?: unknown; readonly violated?: string }[];
   readonly source: string;
 }
 
@@ -77,6 +78,22 @@ export class Upgrader {
     return new Map(present.map(({ object }, at) => [object, withoutUnknownFields(type.schema, values[at])]));
   }
 
+  /** The first of these objects whose value violates an invariant by itself, with the invariant's name. */
+  async violation(
+    contract: ContractJson,
+    type: ObjectContract,
+    stored: Stored,
+  ): Promise<{ readonly object: string; readonly name: string } | undefined> {
+    const values = [...(await this.currentValues(type, stored))];
+    const current = values.map(([, value]) => ({ from: type.version, value }));
+    const results = type.predicates && values.length > 0 ? (await this.#ask(type, current, true)).results : [];
+    for (const [at, [object, value]] of values.entries()) {
+      const name = results[at]?.violated ?? violatedBy({ contract }, object, value);
+      if (name !== undefined) return { object, name };
+    }
+    return undefined;
+  }
+
   /** The text of the type's upgrade functions. */
   async sourceOf(type: ObjectContract): Promise<string> {
     return type.version === 1 ? "" : (await this.#ask(type, [])).source;
@@ -87,17 +104,17 @@ export class Upgrader {
     this.#child?.kill("SIGKILL");
   }
 
-  async #ask({ type, version }: ObjectContract, old: readonly Versioned[]): Promise<Answer> {
+  async #ask({ type, version }: ObjectContract, old: readonly Versioned[], checks = false): Promise<Answer> {
     const { signal } = this.#closing;
     const timeout = setTimeout(() => this.close(), ANSWER_MS);
     try {
       const code = this.#child ? undefined : await readFile(join(this.#bundle, "acceptance.mjs"), "base64");
       signal.throwIfAborted();
       this.#child ??= this.#start();
-      this.#child.send({ code, type, version, old });
+      this.#child.send({ code, type, version, old, checks });
       return (await once(this.#child, "message", { signal }))[0] as Answer;
     } catch {
-      const text = `The upgrade of ${type} in acceptance.ts could not be loaded, crashed, or took over ${ANSWER_MS / 1_000} s.`;
+      const text = `${checks ? "An invariant" : "The upgrade"} of ${type} in acceptance.ts could not be loaded, crashed, or took over ${ANSWER_MS / 1_000} s.`;
       throw new AdministrationError("refused", text);
     } finally {
       clearTimeout(timeout);

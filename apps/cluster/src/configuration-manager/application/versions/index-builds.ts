@@ -282,9 +282,10 @@ const withBuild = (state: BuildState, fields: Partial<Build>): BuildState => ({
 
 function failureOf(outcome: Exclude<BuildOutcome, { kind: "done" }>): BuildEnd {
   if (outcome.kind === "failed") return { state: "failed", detail: outcome.detail, duplicates: [] };
-  const duplicates = outcome.duplicates.map(({ fields, holder, object }) => ({
+  const duplicates = outcome.duplicates.map(({ fields, holder, object, invariant }) => ({
+    ...(invariant !== undefined && { invariant }),
     fields: [...fields],
     objects: [holder, object] as [string, string],
   }));
-  return { state: "failed", detail: duplicatesSentence(duplicates.length), duplicates };
+  return { state: "failed", detail: duplicatesSentence(duplicates), duplicates };
 }

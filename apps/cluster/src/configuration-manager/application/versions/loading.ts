@@ -6,6 +6,7 @@ import type { RunningAction } from "../../cluster/jobs/long-actions.ts";
 import type { Membership } from "../../membership/membership.ts";
 import type { Registry } from "../../membership/registry.ts";
 import { working } from "../../membership/waits.ts";
+import { type ContractJson, hasInvariants } from "@redoubt/application";
 
 export const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
@@ -48,6 +49,23 @@ export function notLoadedOn(parts: LoadingParts, hash: string): string[] {
       (state === "up" || state === "suspect") && membershipVersion !== membership.version,
   );
   return [...loadedBy(parts, hash).missing, ...behind.map(({ name }) => name)];
+}
+
+const REVISION_OF_INVARIANTS = 2;
+
+/** An older execution server would write wrong index pages, and be discarded for it. */
+export function requireInvariantSupport({ registry }: LoadingParts, contract: ContractJson): void {
+  for (const { server, component, state, health } of hasInvariants(contract) ? registry.servers : [])
+    if (
+      SERVING.has(component) &&
+      state === "up" &&
+      health &&
+      (health.counters.protocolRevision ?? 0) < REVISION_OF_INVARIANTS
+    )
+      throw new AdministrationError(
+        "unavailable",
+        `${server} runs a release without invariants; finish the upgrade first.`,
+      );
 }
 
 /** Resolves once every running server has the version, and every node knows of it. */

@@ -90,6 +90,8 @@ export interface ApplicationBundle extends Pick<ApplicationVersion, "hash" | "na
 export interface IndexDuplicate {
   fields: string[];
   objects: [string, string];
+  /** Instead of `fields`: the invariant that they violate. One object that violates a predicate is named twice. */
+  invariant?: string | undefined;
 }
 
 /** A deployment or rollback that changes indexes. */

@@ -1,5 +1,6 @@
 /** Decides whether a bundle can replace the active version. */
 import { compareContracts, type StoredFindings, type StoredPart } from "@redoubt/application";
+import { conflictSentence } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { type BundleStore, planTakeover, type Takeover, takeoverNotes } from "./bundle-store.ts";
 import { describeRollback, withStoredData } from "./describe.ts";
@@ -124,8 +125,5 @@ export function incompatible(title: string, problems: ApplicationCheck["problems
 export const notActivated = ({ version, detail, duplicates }: IndexBuild): AdministrationError =>
   new AdministrationError(
     "refused",
-    [
-      `Version ${version} was not activated: ${detail}`,
-      ...duplicates.map(({ fields, objects }) => `${objects.join(" and ")} have the same ${fields.join(" and ")}`),
-    ].join("\n"),
+    [`Version ${version} was not activated: ${detail}`, ...duplicates.map(conflictSentence)].join("\n"),
   );

@@ -9,7 +9,7 @@ const FAILURES = {
   crashed: "crashed its worker",
   timedOut: "timed out",
   threw: "made the handler throw",
-  oversize: "exceeded a limit or stored a duplicate",
+  oversize: "exceeded a limit, stored a duplicate or violated an invariant",
 } as const;
 
 /** Without details, which may quote values, so that it can go into notes and the audit log. */

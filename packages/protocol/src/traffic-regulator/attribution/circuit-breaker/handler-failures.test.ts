@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { type Dispatched, fails, PASS, Stage } from "../../stage.test-support.ts";
 import { THROWN_MAX, THROWN_WINDOW_MS } from "./handler-failures.ts";
+import { EXCUSED_EPOCHS_MAX } from "../shadow-runs/newest-versions.ts";
 
 const ADDRESS = "127.9.0.65";
 const TOO_LARGE = "account/secret-name has 262200 bytes; at most 262144 expected";
@@ -89,6 +90,53 @@ test("a duplicate gets 409 without the server's text, and is never an attack", (
   }
   for (const kind of ["hostBlocked", "signatureLearned", "discardServer", "breakerTripped"])
     expect(stage.factsOf(kind), kind).toEqual([]);
+});
+
+describe("a violated invariant", () => {
+  const REPORT = 'invariant "secret-name": account/1 overlaps account/2';
+
+  test("gets 409 without the server's text, and blames nobody", () => {
+    const stage = stageOf();
+    for (let time = 0; time < 2 * THROWN_MAX; time++)
+      expect(bodyOf(stage, failEverywhere(stage, `k${time}`, "oversize", "alice", REPORT))).toMatchObject({
+        status: 409,
+        type: "https://redoubt.dev/problems/invariant",
+        detail: "The change would violate an invariant. Nothing was changed.",
+      });
+    for (const kind of ["hostBlocked", "signatureLearned", "discardServer", "breakerTripped"])
+      expect(stage.factsOf(kind), kind).toEqual([]);
+  });
+
+  /** The shadow run passes. */
+  function reportOnce(stage: Stage, key: string, report: string, hasRival: boolean): void {
+    const asked = stage.dispatch("alice", { object: "account/1" }, { key });
+    if (hasRival) serve(stage, key, "bob");
+    stage.executionFailed(asked, "oversize", [], report);
+    stage.pass(50);
+    stage.shadowVerdicts(lastRun(stage), PASS);
+    stage.pass(400);
+    stage.answerAll(stage.dispatches.at(-1) as Dispatched);
+    expect(stage.status(asked.exchange)).toBe(200);
+  }
+
+  test.each([
+    [REPORT, true, 0],
+    ["duplicate: account/1 already exists", true, 0],
+    [REPORT, false, 1],
+  ])("that a shadow run does not find (%s; after another write: %s) convicts %i servers", (report, hasRival, count) => {
+    const stage = stageOf();
+    reportOnce(stage, "k", report, hasRival);
+    for (const kind of ["serverConvicted", "discardServer"]) expect(stage.factsOf(kind), kind).toHaveLength(count);
+  });
+
+  test("is no lasting excuse for a server of a busy service", () => {
+    const stage = new Stage();
+    for (let time = 0; time < EXCUSED_EPOCHS_MAX; time++) reportOnce(stage, `k${time}`, REPORT, true);
+    expect(stage.factsOf("serverConvicted")).toEqual([]);
+    for (let time = 0; time < 4 * EXCUSED_EPOCHS_MAX && stage.factsOf("serverConvicted").length === 0; time++)
+      reportOnce(stage, `again${time}`, REPORT, true);
+    expect(stage.factsOf("serverConvicted")).toHaveLength(1);
+  });
 });
 
 describe("a thrown error", () => {

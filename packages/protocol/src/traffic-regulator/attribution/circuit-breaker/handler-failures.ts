@@ -3,7 +3,7 @@
  * execution servers report them, so they count only when shadow runs on distinct processes end the same way. A limit or
  * a duplicate then blames nobody. A thrown error blames a principal only when it keeps causing them.
  */
-import { isDuplicateReport, limitSentenceOf, trimOldest } from "@redoubt/shared";
+import { invariantIn, isDuplicateReport, limitSentenceOf, trimOldest } from "@redoubt/shared";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { AdmittedRecord, QuarantinedRecord, RespondEffect } from "../../types.ts";
@@ -84,6 +84,12 @@ export function failureResponse(
   if (entry.failure === "thrown")
     return errorResponse(regulator, entry, "Nothing was changed. The request is kept for review.", requestId);
   const cause = regulator.wanted?.trial?.isDevelopment ? ` (${entry.detail})` : "";
+  const invariant = invariantIn(entry.detail);
+  if (invariant !== undefined) {
+    const named = regulator.application.invariants?.has(invariant) ? `the invariant "${invariant}"` : "an invariant";
+    const detail = `The change would violate ${named}${cause}. Nothing was changed.`;
+    return problemResponse("invariant", { detail, requestId });
+  }
   if (isDuplicateReport(entry.detail)) {
     const detail = `Two objects would have the same key or unique value${cause}. Nothing was changed.`;
     return problemResponse("duplicate", { detail, requestId });

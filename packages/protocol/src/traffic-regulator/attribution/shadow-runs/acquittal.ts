@@ -7,12 +7,14 @@ import { discardServer } from "../rescheduling.ts";
 import { forgiveEarlier } from "../sanctions/exoneration.ts";
 import { clearSuspicion } from "../sanctions/suspects.ts";
 import type { AttributionContext } from "../state.ts";
-import { refutedAccusers } from "./newest-versions.ts";
+import { excuseConflict, refutedAccusers } from "./newest-versions.ts";
 import { noteAttribution } from "./outcomes.ts";
 
 export function acquit(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
   const { blame, requestId, record } = request;
-  if (blame?.areReadsAborted) {
+  const isExcused = excuseConflict(regulator, request);
+  if (isExcused) request.failures = 0;
+  if (blame && (blame.areReadsAborted || isExcused)) {
     const { check } = blame;
     const detail = "it passes on newer versions; the versions it failed on are no longer available";
     noteAttribution(regulator, request, { guilty: "network", servers: [], check, detail });
@@ -21,7 +23,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
     convictAccusers(regulator, request, resultDigest);
   }
   regulator.attribution.shadows.drop(request);
-  if (blame?.direct && !blame.areReadsAborted) {
+  if (blame?.direct && !blame.areReadsAborted && !isExcused) {
     const { server, incarnation, detector } = blame;
     const evidence = `failed ${blame.check}; the shadow run passed with result ${resultDigest}`;
     // It is gone already, unless it had only reported a limit.

@@ -38,3 +38,23 @@ export function refutedAccusers(
     .filter(({ basis }) => basis === "given" || (basis === leases.lastReleased && !isWriting))
     .map(({ server, incarnation }) => ({ server, incarnation }));
 }
+
+/** Epochs within ten minutes in which one process may report conflicts that a shadow run does not find. @limit Sanctions */
+export const EXCUSED_EPOCHS_MAX = 5;
+const EXCUSED_WINDOW_MS = 10 * 60_000;
+
+/**
+ * A server has reported a duplicate or a violated invariant, and a shadow run has passed. If others were writing, both may be
+ * right: a booking was cancelled in between, or ended with the epoch. Each report costs an epoch, so only a few are excused.
+ */
+export function excuseConflict({ leases, logs, step }: AttributionContext, request: PendingRequest): boolean {
+  if (!request.blame?.conflict) return false;
+  const { conflict, server, incarnation } = request.blame;
+  const hasRival = [...logs.inProgress()].some((other) => other !== request && !other.readOnly);
+  if (!hasRival && leases.lastReleasedAt < conflict.startedAt) return false;
+  const process = leases.servers.get(server);
+  if (process?.incarnation !== incarnation) return true;
+  const recent = [...(process.excused ?? [])].filter(([, at]) => step.now - at < EXCUSED_WINDOW_MS);
+  process.excused = new Map(recent).set(conflict.epoch, step.now);
+  return process.excused.size <= EXCUSED_EPOCHS_MAX;
+}

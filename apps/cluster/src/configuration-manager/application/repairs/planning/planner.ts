@@ -7,6 +7,7 @@ import {
   CREDENTIAL,
   isAccountObject,
   isIndexObject,
+  type ObjectContract,
   operationOf,
   type RepairInput,
   withoutFingerprint,
@@ -61,6 +62,12 @@ export interface PlannerPorts {
   readonly valuesAt: ValuesAt;
   readonly replay: Replay;
   readonly upgrade: Upgrade;
+  /** The first of these objects whose value violates an invariant of that version by itself. */
+  readonly violation: (
+    version: Version,
+    type: ObjectContract,
+    stored: readonly (readonly [object: string, bytes: string])[],
+  ) => Promise<{ readonly object: string; readonly name: string } | undefined>;
   /** Undefined if its bundle has been deleted. */
   readonly versionOf: (hash: string) => Version | undefined;
 }
@@ -90,6 +97,7 @@ export class Planner {
   readonly state: RepairedState;
   readonly effects: EffectLedger;
   readonly upgrade: Upgrade;
+  readonly violation: PlannerPorts["violation"];
   cursor: HistoryCursor;
   examined: number;
   readonly #start: Omit<PlanStart, "cursor">;
@@ -103,7 +111,7 @@ export class Planner {
   /** Of the last request. */
   #serving = "";
 
-  constructor(plan: Plan, { valuesAt, replay, upgrade, versionOf }: PlannerPorts) {
+  constructor(plan: Plan, { valuesAt, replay, upgrade, violation, versionOf }: PlannerPorts) {
     const { version, removed, earlier, redone = [], redoneOn = {}, mayRun = [] } = plan;
     const chosen = versionOf(version);
     if (!chosen)
@@ -112,6 +120,7 @@ export class Planner {
     this.#versionOf = versionOf;
     this.#start = { version, removed, earlier, redone, redoneOn, mayRun };
     this.upgrade = upgrade;
+    this.violation = violation;
     this.#redone = new Set(redone);
     this.#mayRun = mayRun === "all" ? mayRun : new Set(mayRun);
     this.#removed = new Set(removed);

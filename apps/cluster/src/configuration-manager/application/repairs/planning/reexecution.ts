@@ -3,7 +3,7 @@
  * the testers have passed counts, and a failure only once other servers have repeated it.
  */
 import { type ContractJson, isIndexObject, operationOf, type StoredData } from "@redoubt/application";
-import { type DryRunOutcome, LIMITS, type ReplayRequestMessage } from "@redoubt/shared";
+import { type DryRunOutcome, isConflictReport, LIMITS, type ReplayRequestMessage } from "@redoubt/shared";
 import { AdministrationError } from "../../../api/actor.ts";
 import type { HistoryChange } from "../../history/stream-types.ts";
 import type { Bytes, Read, RepairedState, Write } from "./repaired-state.ts";
@@ -42,6 +42,8 @@ function failureOf(outcome: DryRunOutcome): string {
   if (outcome.kind === "passed") return "its result is too large to be repaired";
   if (outcome.kind === "invalid") return `the application does not accept its ${outcome.why} any more`;
   if (outcome.kind === "inconclusive") return "its acceptance test does not finish";
+  if (outcome.kind === "oversize" && isConflictReport(outcome.detail))
+    return "it would store a duplicate or violate an invariant";
   if (outcome.kind === "oversize") return "it exceeds a limit";
   return outcome.kind === "threw"
     ? "its handler throws, or it violates a unique constraint"

@@ -142,6 +142,7 @@ export class MemoryCluster {
   readonly ports: PlannerPorts = {
     valuesAt: this.history.valuesAt,
     upgrade: () => Promise.reject(new Error("the market has one schema")),
+    violation: () => Promise.reject(new Error("the market has no invariants")),
     versionOf: () => VERSION,
     async replay({ operation, inputText: input, principal, past }) {
       if (!past) throw new Error("a repair gives a state");

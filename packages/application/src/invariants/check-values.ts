@@ -1,0 +1,110 @@
+/** The invariants that concern one object. Values are in the current schema, and no report quotes one. */
+import { invariantReport } from "@redoubt/shared";
+import type { CheckFailure } from "../acceptance/define-acceptance.ts";
+import { jsonEqual } from "../acceptance/json-values.ts";
+import type { ContractProblem } from "../contract/compile-contract.ts";
+import { type ContractJson, type ObjectContract, objectContractOf } from "../contract/contract-json.ts";
+import { fieldValue, ownValue, type Scalar, scalarOf } from "../data/indexes/index-entries.ts";
+import type { ObjectChange } from "../data/indexes/index-store.ts";
+import { isInverted } from "../data/indexes/object-entries.ts";
+import { copyOf, holds, predicatesOf } from "./predicates.ts";
+import { rangeIndexesOf } from "./ranges.ts";
+import type { Predicates } from "./types.ts";
+
+export interface Invariants {
+  readonly contract: ContractJson;
+  readonly predicates?: Predicates | undefined;
+}
+
+const immutableName = (field: string): string => `immutable ${field}`;
+const transitionsName = (field: string): string => `transitions of ${field}`;
+
+/** Of a bundled contract's type. */
+export const invariantNamesOf = (type: ObjectContract): string[] => [
+  ...(type.immutable ?? []).map(immutableName),
+  ...Object.keys(type.transitions ?? {}).map(transitionsName),
+  ...rangeIndexesOf(type).map(({ exclusion }) => exclusion.name),
+  ...Object.keys(type.predicates ?? {}),
+];
+
+export const hasInvariants = ({ objects }: ContractJson): boolean =>
+  Object.values(objects).some((type) => invariantNamesOf(type).length > 0);
+
+interface ValueRule {
+  readonly name: string;
+  readonly test: (value: unknown) => unknown;
+  readonly problem: string;
+}
+
+const valueRulesOf = (type: ObjectContract, predicates: Predicates | undefined): ValueRule[] => [
+  ...Object.entries(predicatesOf(predicates, type.type) ?? {}).map(([name, test]) => ({
+    name,
+    test,
+    problem: "does not satisfy it",
+  })),
+  ...rangeIndexesOf(type).map((index) => ({
+    name: index.exclusion.name,
+    test: (value: unknown) => !isInverted(index, value),
+    problem: "ends before it starts",
+  })),
+];
+
+/** The name of the first invariant that a stored value violates by itself. */
+export function violatedBy({ contract, predicates }: Invariants, object: string, value: unknown): string | undefined {
+  const type = value === null ? undefined : objectContractOf(contract, object);
+  return type && valueRulesOf(type, predicates).find(({ test }) => !holds(test, value))?.name;
+}
+
+export const genesisProblems = (invariants: Invariants): ContractProblem[] =>
+  invariants.contract.genesis.flatMap(({ object, value }) => {
+    const name = violatedBy(invariants, object, value);
+    return name === undefined ? [] : { where: "genesis", field: object, message: `violates the invariant "${name}"` };
+  });
+
+/** The object's type, if it has invariants. */
+export function constrainedType({ contract, predicates }: Invariants, object: string): ObjectContract | undefined {
+  const type = objectContractOf(contract, object);
+  if (!type) return undefined;
+  const hasOwn = type.immutable ?? type.transitions ?? predicatesOf(predicates, type.type);
+  return hasOwn || rangeIndexesOf(type).length > 0 ? type : undefined;
+}
+
+/**
+ * @param isPast a repair may remove what fails. So only the change that made a value wrong fails, and an error of a predicate
+ * is passed on.
+ */
+export function checkInvariants(
+  invariants: Invariants,
+  writes: readonly ObjectChange[],
+  isPast = false,
+): CheckFailure | undefined {
+  for (const write of writes) {
+    const { object, before, after } = write;
+    const type = after === null ? undefined : constrainedType(invariants, object);
+    if (!type) continue;
+    const isViolated = ({ test }: ValueRule): boolean =>
+      isPast ? test(copyOf(after)) !== true && (before === null || holds(test, before)) : !holds(test, after);
+    const found = wrongStep(type, write) ?? valueRulesOf(type, invariants.predicates).find(isViolated);
+    if (found) return { check: "invariant", detail: invariantReport(found.name, `${object} ${found.problem}`) };
+  }
+  return undefined;
+}
+
+function wrongStep(
+  { immutable, transitions }: ObjectContract,
+  { before, after }: ObjectChange,
+): Omit<ValueRule, "test"> | undefined {
+  for (const field of before === null ? [] : (immutable ?? []))
+    if (!jsonEqual(fieldValue(before, field) ?? null, fieldValue(after, field) ?? null))
+      return { name: immutableName(field), problem: `changes its ${field}` };
+  for (const [field, { initial, next }] of Object.entries(transitions ?? {})) {
+    const [from, to] = [scalarOf(fieldValue(before, field)), scalarOf(fieldValue(after, field))];
+    const allowed = before === null ? initial : [from, ...((ownValue(next, String(from)) ?? []) as Scalar[])];
+    if (allowed && !allowed.includes(to))
+      return {
+        name: transitionsName(field),
+        problem: `may not ${before === null ? "begin with" : "change to"} this ${field}`,
+      };
+  }
+  return undefined;
+}
