@@ -59,7 +59,10 @@ async function must(operation: string, input: object): Promise<Json> {
   return answer.body;
 }
 
-const violating = (name: string) => ({ status: 409, body: { type: "https://redoubt.dev/problems/invariant", detail: expect.stringContaining(`"${name}"`) } });
+const violating = (name: string) => ({
+  status: 409,
+  body: { type: "https://redoubt.dev/problems/invariant", detail: expect.stringContaining(`"${name}"`) },
+});
 
 async function expectNoSanctions(): Promise<void> {
   const sanctions = ["server.discarded", "host.blocked", "breaker.changed", "signature.learned"];
@@ -77,45 +80,61 @@ const damaged = step(async () => {
 
 const refused = check("a deployment lists the stored objects that violate its invariants", [damaged], async () => {
   const text = await cluster.refusal("app", "deploy", strict);
-  expect(text).toMatch(/booking\/(old-9|twice) and booking\/(old-9|twice) overlap, which violates the invariant "no-double-booking"/);
+  expect(text).toMatch(
+    /booking\/(old-9|twice) and booking\/(old-9|twice) overlap, which violates the invariant "no-double-booking"/,
+  );
   expect(text).toContain('booking/long violates the invariant "up-to-8-hours"');
 });
 
-const deployed = check("a history check finds their changes, and after a repair the version deploys", [refused], async () => {
-  let id = "";
-  for (const range of [["--since", await damaged()], []]) {
-    const { code, value } = await cluster.attempt("history", "check", "--app", strict, ...range);
-    expect([code, value.counts.unjudged, ...value.failed.map(({ detail }: Json) => detail)]).toEqual([
-      1,
-      0,
-      'invariant "no-double-booking": booking/twice overlaps booking/old-9',
-      'invariant "up-to-8-hours": booking/long does not satisfy it',
-    ]);
-    id = value.id;
-  }
-  await cluster.redoubt("repair", "plan", "--check", id);
-  await cluster.redoubt("repair", "apply", "1", "--reason", "a test");
-  await cluster.redoubt("app", "deploy", strict, "--trial", "0");
-});
+const deployed = check(
+  "a history check finds their changes, and after a repair the version deploys",
+  [refused],
+  async () => {
+    let id = "";
+    for (const range of [["--since", await damaged()], []]) {
+      const { code, value } = await cluster.attempt("history", "check", "--app", strict, ...range);
+      expect([code, value.counts.unjudged, ...value.failed.map(({ detail }: Json) => detail)]).toEqual([
+        1,
+        0,
+        'invariant "no-double-booking": booking/twice overlaps booking/old-9',
+        'invariant "up-to-8-hours": booking/long does not satisfy it',
+      ]);
+      id = value.id;
+    }
+    await cluster.redoubt("repair", "plan", "--check", id);
+    await cluster.redoubt("repair", "apply", "1", "--reason", "a test");
+    await cluster.redoubt("app", "deploy", strict, "--trial", "0");
+  },
+);
 
 check("that repair cannot be undone any more", [deployed], async () => {
   expect(await cluster.refusal("repair", "undo", "1")).toMatch(/invariant "(no-double-booking|up-to-8-hours)"/);
 });
 
-check("a repair cannot restore a booking whose time another has taken, unless that is dropped", [deployed], async () => {
-  await must("cancel", { id: "old-50" });
-  await must("import", { rows: [wish("instead", "blue", 50, 51)] });
-  const plan = await cluster.redoubt("repair", "plan", "--operation", "cancel", "--drop-conflicts");
-  expect(plan.requests).toMatchObject([{ outcome: "removed" }, { outcome: "conflict", description: expect.stringContaining("invariant") }]);
-  await cluster.redoubt("repair", "apply", String(plan.id), "--reason", "a test");
-  expect(await must("new-door-code", { id: "old-50" })).toMatchObject({ status: "booked" });
-});
+check(
+  "a repair cannot restore a booking whose time another has taken, unless that is dropped",
+  [deployed],
+  async () => {
+    await must("cancel", { id: "old-50" });
+    await must("import", { rows: [wish("instead", "blue", 50, 51)] });
+    const plan = await cluster.redoubt("repair", "plan", "--operation", "cancel", "--drop-conflicts");
+    expect(plan.requests).toMatchObject([
+      { outcome: "removed" },
+      { outcome: "conflict", description: expect.stringContaining("invariant") },
+    ]);
+    await cluster.redoubt("repair", "apply", String(plan.id), "--reason", "a test");
+    expect(await must("new-door-code", { id: "old-50" })).toMatchObject({ status: "booked" });
+  },
+);
 
 for (const operation of ["book", "import"])
   check(`of 20 concurrent overlapping calls of ${operation}, exactly one wins`, [deployed], async () => {
     const wishes = Array.from({ length: 20 }, (_, id) => wish(`${operation}-${id}`, operation, id / 10, 3 + id / 10));
-    const answers = await Promise.all(wishes.map((each) => call(operation, operation === "book" ? each : { rows: [each] })));
-    const lost = operation === "book" ? { body: { type: "urn:redoubt:booking:taken" } } : violating("no-double-booking");
+    const answers = await Promise.all(
+      wishes.map((each) => call(operation, operation === "book" ? each : { rows: [each] })),
+    );
+    const lost =
+      operation === "book" ? { body: { type: "urn:redoubt:booking:taken" } } : violating("no-double-booking");
     expect(answers.filter(({ status }) => status !== 200)).toMatchObject(Array(19).fill(lost));
     const stored = await Promise.all(wishes.map(({ id }) => call("new-door-code", { id })));
     expect(stored.map(({ status }) => status)).toEqual(answers.map(({ status }) => (status === 200 ? 200 : 404)));
@@ -133,7 +152,13 @@ check("an import rejects only the rows that violate an invariant", [deployed], a
 });
 
 check("a wrong change and a wrong query are stopped, and nobody is sanctioned", [deployed], async () => {
-  await cluster.redoubt("app", "deploy", folders.make(3, [...ROOMS, BACK_DOOR, WRONG_QUERY, WRONG_CHANGE]), "--trial", "0");
+  await cluster.redoubt(
+    "app",
+    "deploy",
+    folders.make(3, [...ROOMS, BACK_DOOR, WRONG_QUERY, WRONG_CHANGE]),
+    "--trial",
+    "0",
+  );
   await must("new-door-code", { id: "old-1" });
   expect(await call("cancel", { id: "old-1" })).toMatchObject(violating("no-code-once-cancelled"));
   expect(await call("book", wish("again", "blue", 9, 10))).toMatchObject(violating("no-double-booking"));

@@ -18,18 +18,23 @@ export default defineAcceptance<Rooms>({
     },
   },
   book: {
-    refusals: { taken: ({ data, input }) => data.previous.some(({ end }) => Date.parse(end) > Date.parse(input.start)) },
+    refusals: {
+      taken: ({ data, input }) => data.previous.some(({ end }) => Date.parse(end) > Date.parse(input.start)),
+    },
     change: ({ input, principal }) => ({ [`booking/${input.id}`]: booked(input, principal) }),
     reply: written,
   },
   // It leaves overlaps to the invariant.
   import: {
     refusals: { repeated: ({ input: { rows } }) => new Set(rows.map(({ id }) => id)).size < rows.length },
-    change: ({ input, principal }) => Object.fromEntries(input.rows.map((row) => [`booking/${row.id}`, booked(row, principal)])),
+    change: ({ input, principal }) =>
+      Object.fromEntries(input.rows.map((row) => [`booking/${row.id}`, booked(row, principal)])),
   },
   cancel: {
     refusals,
-    change: ({ data, nameOf }) => ({ [nameOf(data.booking)]: { ...data.booking, status: "cancelled", doorCode: null } }),
+    change: ({ data, nameOf }) => ({
+      [nameOf(data.booking)]: { ...data.booking, status: "cancelled", doorCode: null },
+    }),
     reply: written,
   },
   // The invariants protect all other fields.

@@ -19,7 +19,10 @@ test("a room is taken until its booking ends or is cancelled", async () => {
   expect((await kit.run("book", wish("again", 11, 12))).reply.status).toBe(409);
   await expect(kit.run("import", { rows: [wish("again", 11, 12)] })).rejects.toThrow('invariant "no-double-booking"');
   await kit.run("cancel", { id: "first" });
-  expect(await kit.run("book", wish("again", 11, 12))).toMatchObject({ reply: { status: 200 }, outcome: { pass: true } });
+  expect(await kit.run("book", wish("again", 11, 12))).toMatchObject({
+    reply: { status: 200 },
+    outcome: { pass: true },
+  });
 });
 
 test("a compromised server cannot take over a booking, although the test looks only at the code", async () => {

@@ -62,7 +62,7 @@ const application = (await import(pathToFileURL(`${directory}/execution.mjs`).hr
 };
 const ownUpgrades = Object.keys(application.upgrades ?? {}).length > 0 ? application.upgrades : undefined;
 const needsAcceptance =
- hasInvariants(contract) ||
+  hasInvariants(contract) ||
   Object.values(contract.operations).some(({ derived, preconditions }) => derived || preconditions) ||
   (!ownUpgrades && Object.values(contract.objects).some(({ version }) => version > 1));
 /** What is written once is computed with a copy of the acceptance tests. Testers load their own and trust nothing of this one. */

@@ -3,7 +3,15 @@
  * justified. Acceptance tests are pure and synchronous, and are built from the combinators in this folder.
  */
 import type { ChangeOf, ChangeView } from "../change/types.ts";
-import type { ContractDefinition, InputOf, ObjectType, OperationName, OutputOf, RefusalName, ValueOf } from "../contract/define-contract.ts";
+import type {
+  ContractDefinition,
+  InputOf,
+  ObjectType,
+  OperationName,
+  OutputOf,
+  RefusalName,
+  ValueOf,
+} from "../contract/define-contract.ts";
 import type { DataOf, IsDerived, ResultsOf } from "../data/data-types.ts";
 import type { EmittedEffect } from "../effects/effect-contract.ts";
 import type { CallerOf, GuardedBy, GuardName, GuardNamed, PreconditionRefusal } from "../preconditions/types.ts";
@@ -97,17 +105,19 @@ type GuardView<Contract extends ContractDefinition, Guard> = ChangeView<
 
 export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
-} & {
+} & ([GuardName<Contract>] extends [never]
+    ? unknown
+    : {
+        /** For each guard of the contract: true when the caller is admitted. */
+        readonly $guards: { readonly [Guard in GuardName<Contract>]: (view: GuardView<Contract, Guard>) => boolean };
+      });
+
+interface HasInvariants<Contract extends ContractDefinition> {
   /** By object type and name: what must be true of every stored object, whichever operation writes it. */
   readonly $invariants?: {
     readonly [Type in ObjectType<Contract>]?: Readonly<Record<string, (value: ValueOf<Contract, Type>) => boolean>>;
   };
-} & ([GuardName<Contract>] extends [never]
-  ? unknown
-  : {
-      /** For each guard of the contract: true when the caller is admitted. */
-      readonly $guards: { readonly [Guard in GuardName<Contract>]: (view: GuardView<Contract, Guard>) => boolean };
-    });
+}
 
 /** An acceptance test without its contract's types, as the infrastructure uses it. */
 export interface AcceptanceRoutine {
@@ -122,5 +132,5 @@ export interface AcceptanceRoutine {
 
 /** Returns the acceptance tests as they are, typed by the contract: `defineAcceptance<typeof contract>({ … })`. */
 export const defineAcceptance = <Contract extends ContractDefinition>(
-  tests: AcceptanceDefinition<Contract>,
+  tests: AcceptanceDefinition<Contract> & HasInvariants<Contract>,
 ): AcceptanceDefinition<Contract> => tests;

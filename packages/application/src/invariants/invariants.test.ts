@@ -14,16 +14,31 @@ import { type RangeIndex, rangeIndexesOf } from "./ranges.ts";
 import type { Predicates } from "./types.ts";
 
 const bound = z.int().nullable();
-const schema = z.object({ room: z.string().nullable(), start: bound, end: bound, state: z.enum(["new", "used", "off"]) });
+const schema = z.object({
+  room: z.string().nullable(),
+  start: bound,
+  end: bound,
+  state: z.enum(["new", "used", "off"]),
+});
 const slot = (start: unknown, end: unknown, more: object = {}) => ({ room: "a", start, end, state: "new", ...more });
 const apart = { by: ["room"], range: ["start", "end"], where: { state: ["new", "used"] } } as const;
 const RANGES = { noOverlap: { apart } };
 const SHORT: Predicates = { slot: { short: (value) => (value as { end: number }).end < 100 } };
 
 /** The handler of `put` writes without reading. */
-function kitOf(type: Partial<ObjectDefinition>, $invariants: object = {}, first: object[] = [], isAccepted = true): TestKit {
+function kitOf(
+  type: Partial<ObjectDefinition>,
+  $invariants: object = {},
+  first: object[] = [],
+  isAccepted = true,
+): TestKit {
   const input = z.object({ id: z.int(), value: z.unknown() });
-  const writing = (mode: "write" | "create") => ({ title: "Write", input, output: z.null(), access: [{ object: "slot/{id}", mode }] });
+  const writing = (mode: "write" | "create") => ({
+    title: "Write",
+    input,
+    output: z.null(),
+    access: [{ object: "slot/{id}", mode }],
+  });
   const put = (transaction: Transaction<ContractDefinition>, { id, value }: z.output<typeof input>): null => {
     transaction.set(`slot/${id}`, value);
     return null;
@@ -128,7 +143,10 @@ describe("ranges", () => {
     [true, "2030-01-01T10:00:00.001Z", true],
   ])("compare times by value (inclusive: %s, %s)", (inclusive, start, expected) => {
     const time = z.iso.datetime({ offset: true }).nullable();
-    const timed = kitOf({ schema: schema.extend({ start: time, end: time }), noOverlap: { apart: { ...apart, inclusive } } });
+    const timed = kitOf({
+      schema: schema.extend({ start: time, end: time }),
+      noOverlap: { apart: { ...apart, inclusive } },
+    });
     expect(isAllowed(timed.contract, slot(null, "2030-01-01T10:00:00Z"), slot(start, null))).toBe(expected);
   });
 
@@ -140,7 +158,11 @@ describe("ranges", () => {
       return seed % limit;
     };
     const overlaps = (model: Model, object: string, one: ReturnType<Model["get"]>): boolean =>
-      !!one && [...model].some(([name, other]) => other?.room === one.room && name !== object && one.start < other.end && other.start < one.end);
+      !!one &&
+      [...model].some(
+        ([name, other]) =>
+          other?.room === one.room && name !== object && one.start < other.end && other.start < one.end,
+      );
     const [state, live, past]: [Map<string, unknown>, Model, Model] = [new Map(), new Map(), new Map()];
     const history = new RangeHistory(rangeIndexesOf(contract.objects.slot as ObjectContract)[0] as RangeIndex);
     for (let turn = 0; turn < 2_000; turn++) {
@@ -162,13 +184,22 @@ describe("ranges", () => {
 describe("a deployment", () => {
   const plain = kitOf({}).contract;
   const plan = (from: ContractJson, to: ContractJson, build = 1) => planIndexChange(storedTypes([from]), to, build);
-  const upgraded = (contract: ContractJson): ContractJson => ({ ...contract, objects: { slot: { ...(contract.objects.slot as ObjectContract), version: 2 } } });
+  const upgraded = (contract: ContractJson): ContractJson => ({
+    ...contract,
+    objects: { slot: { ...(contract.objects.slot as ObjectContract), version: 2 } },
+  });
 
   test("checks the stored objects only for a new or changed predicate, or after an upgrade", () => {
     const strict = withPredicates(plain, SHORT);
     const { contract: served, checked } = plan(plain, strict);
     const later = [strict, plain, withPredicates(plain, { slot: { short: () => false } }), upgraded(strict)];
-    expect([checked, ...later.map((each) => plan(served, each, 2).checked)]).toEqual([["slot"], [], [], ["slot"], ["slot"]]);
+    expect([checked, ...later.map((each) => plan(served, each, 2).checked)]).toEqual([
+      ["slot"],
+      [],
+      [],
+      ["slot"],
+      ["slot"],
+    ]);
     expect(indexLayoutOf(served)).not.toEqual(indexLayoutOf(plain));
     expect(indexLayoutOf(served)).toEqual(indexLayoutOf(plan(served, plain, 2).contract));
   });
@@ -184,10 +215,13 @@ describe("a deployment", () => {
     };
     expect(step({ "slot/1": slot(1, 100) })).toMatchObject([{ invariant: "short", isDuplicate: true }]);
     step({ "slot/1": slot(1, 5) });
-    expect(step({ "slot/2": slot(2, 3) })).toMatchObject([{ holder: "slot/1", invariant: "apart", isDuplicate: false }]);
+    expect(step({ "slot/2": slot(2, 3) })).toMatchObject([
+      { holder: "slot/1", invariant: "apart", isDuplicate: false },
+    ]);
     expect(step({ "slot/2": slot(2, 3), "slot/1": slot(1, 5) })).toMatchObject([{ isDuplicate: true }]);
     expect(step({ "slot/2": slot(2, 3), "slot/1": slot(7, 9) })).toEqual([]);
-    for (const taken of [slot(2, 3), slot(8, 9)]) expect(write(contract, state, { "slot/3": taken }).kind).toBe("failed");
+    for (const taken of [slot(2, 3), slot(8, 9)])
+      expect(write(contract, state, { "slot/3": taken }).kind).toBe("failed");
     expect(write(contract, state, { "slot/3": slot(8, 9), "slot/1": null }).kind).toBe("derived");
   });
 });

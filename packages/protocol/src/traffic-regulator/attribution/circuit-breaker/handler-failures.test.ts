@@ -109,6 +109,7 @@ describe("a violated invariant", () => {
 
   /** The shadow run passes. */
   function reportOnce(stage: Stage, key: string, report: string, hasRival: boolean): void {
+    stage.heartbeat();
     const asked = stage.dispatch("alice", { object: "account/1" }, { key });
     if (hasRival) serve(stage, key, "bob");
     stage.executionFailed(asked, "oversize", [], report);
