@@ -111,9 +111,9 @@ describe("a violated invariant", () => {
   function reportOnce(stage: Stage, key: string, report: string, hasRival: boolean): void {
     stage.heartbeat();
     const asked = stage.dispatch("alice", { object: "account/1" }, { key });
-    if (hasRival) serve(stage, key, "bob");
     stage.executionFailed(asked, "oversize", [], report);
     stage.pass(50);
+    if (hasRival) serve(stage, key, "bob");
     stage.shadowVerdicts(lastRun(stage), PASS);
     stage.pass(400);
     stage.answerAll(stage.dispatches.at(-1) as Dispatched);
