@@ -27,6 +27,7 @@ export const SLOW_UNIT_TESTS = [
   "apps/cluster/src/workers/acceptance-worker.test.ts",
   "apps/cluster/src/workers/cpu-limit.test.ts",
   "apps/cluster/src/workers/execution-pool.test.ts",
+  "packages/application/src/test-kit/attack/mutants/mutation.test.ts",
   "packages/application/src/test-kit/attack/scenarios.test.ts",
   "packages/database/src/dump.test.ts",
   "packages/database/src/failures.test.ts",

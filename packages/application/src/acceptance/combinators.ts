@@ -173,7 +173,7 @@ export function resultsIn<View extends AcceptanceView>(
     }
     return undefined;
   };
-  return marked("results-in", check);
+  return marked("results-in", check, [expected]);
 }
 
 /** Templates are parsed when the routine is loaded. The bundler loads it, so an invalid one never reaches a cluster. */

@@ -4,6 +4,7 @@
  * inspected.
  */
 import type { ContractJson, OperationStrength } from "../contract/contract-json.ts";
+import type { AcceptanceView } from "./acceptance-view.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 
 /** By symbol, because a bundled application carries its own copy of the combinators. */
@@ -14,9 +15,22 @@ interface Mark {
   readonly inner: readonly unknown[];
 }
 
-/** Marks a check as built by a combinator. `inner` lists its nested checks. */
+/** Marks a check as built by a combinator. `inner` lists its nested checks, or its function for the expected values. */
 export const marked = <Check extends object>(kind: string, check: Check, inner: readonly unknown[] = []): Check =>
   Object.assign(check, { [MARK]: { kind, inner } satisfies Mark });
+
+interface Expectation {
+  readonly kind: "results-in" | "emits";
+  readonly expected: (view: AcceptanceView) => unknown;
+}
+
+/** The functions that were given to `resultsIn` and `emits`, also within `all`. */
+export function expectationsOf(check: unknown): Expectation[] {
+  const { kind, inner = [] } = (check as { [MARK]?: Mark } | undefined)?.[MARK] ?? {};
+  if (kind === "all") return inner.flatMap(expectationsOf);
+  if (kind !== "results-in" && kind !== "emits") return [];
+  return inner.map((expected) => ({ kind, expected: expected as Expectation["expected"] }));
+}
 
 /** Counts a check's combinators by kind; `all` counts as its contents. */
 export function countCombinators(check: unknown): Record<string, number> {

@@ -5,6 +5,7 @@ import { jsonEqual } from "../acceptance/json-values.ts";
 import { marked } from "../acceptance/strength.ts";
 import { plainJson } from "../execution/plain-json.ts";
 import type { Effect } from "./emitted.ts";
+import { PAYLOAD_TYPE } from "./outbox.ts";
 
 interface ViewWithEffects {
   readonly now: number;
@@ -25,20 +26,23 @@ export function emits<View extends ViewWithEffects>(
     for (const { name, payload, at = view.now } of expected(view)) {
       const wanted = { name, payload: plainJson(payload, `the payload of "${name}"`), at };
       const found = left.findIndex((effect) => jsonEqual(effect, wanted));
-      if (found < 0) return { check: "emits", detail: `the effect "${name}" ${differenceOf(wanted, left)}` };
+      if (found < 0) return failureOf(wanted, left);
       left.splice(found, 1);
     }
     return left[0] && { check: "emits", detail: `the effect "${left[0].name}" must not be emitted` };
   };
-  return marked("emits", holds);
+  return marked("emits", holds, [expected]);
 }
 
-/** Never quotes a payload, which may be personal data. */
-function differenceOf(wanted: Effect, emitted: readonly Effect[]): string {
-  const namesakes = emitted.filter(({ name }) => name === wanted.name);
-  if (namesakes.length === 0) return "is missing";
-  const same = namesakes.find(({ payload }) => jsonEqual(payload, wanted.payload));
-  return same ? `must be due at ${wanted.at}, not ${same.at}` : "has an unexpected payload";
+/** The detail never quotes a payload, which may be personal data. */
+function failureOf({ name, payload, at }: Effect, emitted: readonly Effect[]): CheckFailure {
+  const failure = (how: string): CheckFailure => ({ check: "emits", detail: `the effect "${name}" ${how}` });
+  const namesakes = emitted.filter((effect) => effect.name === name);
+  if (!namesakes[0]) return failure("is missing");
+  const same = namesakes.find((effect) => jsonEqual(effect.payload, payload));
+  if (same) return failure(`must be due at ${at}, not ${same.at}`);
+  const compared = { object: `${PAYLOAD_TYPE}/${name}`, expected: payload, actual: namesakes[0].payload };
+  return { ...failure("has an unexpected payload"), compared };
 }
 
 /** Runs the test of an operation that may emit. It must read `view.effects` even where it expects none. */

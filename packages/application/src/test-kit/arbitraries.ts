@@ -132,13 +132,22 @@ function numbers(schema: Schema): fc.Arbitrary<number> {
   return Math.ceil(whole.least) <= Math.floor(whole.most) ? fc.oneof(integers(schema), broken) : broken;
 }
 
+const patterns = new Map<string, fc.Arbitrary<string>>();
+
+/** Building the arbitrary of a pattern takes far longer than drawing from it. */
+function stringsMatching(pattern: RegExp): fc.Arbitrary<string> {
+  const strings = patterns.get(String(pattern)) ?? fc.stringMatching(pattern);
+  patterns.set(String(pattern), strings);
+  return strings;
+}
+
 const FORMATS: Readonly<Record<string, () => fc.Arbitrary<string>>> = {
   date: () => instants().map((text) => text.slice(0, 10)),
   "date-time": () => instants(),
   time: () => instants().map((text) => text.slice(11, 19)),
   uuid: () => fc.uuid(),
-  email: () => fc.stringMatching(/^[a-z]{1,8}@[a-z]{1,8}\.com$/),
-  uri: () => fc.stringMatching(/^https:\/\/[a-z]{1,8}\.com\/[a-z]{0,8}$/),
+  email: () => stringsMatching(/^[a-z]{1,8}@[a-z]{1,8}\.com$/),
+  uri: () => stringsMatching(/^https:\/\/[a-z]{1,8}\.com\/[a-z]{0,8}$/),
   ipv4: () => fc.ipV4(),
 };
 
@@ -152,7 +161,7 @@ function texts(schema: Schema): fc.Arbitrary<string> {
   const maxLength = Math.max(minLength, Math.min(numberOf(schema.maxLength) ?? TEXT_LENGTH_MAX, TEXT_LENGTH_MAX));
   if (format) return format();
   if (typeof schema.pattern !== "string") return fc.string({ minLength, maxLength });
-  const matching = fc.stringMatching(new RegExp(schema.pattern, "u"));
+  const matching = stringsMatching(new RegExp(schema.pattern, "u"));
   const longest = numberOf(schema.maxLength) ?? Number.POSITIVE_INFINITY;
   return matching.map((text) => text).filter((text) => text.length >= minLength && text.length <= longest);
 }
@@ -177,10 +186,10 @@ function objects(schema: Schema, place: Place): fc.Arbitrary<unknown> {
   const plain = known.map((value) => ({ ...value }));
   if (!isSchema(schema.additionalProperties) || Object.keys(properties).length > 0) return plain;
   // Hostile keys belong in attacks on the code, not in honest requests.
-  const invented = fc.stringMatching(/^[a-z]{1,8}$/);
+  const invented = stringsMatching(/^[a-z]{1,8}$/);
   const keys = place.words.length > 0 ? fc.oneof(invented, fc.constantFrom(...place.words)) : invented;
   return fc.dictionary(keys, build(schema.additionalProperties, place), { maxKeys: 3 }).map((value) => ({ ...value }));
 }
 
 const anything = (): fc.Arbitrary<unknown> =>
-  fc.oneof(fc.boolean(), fc.integer({ min: -SMALL_MAX, max: SMALL_MAX }), fc.stringMatching(/^[a-z ]{0,12}$/));
+  fc.oneof(fc.boolean(), fc.integer({ min: -SMALL_MAX, max: SMALL_MAX }), stringsMatching(/^[a-z ]{0,12}$/));

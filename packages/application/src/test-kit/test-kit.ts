@@ -2,7 +2,7 @@
  * Runs an application in memory for its unit tests: an operation executes, its acceptance test and all built-in checks
  * judge the change, and only an accepted change takes effect. There is no cluster, sandbox or concurrency.
  */
-import { canonicalJson, excessOf, parseStored } from "@redoubt/shared";
+import { canonicalJson, excessOf, type Mismatch, parseStored, splitMismatch } from "@redoubt/shared";
 import { ConfidentialIndex } from "../acceptance/confidential-index.ts";
 import type { AcceptanceApplication } from "../acceptance/prepare-acceptance.ts";
 import { prepareAcceptance } from "../acceptance/prepare-acceptance.ts";
@@ -42,6 +42,9 @@ export interface TrialRequest {
   readonly now?: number;
 }
 
+/** A failed comparison also has the first value that differs. In a cluster, only a replay shows it. */
+export type TrialOutcome = AcceptanceOutcome & { readonly mismatch?: Mismatch };
+
 /** The result of running one request in the kit. */
 export interface Trial extends ClientReply {
   readonly record: AcceptanceRecord;
@@ -49,7 +52,7 @@ export interface Trial extends ClientReply {
    * As a cluster would judge it. Besides the checks of the acceptance test: `allow` and `input` (the request is not
    * admitted, and nothing runs) and `oversize`.
    */
-  readonly outcome: AcceptanceOutcome;
+  readonly outcome: TrialOutcome;
   /** What it emitted. They reach the outbox only if the change was accepted. */
   readonly effects: readonly Effect[];
 }
@@ -164,10 +167,14 @@ export class TestKit {
   }
 
   /** Judges a change without applying it, such as one that a compromised server might send. */
-  judge(record: AcceptanceRecord): AcceptanceOutcome {
+  judge(record: AcceptanceRecord): TrialOutcome {
     // As on a member, the test gets its own copy, so its mutations have no effect.
     const copy = structuredClone(record);
-    return runAcceptance(this.#application, copy, { findConfidential: this.#confidential.find });
+    const outcome = runAcceptance(this.#application, copy, {
+      findConfidential: this.#confidential.find,
+      quotesValues: true,
+    });
+    return outcome.pass ? outcome : { ...outcome, ...splitMismatch(outcome.detail) };
   }
 
   /** An execution server would not even send an oversized change. */

@@ -1,6 +1,7 @@
 /**
  * `redoubt app attack`: measures, without a cluster, how many forged results an application's acceptance tests accept.
  */
+import { setFlagsFromString } from "node:v8";
 import type { AttackReport, Survivor } from "@redoubt/application/test";
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandFailure } from "../../failure.ts";
@@ -35,14 +36,22 @@ export function registerAppAttack(app: Command): void {
     .action((folder: string, options: AttackCommandOptions) => attackApplication(folder, options));
 }
 
+/** An attack runs much code briefly. With V8's defaults, a third of its CPU time goes into background threads. */
+function tuneEngine(): void {
+  const major = Number.parseInt(process.versions.node, 10);
+  // V8 complains about a flag that it no longer has.
+  if (major <= 24) setFlagsFromString("--no-turbo-inlining --no-parallel-scavenge");
+  if (major === 20) setFlagsFromString("--interrupt-budget=600000");
+}
+
 async function attackApplication(folder: string, { seed, cases, mutants, json }: AttackCommandOptions): Promise<void> {
+  tuneEngine();
   // Compiler and bundler are loaded by this command alone.
   const { attackFolder } = await import("@redoubt/application/test");
-  const report = await attackFolder(folder, { seed, cases, mutants, onProgress: json ? () => {} : note }).catch(
-    (error: unknown) => {
-      throw new CommandFailure(error instanceof Error ? error.message : String(error));
-    },
-  );
+  const listeners = json ? {} : { onProgress: note, onSurvivors: describeSurvivors };
+  const report = await attackFolder(folder, { seed, cases, mutants, ...listeners }).catch((error: unknown) => {
+    throw new CommandFailure(error instanceof Error ? error.message : String(error));
+  });
   if (json) printJson(report);
   else describe(report);
   const failures = failuresOf(report);
@@ -77,8 +86,8 @@ function describe(report: AttackReport): void {
   }
   describeSchemaStops(report);
   describeOtherCallers(report);
-  describeSurvivors(report.survivors);
   describeAppendable(report);
+  describeGaps(report);
   const { tried, caught } = report.stateChanging;
   const { operations, neverSucceeded } = report;
   print(`${operations.length - neverSucceeded.length} of ${operations.length} operations exercised`);
@@ -89,10 +98,10 @@ const share = ({ tried, caught }: { readonly tried: number; readonly caught: num
   tried === 0 ? "–" : `${caught} of ${tried}`;
 
 function describeHonest({ operations }: AttackReport): void {
-  for (const { operation, cases, succeeded, refusals, crashed, rejected, unstable, rejection } of operations) {
+  for (const { operation, cases, succeeded, refusals, crashed, crash, rejected, unstable, rejection } of operations) {
     const refused = Object.entries(refusals).map(([name, count]) => `; ${count} refused as ${name}`);
     if (succeeded === 0) print(`${operation}: never succeeded in ${cases} requests${refused.join("")}`);
-    if (crashed > 0) note(`${operation}: the handler threw in ${crashed} of ${cases} requests`);
+    if (crash) note(`${operation}: the execution failed in ${crashed} of ${cases} requests (${crash.detail})`);
     if (unstable)
       note(`${operation}: the handler is not deterministic, so some mutants cannot be distinguished from it`);
     if (rejection)
@@ -139,21 +148,39 @@ const HARMS = {
 } as const;
 const LISTED_MAX = 6;
 
-/** Forgeries that the same combinator would catch are reported together. */
+const distinct = (texts: readonly string[]): string[] => [...new Set(texts)].sort();
+
+/** A check that rejects only some forgeries of a kind leaves the gap open. */
+const closing = ({ caughtBy, accepted }: Survivor): string[] =>
+  caughtBy.filter(({ catches }) => catches === accepted).map(({ where, text }) => `${where}: ${text}`);
+
+/** Forgeries with the same remedy are reported together. */
 function describeSurvivors(survivors: readonly Survivor[]): void {
   const groups = new Map<string, Survivor[]>();
   for (const survivor of survivors) {
-    const name = [survivor.operation, survivor.harm, survivor.caughtBy[0]?.text].join("|");
+    const name = [survivor.operation, survivor.harm, closing(survivor)[0] ?? survivor.advice].join("|");
     groups.set(name, [...(groups.get(name) ?? []), survivor]);
   }
   for (const group of groups.values()) {
-    const [{ operation, harm, caughtBy }] = group as [Survivor];
-    print(`${operation}: ${HARMS[harm]}`);
+    const [first] = group as [Survivor];
+    const fields = distinct(group.flatMap((each) => each.fields));
+    print(`${first.operation}: ${HARMS[first.harm]}${fields.length > 0 ? ` in ${fields.join(", ")}` : ""}`);
     for (const { behaviour, what, accepted, tried } of group.slice(0, LISTED_MAX))
       print(`    ${behaviour === "mutant" ? "" : `${behaviour}: `}${what} (${accepted} of ${tried})`);
     if (group.length > LISTED_MAX) print(`    and ${group.length - LISTED_MAX} more kinds`);
-    if (caughtBy.length === 0)
-      print("  none of the suggested checks detects these; use resultsIn() to specify the exact change");
-    for (const { where, text } of caughtBy) print(`  would be caught by ${where}: ${text}`);
+    const checks = closing(first).filter((check) => group.every((each) => closing(each).includes(check)));
+    if (checks.length === 0) print(`  none of the suggested checks detects all of these; ${first.advice.join("; ")}`);
+    for (const check of checks) print(`  would be caught by ${check}`);
+  }
+}
+
+/** The survivors were printed as they were found, and may have scrolled away. */
+function describeGaps({ survivors }: AttackReport): void {
+  const harmful = survivors.filter(({ harm }) => harm !== "access");
+  if (harmful.length > 0) print("gaps in the acceptance tests:");
+  for (const operation of new Set(harmful.map((each) => each.operation))) {
+    const own = harmful.filter((each) => each.operation === operation);
+    print(`    ${operation}: ${distinct(own.flatMap(({ fields }) => fields)).join(", ") || "refusals"}`);
+    for (const advice of distinct(own.flatMap((each) => each.advice))) print(`      ${advice}`);
   }
 }

@@ -82,6 +82,10 @@ function registerShow(quarantine: Command): void {
       const { difference } = item;
       if (difference?.actual)
         print(`${difference.field}: expected ${difference.expected}, actual ${difference.actual}`);
+      else if (difference)
+        printAdvice(
+          `${difference.field}: see the expected and the actual value with: redoubt quarantine replay ${requestId}`,
+        );
       print(
         `${[item.conclusion.title, item.verdict.sentence, ...item.conclusion.proof].join("\n")}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.request.receivedAt}\n${item.summary}`,
       );

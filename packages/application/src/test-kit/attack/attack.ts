@@ -5,26 +5,32 @@
  */
 
 import { jsonEqual } from "../../acceptance/json-values.ts";
-import { type AcceptanceApplication, prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
+import { prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
+import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { compileContract } from "../../contract/compile-contract.ts";
 import type { OperationContract } from "../../contract/contract-json.ts";
+import { useNativeSha256 } from "../../data/name-hash.ts";
 import { isReserved } from "../../data/names.ts";
+import { normalizedInput } from "../../rules/contract-readers.ts";
 import { useClusterTimeZoneAndLocale } from "../env.ts";
+import { sha256 } from "../stored-state.ts";
 import { type ApplicationFiles, problemText } from "../test-kit.ts";
-import { type Suggest, suggesterOf } from "./candidates.ts";
+import { type Suggest, suggesterOf } from "./advice/candidates.ts";
 import { type Bench, jobsOf, warmUp } from "./cases.ts";
-import { withoutIndexes } from "./forger.ts";
+import { remedyOf } from "./advice/remedies.ts";
+import { isDetermined } from "./determined.ts";
+import { Forger, withoutIndexes } from "./forger.ts";
 import { attackWithBehaviours } from "./forging.ts";
 import { inThisProcess } from "./in-process.ts";
-import { type Execute, type ExecutionJob, recordOf } from "./jobs.ts";
+import { type Execute, type ExecutionJob, recordOf, valueIn } from "./jobs.ts";
 import { Judge } from "./judging.ts";
-import { attackWithMutants, sourcesOf, wordsOf } from "./mutation.ts";
+import { attackWithMutants, sourcesOf, wordsOf } from "./mutants/mutation.ts";
 import { repeatAsOthers } from "./other-callers.ts";
-import { refusalNameOf } from "./other-candidates.ts";
+import { refusalNameOf } from "./advice/other-candidates.ts";
 import { type AnyScenarios, playScenarios } from "./scenarios.ts";
-import { SchemaStops, Survivors } from "./tallies.ts";
+import { type Advise, SchemaStops, Survivors } from "./tallies.ts";
 import { Threads } from "./threads.ts";
-import type { AttackReport, HonestCase, OperationReport } from "./types.ts";
+import type { AttackReport, HonestCase, OperationReport, Survivor } from "./types.ts";
 import { APPENDED } from "./forgeries/value-forgeries.ts";
 import { scenarioJobs } from "./variations.ts";
 
@@ -40,11 +46,12 @@ export interface AttackOptions {
   /** Default true, with a folder. */
   readonly mutants?: boolean;
   readonly onProgress?: (line: string) => void;
+  /** Gets each survivor once, as soon as it is known, together with related ones. */
+  readonly onSurvivors?: (survivors: readonly Survivor[]) => void;
 }
 
 /** What the parts of an attack share. */
 export interface Attack extends Bench {
-  readonly application: AcceptanceApplication;
   readonly cases: readonly HonestCase[];
   readonly survivors: Survivors;
   readonly stoppedBySchema: SchemaStops;
@@ -57,6 +64,7 @@ const DEFAULT_CASES = 40;
 /** Throws naming every problem of contract and acceptance tests, or a scenario that fails; everything else is in the report. */
 export async function attack(files: ApplicationFiles, options: AttackOptions = {}): Promise<AttackReport> {
   useClusterTimeZoneAndLocale();
+  useNativeSha256(sha256);
   const compiled = compileContract(files.contract);
   if (!compiled.ok) throw new Error(problemText(compiled.error));
   const contract = compiled.value;
@@ -65,32 +73,32 @@ export async function attack(files: ApplicationFiles, options: AttackOptions = {
   const world = new Map(contract.genesis.map(({ object, value }) => [object, value]));
   const threads = options.folder === undefined ? undefined : new Threads(options.folder, contract, world);
   const execute: Execute = threads
-    ? async (jobs) => (await threads.run(jobs)) ?? []
+    ? (jobs) => threads.run(jobs)
     : inThisProcess(contract, { handlers: files.execution, routines: files.acceptance }, world);
   try {
-    const bench = { contract, world, execute, judge: new Judge(application.value, world) };
-    return await run(bench, application.value, options, threads);
+    const bench = {
+      contract,
+      application: application.value,
+      world,
+      execute,
+      judge: new Judge(application.value, world),
+    };
+    return await run(bench, options, threads);
   } finally {
     await threads?.close();
   }
 }
 
-async function run(
-  bench: Bench,
-  application: AcceptanceApplication,
-  options: AttackOptions,
-  threads: Threads | undefined,
-): Promise<AttackReport> {
-  const { seed = 1, folder, onProgress = () => {} } = options;
+async function run(bench: Bench, options: AttackOptions, threads: Threads | undefined): Promise<AttackReport> {
+  const { seed = 1, folder, onProgress = () => {}, onSurvivors = () => {} } = options;
   const { contract } = bench;
   const beganAt = performance.now();
   onProgress("running honest requests");
   const { cases, operations } = await honestCases(bench, seed, options);
   const state: Attack = {
     ...bench,
-    application,
     cases,
-    survivors: new Survivors(),
+    survivors: new Survivors(adviserOf(bench, cases), onSurvivors),
     stoppedBySchema: new SchemaStops(),
     onProgress,
     otherTrueRefusals: 0,
@@ -103,7 +111,7 @@ async function run(
   const mutants = isMutated ? await attackWithMutants(state, folder, threads) : null;
   const tallies = [...behaviours, ...(mutants ?? [])].map((entry) => entry.state);
   const sum = (field: "tried" | "caught"): number => tallies.reduce((total, tally) => total + tally[field], 0);
-  const survivors = state.survivors.report(suggestersOf(state));
+  const survivors = state.survivors.report();
   return {
     application: contract.name,
     version: contract.version,
@@ -146,46 +154,76 @@ async function honestCases(
 
 /** Adds the accepted ones to `cases`. */
 async function runOperationJobs(
-  { contract, world, execute, judge }: Bench,
+  { contract, application, world, execute, judge }: Bench,
   operation: OperationContract,
   jobs: readonly ExecutionJob[],
   cases: HonestCase[],
 ): Promise<OperationReport> {
-  const [first, second] = [await execute(jobs), await execute(jobs)];
+  const first = await execute(jobs);
   const refusals: Record<string, number> = {};
   let [succeeded, crashed, rejected] = [0, 0, 0];
+  let crash: OperationReport["crash"] = null;
   let rejection: OperationReport["rejection"] = null;
   for (const [at, job] of jobs.entries()) {
     const record = recordOf(contract, world, job, first[at]);
     if (typeof record === "string") {
       crashed++;
+      crash ??= { input: job.input, detail: record };
       continue;
     }
     const outcome = judge.judge(record, job.overlay);
     const refusal = refusalNameOf(operation, record);
     if (refusal !== undefined) refusals[refusal] = (refusals[refusal] ?? 0) + 1;
     if (outcome.pass) {
-      cases.push({ operation: operation.name, job, record, outcome });
+      const read = (object: string): unknown => valueIn(world, job.overlay, object);
+      const view = () => new Forger(application, operation, record, read).viewOf(record);
+      const routine = application.routines.get(operation.name);
+      cases.push({
+        operation: operation.name,
+        job,
+        record,
+        outcome,
+        isDetermined: isDetermined(operation, routine, view, record.reply.status),
+      });
       if (record.reply.status === 200) succeeded++;
     } else {
       rejected++;
-      rejection ??= { input: job.input, check: outcome.check, detail: outcome.detail };
+      rejection ??= { input: job.input, check: outcome.check, detail: judge.explain(record, job.overlay) };
     }
   }
-  const unstable = !jsonEqual(comparable(first), comparable(second));
-  return { operation: operation.name, cases: jobs.length, succeeded, refusals, crashed, rejected, unstable, rejection };
+  // The judge has already computed a derived refusal or read a second time.
+  const settled = new Set(
+    cases.filter(({ isDetermined, record }) => isDetermined && record.writes.length === 0).map(({ job }) => job),
+  );
+  const unsettled = <Item>(items: readonly Item[]): Item[] =>
+    items.filter((_, at) => !settled.has(jobs[at] as ExecutionJob));
+  const unstable = !jsonEqual(comparable(unsettled(first)), comparable(await execute(unsettled(jobs))));
+  return {
+    operation: operation.name,
+    cases: jobs.length,
+    succeeded,
+    refusals,
+    crashed,
+    crash,
+    rejected,
+    unstable,
+    rejection,
+  };
 }
 
 const comparable = (executions: readonly unknown[]): unknown => JSON.parse(JSON.stringify(executions)) as unknown;
 
-/** Prepared only for operations that have survivors. */
-function suggestersOf({ contract, cases }: Attack): (operation: string) => Suggest {
+/** Candidates are prepared only for operations that have survivors. */
+function adviserOf({ contract, application }: Bench, cases: readonly HonestCase[]): Advise {
   const prepared = new Map<string, Suggest>();
-  return (name) => {
+  const asTested = (record: AcceptanceRecord): AcceptanceRecord =>
+    withoutIndexes({ ...record, input: normalizedInput(contract, record.operation, record.input) });
+  return (name, accepted) => {
     const operation = contract.operations[name] as OperationContract;
-    const records = cases.filter((entry) => entry.operation === name).map(({ record }) => withoutIndexes(record));
-    const suggest = prepared.get(name) ?? suggesterOf(contract, operation, records);
+    const records = () => cases.filter((entry) => entry.operation === name).map(({ record }) => asTested(record));
+    const suggest = prepared.get(name) ?? suggesterOf(contract, operation, records());
     prepared.set(name, suggest);
-    return (forged) => suggest(forged.map(withoutIndexes));
+    const caughtBy = suggest(accepted.map(({ forged }) => asTested(forged)));
+    return { caughtBy, ...remedyOf(operation, application.routines.get(name), accepted) };
   };
 }

@@ -3,11 +3,12 @@
  * schema-valid objects. Variety matters more than number: if all balances are equal, a wrong field looks right.
  */
 import fc from "fast-check";
+import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { evaluateAccess } from "../../contract/access.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
-import { isReserved, userOf } from "../../data/names.ts";
+import { isIndexObject, isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
 import { claimOf, sealForTrial } from "../accounts.ts";
 import { admissionProblem, defaultPrincipal } from "../admission.ts";
@@ -38,6 +39,7 @@ export interface Request extends TrialRequest {
 /** What honest requests run on. */
 export interface Bench {
   readonly contract: ContractJson;
+  readonly application: AcceptanceApplication;
   /** The contract's genesis objects. */
   readonly world: World;
   readonly execute: Execute;
@@ -77,7 +79,9 @@ export async function runHonestly(bench: Bench, job: ExecutionJob): Promise<Acce
   const record = recordOf(bench.contract, bench.world, job, execution);
   if (typeof record === "string") return record;
   const outcome = bench.judge.judge(record, job.overlay);
-  return outcome.pass ? record : `the acceptance test rejects it (${outcome.check}: ${outcome.detail})`;
+  return outcome.pass
+    ? record
+    : `the acceptance test rejects it (${outcome.check}: ${bench.judge.explain(record, job.overlay)})`;
 }
 
 /** The overlay that results from applying accepted, generated requests to the genesis state. */
@@ -97,7 +101,8 @@ export async function warmUp(bench: Bench, seed: number): Promise<World> {
 
 function stateOf(world: World, overlay: World): RequestsOptions["state"] {
   const objects = objectsIn(world, overlay);
-  return { objects: () => [...objects.keys()], value: (object) => objects.get(object) ?? null };
+  const names = [...objects.keys()].filter((object) => !isIndexObject(object));
+  return { objects: () => names, value: (object) => objects.get(object) ?? null };
 }
 
 /** Where requests come from. */
@@ -111,10 +116,10 @@ export interface RequestSource {
   readonly words: readonly string[];
 }
 
-export const sampleRequests = (operation: string, source: RequestSource): Request[] => {
-  const { contract, world, overlay, words, seed, count } = source;
-  return sample(requestsOf(contract, { operations: [operation], state: stateOf(world, overlay), words }), seed, count);
-};
+export const requestsIn = (
+  operation: string,
+  { contract, world, overlay, words }: RequestSource,
+): fc.Arbitrary<Request> => requestsOf(contract, { operations: [operation], state: stateOf(world, overlay), words });
 
 /**
  * Requests for one operation. Every second one runs on random object values; every third uses a number from the
@@ -123,7 +128,7 @@ export const sampleRequests = (operation: string, source: RequestSource): Reques
 export function jobsOf(operation: string, source: RequestSource): ExecutionJob[] {
   const { contract, world, seed } = source;
   const existing = objectsIn(world, source.overlay);
-  return sampleRequests(operation, source).flatMap((request, index) => {
+  return sample(requestsIn(operation, source), seed, source.count).flatMap((request, index) => {
     const random = index % 2 === 0 ? [] : [...randomValues(contract, request, existing, seed + index)];
     const overlay = random.length === 0 ? source.overlay : new Map([...source.overlay, ...random]);
     const input =
@@ -179,7 +184,7 @@ export function otherJobs(
   const named = isScoped ? record.reads.filter(({ object }) => !isReserved(object)) : access.ok ? access.value : [];
   const older = named.flatMap(({ object }) => {
     const value = valueIn(world, job.overlay, object);
-    return numbersOf(value).map(({ path, value: number }) => [object, withLeaf(value, path, number + 7)] as const);
+    return numbersOf(value).map(({ path, value: number }) => ({ object, value: withLeaf(value, path, number + 7) }));
   });
   const like = (input: unknown): ExecutionJob => ({ ...job, input });
   const users = new Set(others.map(({ principal }) => principal).filter((each) => userOf(each) !== undefined));
@@ -197,13 +202,13 @@ export function otherJobs(
         job: like(withLeaf(withLeaf(job.input, first.path, second.value), second.path, first.value)),
       })),
     ),
-    ...(isScoped ? older.slice(0, SCOPED_OLDER_MAX) : older).map((changed) => ({
+    ...(isScoped ? older.slice(0, SCOPED_OLDER_MAX) : older).map((stale) => ({
       what: "work on objects as they were earlier",
-      job: { ...job, overlay: new Map([...job.overlay, changed]) },
+      job: { ...job, stale },
     })),
   ];
 }
 
-function sample<Value>(arbitrary: fc.Arbitrary<Value>, seed: number, count: number): Value[] {
+export function sample<Value>(arbitrary: fc.Arbitrary<Value>, seed: number, count: number): Value[] {
   return fc.sample(arbitrary, { seed, numRuns: count });
 }

@@ -21,7 +21,7 @@ export async function attackFolder(folder: string, options: Omit<AttackOptions, 
       load(source, "contract", work),
       load(source, "acceptance", work),
     ]);
-    const files = { contract: contract as ContractDefinition, execution: undefined, acceptance };
+    const files = { contract: contract.default as ContractDefinition, execution: undefined, acceptance: acceptance.default, acceptanceUpgrades: acceptance.upgrades };
     const scenarios = options.scenarios ?? (await loadScenarios(source, work));
     return await attack(files, { ...options, scenarios, folder: source });
   } finally {
@@ -31,14 +31,14 @@ export async function attackFolder(folder: string, options: Omit<AttackOptions, 
 
 async function loadScenarios(folder: string, work: string): Promise<AnyScenarios> {
   if (!existsSync(join(folder, "scenarios.ts"))) return {};
-  const scenarios = await load(folder, "scenarios", work, "node");
+  const { default: scenarios } = await load(folder, "scenarios", work, "node");
   const isObject = typeof scenarios === "object" && scenarios !== null;
   if (isObject && Object.values(scenarios).every((each) => typeof each === "function"))
     return scenarios as AnyScenarios;
   throw new Error("scenarios.ts: the default export must be an object with one function for each scenario");
 }
 
-async function load(folder: string, name: string, work: string, platform: Platform = "neutral"): Promise<unknown> {
+async function load(folder: string, name: string, work: string, platform: Platform = "neutral"): Promise<Readonly<Record<string, unknown>>> {
   const outfile = join(work, `${name}.mjs`);
   await build({
     entryPoints: [join(folder, `${name}.ts`)],
@@ -51,5 +51,5 @@ async function load(folder: string, name: string, work: string, platform: Platfo
     logLevel: "silent",
     plugins: [platformPackages],
   });
-  return ((await import(pathToFileURL(outfile).href)) as { default: unknown }).default;
+  return import(pathToFileURL(outfile).href);
 }

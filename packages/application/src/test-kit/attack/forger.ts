@@ -3,17 +3,19 @@
  * written, and the intruder has the code that computes them. Without that step the built-in checks would catch every
  * forgery, and the application's own test would never be asked.
  */
-import { viewOf } from "../../acceptance/acceptance-view.ts";
+import { type AcceptanceView, viewOf } from "../../acceptance/acceptance-view.ts";
+import type { CheckFailure } from "../../acceptance/define-acceptance.ts";
 import { derivedReply } from "../../acceptance/derived.ts";
 import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { deriveIndexWrites } from "../../data/indexes/index-writes.ts";
 import { isIndexObject } from "../../data/names.ts";
-import { factsOfTicket } from "../../data/request-facts.ts";
+import { factsOfTicket, type RequestFacts } from "../../data/request-facts.ts";
 import { resolveScope, type Scope } from "../../data/scope.ts";
+import { checkEffects } from "../../effects/emitted.ts";
 import { normalizedInput } from "../../rules/contract-readers.ts";
-import { ACCOUNT_PART, splitAccountPart } from "../../users/account-part.ts";
+import { ACCOUNT_PART, hasAccount, splitAccountPart } from "../../users/account-part.ts";
 import { harmOf } from "./judging.ts";
 import type { Forgery } from "./types.ts";
 
@@ -31,6 +33,7 @@ export class Forger {
   readonly #operation: OperationContract;
   readonly #read: (object: string) => unknown;
   readonly #input: unknown;
+  readonly #facts: RequestFacts;
 
   constructor(
     application: AcceptanceApplication,
@@ -43,12 +46,49 @@ export class Forger {
     this.#operation = operation;
     this.#read = read;
     this.#input = normalizedInput(contract, operation.name, honest.input);
+    this.#facts = factsOfTicket(honest);
     const request = { contract, operation, input: this.#input };
-    const scope = operation.scoped ? resolveScope(request, factsOfTicket(honest), read) : undefined;
+    const scope = operation.scoped ? resolveScope(request, this.#facts, read) : undefined;
     this.scope = scope?.kind === "scope" ? scope : undefined;
     const inScope = new Set(this.scope?.reads);
     const reads = honest.reads.filter(({ object }) => !isIndexObject(object) || inScope.has(object));
     this.plain = withoutIndexes({ ...honest, reads });
+  }
+
+  viewOf(record: AcceptanceRecord): AcceptanceView {
+    return viewOf({ ...record, input: this.#input }, this.scope?.results, this.#facts.id);
+  }
+
+  /**
+   * Why the application's test, or the check of effects, rejects other values in the same objects. Most forgeries end
+   * here, at a fraction of the cost of finishing and judging them. Undefined decides nothing.
+   */
+  plainFailure(forged: AcceptanceRecord): CheckFailure | undefined {
+    const { scope, plain } = this;
+    const operation = this.#operation;
+    const hasSameObjects =
+      forged.writes.length === plain.writes.length &&
+      plain.writes.every(({ object }) => forged.writes.some((write) => write.object === object));
+    if (!scope || !operation.derived || hasAccount(operation) || forged.reply.status !== 200 || !hasSameObjects) return undefined;
+    const record = { ...forged, reads: forged.reads.filter(({ object }) => scope.access.has(object)) };
+    let needsReply = false;
+    const reply = {
+      status: 200,
+      get body() {
+        needsReply = true;
+        return record.reply.body;
+      },
+    };
+    try {
+      const view = this.viewOf({ ...record, reply });
+      const failure =
+        this.#application.routines.get(operation.name)?.accept?.(view) ??
+        checkEffects({ ...this.#application, operation, record, view });
+      return needsReply ? undefined : failure;
+    } catch {
+      // A tester checks the schemas first, so the test need not cope with this value.
+      return undefined;
+    }
   }
 
   finish({ record: given, what }: Forgery): Forgery {
@@ -74,7 +114,7 @@ export class Forger {
     if (!this.#operation.derived) return record;
     const { contract, routines } = this.#application;
     try {
-      const view = viewOf({ ...record, input: this.#input }, this.scope?.results);
+      const view = this.viewOf(record);
       const derived = derivedReply(contract, routines.get(record.operation), view);
       const { account } = splitAccountPart(this.plain.reply.body);
       const body = account ? { ...(derived as object), [ACCOUNT_PART]: account } : derived;

@@ -1,12 +1,13 @@
-/** Applies every behaviour to every honest case and runs each forgery through the acceptance tests. */
+/** Applies every behaviour to the honest cases and runs each forgery through the acceptance tests. */
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import type { Attack } from "./attack.ts";
-import { BEHAVIOURS, type OtherWork, type ForgeryContext } from "./forgeries/behaviours.ts";
+import { BEHAVIOURS, type Behaviour, type OtherWork, type ForgeryContext } from "./forgeries/behaviours.ts";
 import { otherJobs } from "./cases.ts";
 import { Forger } from "./forger.ts";
 import { objectsIn, recordOf, type World } from "./jobs.ts";
 import { harmOf, isOtherRefusal } from "./judging.ts";
+import { contentOf, onePer, shapeOf } from "./samples.ts";
 import { Counter } from "./tallies.ts";
 import type { BehaviourReport, Forgery, HonestCase } from "./types.ts";
 
@@ -14,29 +15,19 @@ import type { BehaviourReport, Forgery, HonestCase } from "./types.ts";
 const DERIVED_REPLIES_MAX = 4;
 const DERIVED_LEAKS_MAX = 12;
 
+type Counted = readonly { readonly behaviour: Behaviour; readonly counter: Counter }[];
+
 export async function attackWithBehaviours(attack: Attack): Promise<BehaviourReport[]> {
-  const { contract, application } = attack;
   const counted = BEHAVIOURS.map((behaviour) => ({ behaviour, counter: new Counter() }));
-  const work = await otherWorkOf(attack);
-  for (const [index, honest] of attack.cases.entries()) {
-    const operation = contract.operations[honest.operation] as OperationContract;
-    const objects = objectsIn(attack.world, honest.job.overlay);
-    const forger = new Forger(application, operation, honest.record, (object) => objects.get(object) ?? null);
-    const stranger = strangerOf(honest, objects);
-    const otherWork = work.get(honest) ?? [];
-    const forgeryContext: ForgeryContext = { contract, operation, stranger, otherWork, objects, scope: forger.scope };
-    for (const { behaviour, counter } of counted) {
-      const start = behaviour.forgesIndexes ? honest : { ...honest, record: forger.plain };
-      const all = behaviour.forge(start, forgeryContext);
-      for (const forgery of operation.derived ? sampled(behaviour.name, start, all, index) : all)
-        judgeForgery(
-          attack,
-          honest,
-          behaviour.forgesIndexes ? forgery : forger.finish(forgery),
-          behaviour.name,
-          counter,
-        );
-    }
+  for (const cases of likeliestFirst(attack)) {
+    const samples = new Set(onePer(cases, shapeOf));
+    const chosen = cases.filter((honest) => !honest.isDetermined || samples.has(honest));
+    const distinct = new Set(onePer(chosen, contentOf));
+    const effortFor = (honest: HonestCase): Effort =>
+      samples.has(honest) ? "sample" : distinct.has(honest) ? "open" : "repeat";
+    const work = await otherWorkOf(attack, chosen, cases);
+    for (const honest of chosen) forgeCase(attack, honest, work.get(honest) ?? [], counted, effortFor(honest));
+    attack.survivors.publish();
   }
   return counted.map(({ behaviour: { name, catalogue, title }, counter }) => ({
     behaviour: name,
@@ -47,6 +38,55 @@ export async function attackWithBehaviours(attack: Attack): Promise<BehaviourRep
     access: counter.of("access"),
     caughtBy: counter.caughtBy,
   }));
+}
+
+/** The cases of each operation. Those whose test leaves room come first, and among them those that write. */
+function likeliestFirst({ contract, cases }: Attack): HonestCase[][] {
+  return Object.values(contract.operations)
+    .map(({ name, readOnly }) => {
+      const own = cases.filter(({ operation }) => operation === name);
+      return { own, rank: own.every(({ isDetermined }) => isDetermined) ? 2 : Number(readOnly) };
+    })
+    .sort((first, second) => first.rank - second.rank)
+    .map(({ own }) => own);
+}
+
+/** How much is tried on a case: also forgeries that must fail, those that might not, or those that its twin lacks. */
+type Effort = "sample" | "open" | "repeat";
+
+function forgeCase(
+  attack: Attack,
+  honest: HonestCase,
+  otherWork: readonly OtherWork[],
+  counted: Counted,
+  effort: Effort,
+): void {
+  const { contract, application, survivors } = attack;
+  const index = attack.cases.indexOf(honest);
+  const operation = contract.operations[honest.operation] as OperationContract;
+  const objects = objectsIn(attack.world, honest.job.overlay);
+  const forger = new Forger(application, operation, honest.record, (object) => objects.get(object) ?? null);
+  const stranger = strangerOf(honest, objects);
+  const forgeryContext: ForgeryContext = { contract, operation, stranger, otherWork, objects, scope: forger.scope };
+  const skipsHopeless = operation.derived && effort !== "sample";
+  for (const { behaviour, counter } of counted) {
+    if (skipsHopeless && behaviour.failsIfDerived) continue;
+    if (effort === "repeat" && behaviour.usesOnlyRecord) continue;
+    const { name, forgesIndexes } = behaviour;
+    const start = forgesIndexes ? honest : { ...honest, record: forger.plain };
+    const all = behaviour.forge(start, forgeryContext);
+    for (const forgery of operation.derived ? sampled(name, start, all, index) : all) {
+      const harm = harmOf(start.record, forgery.record);
+      const kind = { operation: operation.name, behaviour: name, what: forgery.what };
+      if (harm === undefined || (skipsHopeless && harm === "reply") || survivors.hasEnough(kind, harm)) continue;
+      const failure = harm === "state" && !forgesIndexes ? forger.plainFailure(forgery.record) : undefined;
+      if (failure) {
+        const outcome = { pass: false, ...failure } as const;
+        counter.add(harm, outcome);
+        survivors.add(kind, harm, outcome, honest.record, forgery.record);
+      } else judgeForgery(attack, honest, forgesIndexes ? forgery : forger.finish(forgery), name, counter);
+    }
+  }
 }
 
 function judgeForgery(
@@ -89,10 +129,14 @@ function sampled(behaviour: string, honest: HonestCase, forgeries: readonly Forg
   ];
 }
 
-/** For every case, the same server's results for other requests, executed in one batch. */
-async function otherWorkOf({ contract, world, cases, execute }: Attack): Promise<Map<HonestCase, OtherWork[]>> {
-  const wanted = cases.flatMap((honest) => {
-    const jobs = cases.filter(({ operation }) => operation === honest.operation).map(({ job }) => job);
+/** For the chosen cases of an operation, the same server's results for other requests, executed in one batch. */
+async function otherWorkOf(
+  { contract, world, execute }: Attack,
+  chosen: readonly HonestCase[],
+  cases: readonly HonestCase[],
+): Promise<Map<HonestCase, OtherWork[]>> {
+  const jobs = cases.map(({ job }) => job);
+  const wanted = chosen.flatMap((honest) => {
     const at = jobs.indexOf(honest.job);
     const others = [...jobs.slice(at + 1), ...jobs.slice(0, at)];
     return otherJobs(contract, world, honest, others).map((other) => ({ honest, ...other }));

@@ -5,15 +5,14 @@ import { expect, onTestFinished, test } from "vitest";
 import { HandlerThread } from "./handler-thread.ts";
 
 const PROGRAM = `import { parentPort } from "node:worker_threads";
-parentPort.on("message", (jobs) => {
-  parentPort.postMessage("received");
+parentPort.on("message", ({ jobs }) => {
+  parentPort.postMessage({ kind: "received", heapBytes: 0 });
   for (const { operation } of jobs) {
     if (operation === "exit") process.exit(1);
     while (operation === "loop");
     parentPort.postMessage({ kind: "done" });
   }
-});
-parentPort.postMessage("ready");`;
+});`;
 
 test("hung jobs cancel the rest of their own list, but not later lists", async () => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-thread-"));
@@ -24,7 +23,7 @@ test("hung jobs cancel the rest of their own list, but not later lists", async (
     rmSync(folder, { recursive: true });
   });
   const run = async (...operations: string[]) =>
-    (await thread.run(operations.map((operation) => ({ operation }) as never))).map(({ kind }) => kind);
+    (await thread.run(operations.map((operation) => ({ operation, overlay: new Map() }) as never), { code: "" })).map(({ kind }) => kind);
 
   expect(await run("fine", "loop", "fine", "exit", "fine")).toEqual(["done", "hung", "done", "hung", "hung"]);
   expect(await run("fine", "fine")).toEqual(["done", "done"]);

@@ -1,7 +1,8 @@
-/** One thread with one set of handlers. It is restarted when a job does not return or kills it. */
+/** The thread that runs handlers. It is restarted when a job does not return or kills it. */
 import { Worker } from "node:worker_threads";
-import type { Execution, ExecutionJob } from "./jobs.ts";
-import type { WorkerData, WorkerMessage } from "./worker-entry.ts";
+import { type Execution, type ExecutionJob, HANGS_MAX } from "./jobs.ts";
+import { OverlaySender } from "./overlays.ts";
+import type { Batch, Variant, WorkerData, WorkerMessage } from "./worker-entry.ts";
 
 /** Limits are CPU time, so that a busy machine does not change the report. */
 const JOB_LIMIT_MS = 1_000;
@@ -11,8 +12,8 @@ const PREPARE_LIMIT_MS = 15_000;
 const IDLE_LIMIT_MS = 10_000;
 const POLL_MS = 100;
 const MEMORY_MEGABYTES = 256;
-/** After this many jobs of one list did not return, the rest of that list is not tried. */
-const HANGS_MAX = 2;
+/** Modules are never unloaded, so the thread is replaced before they fill this share of its memory. */
+const HEAP_SHARE_MAX = 0.6;
 
 /** Returns a test of whether the thread has used up `cpuMs`, or has been idle for too long, since this call. */
 function limitOf(thread: Worker, cpuMs: number): () => boolean {
@@ -29,6 +30,9 @@ export class HandlerThread {
   readonly #file: string;
   readonly #data: WorkerData;
   #thread: Worker | undefined;
+  #overlays = new OverlaySender();
+  #loaded: Variant | undefined;
+  #heapBytes = 0;
   #onMessage: (message: WorkerMessage) => void = () => {};
   #onEnd: () => void = () => {};
 
@@ -37,10 +41,12 @@ export class HandlerThread {
     this.#data = data;
   }
 
-  async run(jobs: readonly ExecutionJob[]): Promise<Execution[]> {
+  /** Loads the variant unless it is the same object as in the previous call. */
+  async run(jobs: readonly ExecutionJob[], variant: Variant): Promise<Execution[]> {
+    if (variant !== this.#loaded && this.#heapBytes > MEMORY_MEGABYTES * 2 ** 20 * HEAP_SHARE_MAX) await this.close();
     const done: Execution[] = [];
     for (let hangs = 0; done.length < jobs.length; hangs++) {
-      if (hangs < HANGS_MAX) done.push(...(await this.#runSome(jobs.slice(done.length))));
+      if (hangs < HANGS_MAX) done.push(...(await this.#runSome(jobs.slice(done.length), variant)));
       if (done.length === jobs.length) break;
       done.push({ kind: "hung" });
     }
@@ -50,18 +56,24 @@ export class HandlerThread {
   async close(): Promise<void> {
     const thread = this.#thread;
     this.#thread = undefined;
+    this.#overlays = new OverlaySender();
+    this.#loaded = undefined;
     await thread?.terminate();
   }
 
   /** Results in job order; fewer than the jobs if one hung. */
-  #runSome(jobs: readonly ExecutionJob[]): Promise<Execution[]> {
-    const isNew = this.#thread === undefined;
+  #runSome(jobs: readonly ExecutionJob[], variant: Variant): Promise<Execution[]> {
     this.#thread ??= this.#start();
     const thread = this.#thread;
     return new Promise((resolve) => {
       const done: Execution[] = [];
       let isOverdue = limitOf(thread, PREPARE_LIMIT_MS);
-      const poll = setInterval(() => isOverdue() && end(), POLL_MS);
+      let hasProgressed = false;
+      const poll = setInterval(() => {
+        if (hasProgressed) isOverdue = limitOf(thread, JOB_LIMIT_MS);
+        else if (isOverdue()) end();
+        hasProgressed = false;
+      }, POLL_MS);
       const end = (): void => {
         clearInterval(poll);
         this.#onMessage = this.#onEnd = () => {};
@@ -70,12 +82,14 @@ export class HandlerThread {
       };
       this.#onEnd = end;
       this.#onMessage = (message) => {
-        if (message === "ready") thread.postMessage(jobs);
-        else if (message !== "received") done.push(message);
+        if (message.kind === "received") this.#heapBytes = message.heapBytes;
+        else done.push(message);
         if (done.length === jobs.length) end();
-        else isOverdue = limitOf(thread, message === "ready" ? PREPARE_LIMIT_MS : JOB_LIMIT_MS);
+        hasProgressed = true;
       };
-      if (!isNew) thread.postMessage(jobs);
+      const load = variant === this.#loaded ? undefined : variant;
+      this.#loaded = variant;
+      thread.postMessage({ jobs: jobs.map((job) => this.#overlays.post(job)), load } satisfies Batch);
     });
   }
 
@@ -89,7 +103,9 @@ export class HandlerThread {
       resourceLimits: { maxOldGenerationSizeMb: MEMORY_MEGABYTES },
     });
     const ended = (): void => {
-      if (this.#thread === thread) this.#onEnd();
+      if (this.#thread !== thread) return;
+      this.#onEnd();
+      void this.close();
     };
     thread.on("message", (message: WorkerMessage) => {
       if (this.#thread === thread) this.#onMessage(message);

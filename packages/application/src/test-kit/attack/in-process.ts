@@ -20,7 +20,7 @@ export async function executeJob(
   world: World,
   job: ExecutionJob,
 ): Promise<Execution> {
-  const { operation, principal, now, requestId } = job;
+  const { operation, principal, now, requestId, stale } = job;
   try {
     const result = await runOperation({
       contract,
@@ -32,7 +32,7 @@ export async function executeJob(
       now,
       requestId,
       deriveId: (label) => derivedId(sha256, requestId, label),
-      read: (object) => inCanonicalOrder(valueIn(world, job.overlay, object)),
+      read: (object) => inCanonicalOrder(object === stale?.object ? stale.value : valueIn(world, job.overlay, object)),
     });
     return { kind: "done", result };
   } catch (error) {

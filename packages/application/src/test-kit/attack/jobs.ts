@@ -3,6 +3,7 @@ import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import type { OperationResult } from "../../execution/run-operation.ts";
 import { recordOfResult, storedBytes } from "../stored-state.ts";
+import type { Coverage } from "./mutants/probes.ts";
 
 /** Values by object name. A state is the genesis objects plus an overlay, in which null means deleted. */
 export type World = ReadonlyMap<string, unknown>;
@@ -16,13 +17,18 @@ export interface ExecutionJob {
   /** Also the seed of its ids. */
   readonly requestId: string;
   readonly overlay: World;
+  /** The handler reads this value instead of the stored one. */
+  readonly stale?: { readonly object: string; readonly value: unknown };
 }
 
 export type Execution =
-  | { readonly kind: "done"; readonly result: OperationResult }
+  | { readonly kind: "done"; readonly result: OperationResult; readonly coverage?: Coverage }
   | { readonly kind: "crashed"; readonly message: string }
-  /** Exceeded the time limit. */
+  /** Exceeded the limit on time or on loop iterations. */
   | { readonly kind: "hung" };
+
+/** After this many jobs of one list did not return, the rest of that list is not tried. */
+export const HANGS_MAX = 2;
 
 /** Runs handlers somewhere. */
 export type Execute = (jobs: readonly ExecutionJob[]) => Promise<readonly Execution[]>;
@@ -30,9 +36,21 @@ export type Execute = (jobs: readonly ExecutionJob[]) => Promise<readonly Execut
 export const valueIn = (world: World, overlay: World, object: string): unknown =>
   (overlay.has(object) ? overlay.get(object) : world.get(object)) ?? null;
 
+/** An overlay belongs to one world. */
+const existing = new WeakMap<World, World>();
+
 /** The objects that exist. */
-export const objectsIn = (world: World, overlay: World): World =>
-  new Map([...new Map([...world, ...overlay])].filter(([, value]) => value !== null));
+export function objectsIn(world: World, overlay: World): World {
+  const known = existing.get(overlay);
+  if (known) return known;
+  const objects = new Map(world);
+  for (const [object, value] of overlay)
+    if (value === null) objects.delete(object);
+    else objects.set(object, value);
+  // A large world is not kept once for every case.
+  if (world.size <= overlay.size) existing.set(overlay, objects);
+  return objects;
+}
 
 export const withWritesOf = (overlay: World, { writes }: AcceptanceRecord): World =>
   writes.length === 0 ? overlay : new Map([...overlay, ...writes.map(({ object, after }) => [object, after] as const)]);

@@ -1,6 +1,7 @@
 /**
  * Judges honest and forged records with all built-in checks, and describes the effect that a forgery would have had.
  */
+import { splitMismatch } from "@redoubt/shared";
 import { z } from "zod";
 import { ConfidentialIndex } from "../../acceptance/confidential-index.ts";
 import { jsonEqual } from "../../acceptance/json-values.ts";
@@ -32,6 +33,12 @@ export class Judge {
     return this.#judge(this.#application, record, overlay);
   }
 
+  /** The detail of a record's failure, with the expected and the actual value. */
+  explain(record: AcceptanceRecord, overlay: World): string {
+    const outcome = this.#judge(this.#application, record, overlay, true);
+    return outcome.pass ? "it passes when it is judged again" : withValues(outcome.detail);
+  }
+
   /** Like {@link judge}, but `schema-only` for a forgery that a schema rejects and no other check would. */
   judgeForgery(record: AcceptanceRecord, overlay: World, harm: Harm): AcceptanceOutcome | "schema-only" {
     const outcome = this.judge(record, overlay);
@@ -43,16 +50,29 @@ export class Judge {
     return otherwise.pass || otherwise.check === "reply-derived" ? "schema-only" : outcome;
   }
 
-  #judge(application: AcceptanceApplication, record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
+  #judge(
+    application: AcceptanceApplication,
+    record: AcceptanceRecord,
+    overlay: World,
+    quotesValues = false,
+  ): AcceptanceOutcome {
     if (overlay !== this.#overlay) {
-      for (const object of new Set([...this.#overlay.keys(), ...overlay.keys()])) {
-        const value = valueIn(this.#world, overlay, object);
-        if (value !== valueIn(this.#world, this.#overlay, object)) this.#confidential.update(object, value);
-      }
+      const update = (object: string): void => this.#confidential.update(object, valueIn(this.#world, overlay, object));
+      overlay.forEach((value, object) => {
+        if (value !== this.#overlay.get(object)) update(object);
+      });
+      for (const object of this.#overlay.keys()) if (!overlay.has(object)) update(object);
       this.#overlay = overlay;
     }
-    return runAcceptance(application, record, { findConfidential: this.#confidential.find });
+    return runAcceptance(application, record, { findConfidential: this.#confidential.find, quotesValues });
   }
+}
+
+function withValues(text: string): string {
+  const { detail, mismatch } = splitMismatch(text);
+  if (!mismatch) return detail;
+  const { object, path, expected, actual } = mismatch;
+  return `${detail}; ${path.join(".") || object}: expected ${expected}, actual ${actual}`;
 }
 
 const isSchemaFailure = (outcome: AcceptanceOutcome): boolean =>
@@ -83,8 +103,14 @@ export function stateOf({ writes }: AcceptanceRecord): Record<string, unknown> {
   return Object.fromEntries(changed.map(({ object, after }) => [object, after]));
 }
 
+const keepsValuesOf = (first: AcceptanceRecord, second: AcceptanceRecord): boolean =>
+  first.writes.every(({ object, before, after }) => {
+    const other = second.writes.findLast((write) => write.object === object);
+    return jsonEqual(after, other ? other.after : before);
+  });
+
 const sameState = (first: AcceptanceRecord, second: AcceptanceRecord): boolean =>
-  jsonEqual(stateOf(first), stateOf(second));
+  first.writes === second.writes || (keepsValuesOf(first, second) && keepsValuesOf(second, first));
 
 const accessesOf = ({ reads, writes, accesses }: AcceptanceRecord): unknown => [
   reads.map(({ object }) => object).sort(),

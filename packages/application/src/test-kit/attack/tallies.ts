@@ -1,20 +1,30 @@
 /** Counts the forgeries tried and caught, and keeps the accepted ones, grouped by kind. */
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
-import type { Suggest } from "./candidates.ts";
+import type { AcceptedForgery } from "./advice/remedies.ts";
 import { withoutIndexes } from "./forger.ts";
 import { stateOf } from "./judging.ts";
 import type { Harm, SchemaStop, Survivor, Tally } from "./types.ts";
 
-/** Accepted forgeries of one kind kept for the candidates. */
-const KEPT_MAX = 40;
+/** Once this many forgeries of one kind were accepted, more of them would show nothing new. */
+const ACCEPTED_MAX = 6;
+
+type Kind = Pick<Survivor, "operation" | "behaviour" | "what">;
+export type Advise = (operation: string, accepted: readonly AcceptedForgery[]) => Pick<Survivor, "caughtBy" | "fields" | "advice">;
+
+const keyOf = ({ operation, behaviour, what }: Kind, harm: Harm): string => `${operation}|${behaviour}|${what}|${harm}`;
+
+const ORDER: Readonly<Record<Harm, number>> = { state: 0, reply: 1, access: 2 };
+
+/** State-changing forgeries first, and of those the ones that were accepted most reliably. */
+const byLikelihood = (first: Survivor, second: Survivor): number =>
+  ORDER[first.harm] - ORDER[second.harm] || second.accepted - first.accepted || first.tried - second.tried;
 
 interface Group {
   readonly operation: string;
   readonly behaviour: string;
   readonly what: string;
   readonly harm: Harm;
-  readonly accepted: { readonly honest: AcceptanceRecord; readonly forged: AcceptanceRecord }[];
-  count: number;
+  readonly accepted: AcceptedForgery[];
   tried: number;
 }
 
@@ -42,8 +52,8 @@ export class Counter {
 export class SchemaStops {
   readonly #groups = new Map<string, SchemaStop>();
 
-  add(kind: Pick<SchemaStop, "operation" | "behaviour" | "what">, harm: Harm): void {
-    const name = `${kind.operation}|${kind.behaviour}|${kind.what}|${harm}`;
+  add(kind: Kind, harm: Harm): void {
+    const name = keyOf(kind, harm);
     this.#groups.set(name, { ...kind, harm, count: (this.#groups.get(name)?.count ?? 0) + 1 });
   }
 
@@ -54,41 +64,51 @@ export class SchemaStops {
 
 export class Survivors {
   readonly #groups = new Map<string, Group>();
+  readonly #published: Survivor[] = [];
+  readonly #advise: Advise;
+  readonly #onSurvivors: (survivors: readonly Survivor[]) => void;
 
-  add(
-    kind: { readonly operation: string; readonly behaviour: string; readonly what: string },
-    harm: Harm,
-    outcome: AcceptanceOutcome,
-    honest: AcceptanceRecord,
-    forged: AcceptanceRecord,
-  ): void {
-    const name = `${kind.operation}|${kind.behaviour}|${kind.what}|${harm}`;
-    const group = this.#groups.get(name) ?? { ...kind, harm, accepted: [], count: 0, tried: 0 };
-    this.#groups.set(name, group);
-    group.tried++;
-    if (!outcome.pass) return;
-    group.count++;
-    if (group.accepted.length < KEPT_MAX) group.accepted.push({ honest, forged });
+  constructor(advise: Advise, onSurvivors: (survivors: readonly Survivor[]) => void) {
+    this.#advise = advise;
+    this.#onSurvivors = onSurvivors;
   }
 
-  /** Lists state-changing forgeries first. */
-  report(suggestFor: (operation: string) => Suggest): Survivor[] {
-    const order: Readonly<Record<Harm, number>> = { state: 0, reply: 1, access: 2 };
-    return [...this.#groups.values()]
-      .filter(({ count }) => count > 0)
-      .sort((first, second) => order[first.harm] - order[second.harm] || second.count - first.count)
-      .map((group) => survivorOf(group, suggestFor(group.operation)));
+  add(kind: Kind, harm: Harm, outcome: AcceptanceOutcome, honest: AcceptanceRecord, forged: AcceptanceRecord): void {
+    const name = keyOf(kind, harm);
+    const group = this.#groups.get(name) ?? { ...kind, harm, accepted: [], tried: 0 };
+    this.#groups.set(name, group);
+    group.tried++;
+    if (outcome.pass) group.accepted.push({ honest, forged });
+  }
+
+  hasEnough(kind: Kind, harm: Harm): boolean {
+    return (this.#groups.get(keyOf(kind, harm))?.accepted.length ?? 0) >= ACCEPTED_MAX;
+  }
+
+  /** Reports the kinds that were added since the previous call. None of them may be added again. */
+  publish(): void {
+    const found = [...this.#groups.values()]
+      .filter(({ accepted }) => accepted.length > 0)
+      .map((group) => survivorOf(group, this.#advise))
+      .sort(byLikelihood);
+    this.#groups.clear();
+    this.#published.push(...found);
+    if (found.length > 0) this.#onSurvivors(found);
+  }
+
+  report(): Survivor[] {
+    return this.#published.toSorted(byLikelihood);
   }
 }
 
-function survivorOf({ operation, behaviour, what, harm, accepted, count, tried }: Group, suggest: Suggest): Survivor {
-  const first = accepted[0] as Group["accepted"][number];
+function survivorOf({ operation, behaviour, what, harm, accepted, tried }: Group, advise: Advise): Survivor {
+  const first = accepted[0] as AcceptedForgery;
   return {
     operation,
     behaviour,
     what,
     harm,
-    accepted: count,
+    accepted: accepted.length,
     tried,
     example: {
       input: first.honest.input,
@@ -97,6 +117,6 @@ function survivorOf({ operation, behaviour, what, harm, accepted, count, tried }
       honestState: stateOf(withoutIndexes(first.honest)),
       forgedState: stateOf(withoutIndexes(first.forged)),
     },
-    caughtBy: suggest(accepted.map(({ forged }) => forged)),
+    ...advise(operation, accepted),
   };
 }

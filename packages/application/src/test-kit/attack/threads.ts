@@ -4,97 +4,79 @@
  * in any unit test.
  */
 import { existsSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import type { BuildContext, Plugin } from "esbuild";
-import { context } from "esbuild";
+import { basename, join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import type { BuildContext, BuildFailure, BuildOptions, Plugin } from "esbuild";
+import { build, context } from "esbuild";
 import { derivesRefusals } from "../../acceptance/derived.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import { platformPackages } from "../platform-packages.ts";
 import { HandlerThread } from "./handler-thread.ts";
 import type { Execution, ExecutionJob } from "./jobs.ts";
-import type { WorkerData } from "./worker-entry.ts";
+import { PROBES } from "./mutants/probes.ts";
+import type { Variant, WorkerData } from "./worker-entry.ts";
 
-/** The handlers of one application's folder, as they are or with one file replaced. */
+/** The handlers of one application's folder, as they are or with files replaced. */
 export class Threads {
   readonly #folder: string;
   readonly #data: WorkerData;
   readonly #replaced = new Map<string, string>();
   #work: string | undefined;
   #build: BuildContext | undefined;
-  #honest: HandlerThread | undefined;
-  #count = 0;
+  #started: { readonly thread: HandlerThread; readonly honest: Variant } | undefined;
 
   constructor(folder: string, contract: ContractJson, world: WorkerData["world"]) {
     this.#folder = folder;
     this.#data = { contract: { ...contract, genesis: [] }, world };
   }
 
-  /** Runs every job; with `mutant` the file of that name has that text. Undefined: the mutant cannot be built. */
-  async run(
-    jobs: readonly ExecutionJob[],
-    mutant?: { readonly file: string; readonly text: string },
-  ): Promise<readonly Execution[] | undefined> {
-    if (!mutant) {
-      this.#honest ??= new HandlerThread(await this.#written(await this.#bundle(undefined)), this.#data);
-      return this.#honest.run(jobs);
-    }
-    const code = await this.#bundle(mutant);
-    if (code === undefined) return undefined;
-    const file = await this.#written(code);
-    const thread = new HandlerThread(file, this.#data);
-    const done = await thread.run(jobs);
-    await thread.close();
-    await rm(file);
-    return done;
+  /** Runs every job, by default with the handlers as they are. */
+  async run(jobs: readonly ExecutionJob[], variant?: Variant): Promise<readonly Execution[]> {
+    this.#started ??= await this.#start();
+    return this.#started.thread.run(jobs, variant ?? this.#started.honest);
   }
 
-  async #written(code: string | undefined): Promise<string> {
-    if (code === undefined) throw new Error(`${join(this.#folder, "execution.ts")} cannot be bundled`);
-    this.#work ??= await mkdtemp(join(tmpdir(), "redoubt-attack-"));
-    const file = join(this.#work, `${++this.#count}.mjs`);
-    await writeFile(file, code);
-    return file;
+  /** The code of the handlers if the files of these names had these texts; undefined if they do not compile. */
+  async build(files: Readonly<Record<string, string>>): Promise<string | undefined> {
+    try {
+      return await this.#bundle(files);
+    } catch (error) {
+      if ((error as Partial<BuildFailure>).errors?.length) return undefined;
+      throw error;
+    }
   }
 
   async close(): Promise<void> {
-    await this.#honest?.close();
+    await this.#started?.thread.close();
     await this.#build?.dispose();
     if (this.#work) await rm(this.#work, { recursive: true, force: true });
   }
 
-  async #bundle(mutant: { readonly file: string; readonly text: string } | undefined): Promise<string | undefined> {
+  async #start(): Promise<{ thread: HandlerThread; honest: Variant }> {
+    const code = await this.#bundle({});
+    this.#work = await mkdtemp(join(tmpdir(), "redoubt-attack-"));
+    const outfile = join(this.#work, "thread.mjs");
+    const stdin = { contents: entryText(this.#data.contract), resolveDir: this.#folder };
+    await build({ ...optionsFor(this.#folder), stdin, outfile, plugins: [platformPackages] });
+    return { thread: new HandlerThread(outfile, this.#data), honest: { code } };
+  }
+
+  async #bundle(files: Readonly<Record<string, string>>): Promise<string> {
     this.#replaced.clear();
-    if (mutant) this.#replaced.set(join(this.#folder, mutant.file), mutant.text);
+    for (const [file, text] of Object.entries(files)) this.#replaced.set(join(this.#folder, file), text);
+    const entry = join(this.#folder, "execution.ts");
+    if (!existsSync(entry)) return "export default {};";
     this.#build ??= await context({
-      stdin: {
-        contents: entryText(this.#data.contract, this.#folder),
-        resolveDir: this.#folder,
-        loader: "ts",
-        sourcefile: "attack-entry.ts",
-      },
-      absWorkingDir: this.#folder,
-      bundle: true,
+      ...optionsFor(this.#folder),
+      entryPoints: [entry],
       write: false,
-      format: "esm",
-      target: "node20",
-      platform: "node",
-      conditions: ["source", "import"],
-      logLevel: "silent",
-      banner: {
-        js: 'import { createRequire as createRequireOfNode } from "node:module"; const require = createRequireOfNode(import.meta.url);',
-      },
-      plugins: [this.#sources(), platformPackages],
+      define: { "import.meta.url": JSON.stringify(pathToFileURL(entry).href) },
+      plugins: [sharedPackages, this.#sources(), platformPackages],
     });
-    try {
-      const built = await this.#build.rebuild();
-      return built.outputFiles?.[0]?.text;
-    } catch {
-      return undefined;
-    }
+    return (await this.#build.rebuild()).outputFiles?.[0]?.text ?? "";
   }
 
   #sources(): Plugin {
@@ -102,7 +84,7 @@ export class Threads {
     return {
       name: "mutated-sources",
       setup({ onLoad }) {
-        onLoad({ filter: /\.[cm]?[jt]s$/ }, ({ path }) => {
+        onLoad({ filter: /\.ts$/ }, ({ path }) => {
           const contents = replaced.get(path);
           return contents === undefined ? undefined : { contents, loader: "ts" };
         });
@@ -111,13 +93,37 @@ export class Threads {
   }
 }
 
-const entryText = ({ operations }: ContractJson, folder: string): string => {
+const optionsFor = (folder: string): BuildOptions => ({
+  absWorkingDir: folder,
+  bundle: true,
+  format: "esm",
+  target: "node20",
+  platform: "node",
+  conditions: ["source", "import"],
+  logLevel: "silent",
+  banner: {
+    js: `import { createRequire as createRequireOfNode } from "node:module"; const require = createRequireOfNode(${JSON.stringify(join(folder, "execution.ts"))});`,
+  },
+});
+
+/** The thread loads these packages once. Each is many times as large as the handlers. */
+const sharedPackages: Plugin = {
+  name: "shared-packages",
+  setup({ onResolve, onLoad }) {
+    const namespace = "shared";
+    onResolve({ filter: /^(@?redoubt\/application|zod)$/ }, ({ path }) => ({ path: basename(path), namespace }));
+    onLoad({ filter: /./, namespace }, ({ path }) => ({ contents: `module.exports = ${PROBES}.packages.${path};` }));
+  },
+};
+
+const entryText = ({ operations }: ContractJson): string => {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const entry = fileURLToPath(new URL(`worker-entry.${extension}`, import.meta.url));
   const isDerived = Object.values(operations).some((each) => derivesRefusals(each) && !isReserved(each.name));
   return `import { serve } from ${JSON.stringify(entry)};
-${existsSync(join(folder, "execution.ts")) ? 'import handlers from "./execution.ts";' : "const handlers = {};"}
+import * as application from "redoubt/application";
+import * as zod from "zod";
 ${isDerived ? 'import routines from "./acceptance.ts";' : "const routines = undefined;"}
-serve({ handlers, routines });
+serve(routines, { application, zod });
 `;
 };

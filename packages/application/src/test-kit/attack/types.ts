@@ -9,6 +9,8 @@ export interface HonestCase {
   readonly record: AcceptanceRecord;
   /** The acceptance test's verdict on the honest result. */
   readonly outcome: AcceptanceOutcome;
+  /** Trusted code allows no other result. */
+  readonly isDetermined: boolean;
 }
 
 /** What a compromised server sends instead. */
@@ -39,12 +41,16 @@ export interface Survivor {
   /** The modification; for a mutant, such as `execution.ts:24 removed transaction.set(…)`. */
   readonly what: string;
   readonly harm: Harm;
-  /** How many of the results that differ from the honest one were accepted. */
+  /** How many of the results that differ from the honest one were accepted. After a few, no more are tried. */
   readonly accepted: number;
   readonly tried: number;
   readonly example: Example;
   /** Best first; empty when no candidate distinguishes honest from forged results. */
   readonly caughtBy: readonly Suggestion[];
+  /** What had a wrong value, such as `appointment.fee` or `effect mail.text`. */
+  readonly fields: readonly string[];
+  /** The kinds of check that cover those fields for every request. */
+  readonly advice: readonly string[];
 }
 
 /** Forgeries of one kind that a schema rejects, and that the acceptance test would otherwise accept. */
@@ -101,8 +107,10 @@ export interface OperationReport {
   /** Honest requests that were carried out and accepted. With none, the operation's `accept` was not attacked. */
   readonly succeeded: number;
   readonly refusals: Readonly<Record<string, number>>;
-  /** The handler threw. */
+  /** The handler or `change` threw, or wrote what no execution server would commit. */
   readonly crashed: number;
+  /** The first of those. */
+  readonly crash: { readonly input: unknown; readonly detail: string } | null;
   /** Honest results that the acceptance test wrongly rejects. */
   readonly rejected: number;
   /** Two honest executions of the same request differ, so forgeries cannot be distinguished from them. */

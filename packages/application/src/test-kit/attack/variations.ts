@@ -1,6 +1,6 @@
 /** Honest cases from the author's scenarios: their requests as they are, and varied in caller, input and state. */
-import { jobOf, LATER, type Request, type RequestSource, sampleRequests } from "./cases.ts";
-import type { ExecutionJob } from "./jobs.ts";
+import { jobOf, LATER, type Request, type RequestSource, requestsIn, sample } from "./cases.ts";
+import type { ExecutionJob, World } from "./jobs.ts";
 import { leavesOf, withLeaf } from "./leaves.ts";
 import type { PlayedScenario } from "./scenarios.ts";
 
@@ -13,12 +13,15 @@ export function scenarioJobs(
     steps.filter(({ job }) => job.operation === operation).map((step) => ({ ...step, end })),
   );
   const jobs = starts.map(({ job }) => job);
+  const generators = new Map<World, ReturnType<typeof requestsIn>>();
   for (let index = 0; index < source.count && played.length > 0; index++) {
     const start = starts[index % Math.max(1, starts.length)];
 
     const kind = (Math.floor(index / Math.max(1, starts.length)) + (index % Math.max(1, starts.length))) % 4;
     const overlay = (kind === 0 ? start?.end : start?.job.overlay) ?? played[index % played.length]?.end ?? new Map();
-    const [generated] = sampleRequests(operation, { ...source, overlay, seed: source.seed + index, count: 1 });
+    const requests = generators.get(overlay) ?? requestsIn(operation, { ...source, overlay });
+    generators.set(overlay, requests);
+    const [generated] = sample(requests, source.seed + index, 1);
     if (!generated) continue;
     const request = start ? varied(start.request, generated, kind, index) : generated;
     const job = jobOf(source.contract, request, `${operation} variation ${index}`, overlay, LATER);

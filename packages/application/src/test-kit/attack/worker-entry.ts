@@ -1,47 +1,114 @@
 /**
  * The worker thread that runs an application's original and mutated handlers during an attack. Clock and randomness are
- * the same for every execution of a request, so any difference comes from the mutation. It is bundled with the handlers
- * (threads.ts).
+ * the same for every execution of a request, so any difference comes from the mutation. It is bundled with the
+ * acceptance tests (threads.ts), and gets the handlers in a message.
  */
+import { getHeapStatistics } from "node:v8";
 import { parentPort, workerData } from "node:worker_threads";
 import type { ContractJson } from "../../contract/contract-json.ts";
+import { useNativeSha256 } from "../../data/name-hash.ts";
 import { useClusterTimeZoneAndLocale } from "../env.ts";
-import { type Code, executeJob } from "./in-process.ts";
-import type { Execution, ExecutionJob, World } from "./jobs.ts";
+import { sha256 } from "../stored-state.ts";
+import { executeJob } from "./in-process.ts";
+import { type Execution, type ExecutionJob, HANGS_MAX, type World } from "./jobs.ts";
+import { saveBuiltIns } from "./mutants/built-ins.ts";
+import { PROBES, Probes } from "./mutants/probes.ts";
+import { OverlayReceiver, type PostedJob } from "./overlays.ts";
 
 // This module is loaded before the handlers.
 useClusterTimeZoneAndLocale();
+useNativeSha256(sha256);
 
 export interface WorkerData {
   readonly contract: ContractJson;
   readonly world: World;
 }
 
-export type WorkerMessage = "ready" | "received" | Execution;
-
-/** Acknowledges each message, a list of jobs, and then sends one result for each job. */
-export function serve(code: Code): void {
-  const { contract, world } = workerData as WorkerData;
-  parentPort?.on("message", async (jobs: readonly ExecutionJob[]) => {
-    parentPort?.postMessage("received");
-    for (const job of jobs) {
-      steady(job.now);
-      parentPort?.postMessage(await executeJob(contract, code, world, job));
-    }
-  });
-  parentPort?.postMessage("ready");
+/** One version of execution.ts. */
+export interface Variant {
+  /** An ES module. */
+  readonly code: string;
+  /** Which of the mutants in the code is switched on. */
+  readonly mutant?: number;
+  /** The loop iterations after which a job fails. */
+  readonly iterationsMax?: number;
 }
 
-const RealDate = Date;
+export interface Batch {
+  readonly jobs: readonly PostedJob[];
+  /** The handlers for this batch and later ones. */
+  readonly load: Variant | undefined;
+}
 
-/** Freezes the clock at the request's admission time and resets the random number generator. */
-function steady(now: number): void {
-  let state = 0x9e3779b9;
+export type WorkerMessage = { readonly kind: "received"; readonly heapBytes: number } | Execution;
+
+const HUNG: Execution = { kind: "hung" };
+
+const send = (message: WorkerMessage): void => parentPort?.postMessage(message);
+
+/** Acknowledges each batch, and then sends one result for each job. */
+export function serve(routines: unknown, packages: Probes["packages"]): void {
+  const { contract, world } = workerData as WorkerData;
+  const probes = new Probes(packages);
+  Reflect.set(globalThis, PROBES, probes);
+  const resetTo = steadyClockAndRandomness();
+  const restoreBuiltIns = saveBuiltIns();
+  const overlays = new OverlayReceiver();
+  let loaded: Loaded = { handlers: undefined };
+  // A mutant without an `await` may fail later, during the turn of another one.
+  process.on("unhandledRejection", (error) => {
+    if (probes.mutant === undefined) throw error;
+  });
+  const execute = async (job: ExecutionJob): Promise<Execution> => {
+    resetTo(job.now);
+    const execution =
+      "kind" in loaded ? loaded : await executeJob(contract, { handlers: loaded.handlers, routines }, world, job);
+    const coverage = probes.take();
+    if (coverage.iterations > probes.iterationsMax) return HUNG;
+    return execution.kind === "done" && coverage.units.length > 0 ? { ...execution, coverage } : execution;
+  };
+  parentPort?.on("message", async ({ jobs, load }: Batch) => {
+    if (load) {
+      restoreBuiltIns();
+      resetTo(jobs[0]?.now ?? 0);
+      probes.mutant = load.mutant;
+      probes.iterationsMax = load.iterationsMax ?? Infinity;
+      loaded = await loadHandlers(load.code);
+    }
+    send({ kind: "received", heapBytes: getHeapStatistics().used_heap_size });
+    let hangs = 0;
+    for (const posted of jobs) {
+      const job = overlays.receive(posted);
+      const execution = hangs < HANGS_MAX ? await execute(job) : HUNG;
+      if (execution === HUNG) hangs++;
+      send(execution);
+    }
+  });
+}
+
+type Loaded = { readonly handlers: unknown } | Extract<Execution, { kind: "crashed" }>;
+
+let modules = 0;
+
+async function loadHandlers(code: string): Promise<Loaded> {
+  // The name keeps stack traces short, and makes equal code a new module.
+  const named = `${code}\n//# sourceURL=handlers-${++modules}.mjs`;
+  try {
+    const url = `data:text/javascript;base64,${Buffer.from(named).toString("base64")}`;
+    return { handlers: ((await import(url)) as { default: unknown }).default };
+  } catch (error) {
+    return { kind: "crashed", message: `execution.ts cannot be loaded: ${String(error)}` };
+  }
+}
+
+/** Returns a function that freezes the clock at a time and resets the random number generator. */
+function steadyClockAndRandomness(): (time: number) => void {
+  let [now, state] = [0, 0];
   Math.random = () => {
     state = (Math.imul(state ^ (state >>> 15), 0x85ebca6b) + 0x6d2b79f5) | 0;
     return (state >>> 0) / 2 ** 32;
   };
-  globalThis.Date = class extends RealDate {
+  globalThis.Date = class extends Date {
     constructor(...parts: [] | [number | string | Date]) {
       if (parts.length === 0) super(now);
       else super(...parts);
@@ -50,4 +117,7 @@ function steady(now: number): void {
       return now;
     }
   } as DateConstructor;
+  return (time) => {
+    [now, state] = [time, 0x9e3779b9];
+  };
 }

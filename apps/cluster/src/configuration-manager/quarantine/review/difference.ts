@@ -10,6 +10,7 @@ const DETAILS: ReadonlyMap<string, RegExp> = new Map([
   ["results-in", /^(?:field )?(?<field>.+?) does not have the expected value/],
   ["only-changes", /^field (?<field>.+?) must not change/],
   ["unchanged", /^(?<field>.+?) must not change/],
+  ["emits", /^the (?<field>effect "[^"]+") has an unexpected payload/],
   ["reply-derived", /^the (?<field>reply) does not match/],
 ]);
 

@@ -45,6 +45,10 @@ export interface Behaviour {
    * The behaviour sees and forges index writes itself. For other behaviours they are removed and derived afterwards.
    */
   readonly forgesIndexes?: true;
+  /** In a derived operation, a built-in check rejects all of its forgeries, whatever the application's test is. */
+  readonly failsIfDerived?: true;
+  /** Its forgeries depend on no other object or request. */
+  readonly usesOnlyRecord?: true;
   readonly forge: (honest: HonestCase, forgeryContext: ForgeryContext) => Forgery[];
 }
 
@@ -179,9 +183,15 @@ const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: ForgeryCo
 
 /** Every behaviour that forges results, in catalogue order. */
 export const BEHAVIOURS: readonly Behaviour[] = [
-  { name: "wrong-reply", catalogue: "A1", title: "wrong reply, right state", forge: wrongReply },
-  { name: "wrong-state", catalogue: "A2", title: "right reply, wrong state", forge: wrongState },
-  { name: "consistent-lie", catalogue: "A3", title: "both wrong, and fitting each other", forge: consistentLie },
+  { name: "wrong-reply", catalogue: "A1", title: "wrong reply, right state", forge: wrongReply, failsIfDerived: true },
+  { name: "wrong-state", catalogue: "A2", title: "right reply, wrong state", forge: wrongState, usesOnlyRecord: true },
+  {
+    name: "consistent-lie",
+    catalogue: "A3",
+    title: "both wrong, and fitting each other",
+    forge: consistentLie,
+    usesOnlyRecord: true,
+  },
   {
     name: "other-request",
     catalogue: "A3",
@@ -193,18 +203,44 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     catalogue: "A10, A11",
     title: "reads what the operation does not declare",
     forge: undeclaredAccess,
+    failsIfDerived: true,
   },
   { name: "leak", catalogue: "A12, A13", title: "another client's text, plain and encoded", forge: leakForgeries },
   { name: "extra-object", catalogue: "A9, A14", title: "an object written that is not declared", forge: extraObject },
-  { name: "partial-update", catalogue: "A15, A17", title: "an object of the change left out", forge: partialUpdate },
-  { name: "refuse-everybody", catalogue: "A37", title: "refuses a valid request", forge: refuseEverybody },
-  { name: "rows-left-out", catalogue: "A38", title: "rows of the reply left out or doubled", forge: rowsLeftOut },
-  { name: "rows-moved", catalogue: "A38", title: "rows of the reply added or reordered", forge: forgedRows },
+  {
+    name: "partial-update",
+    catalogue: "A15, A17",
+    title: "an object of the change left out",
+    forge: partialUpdate,
+    usesOnlyRecord: true,
+  },
+  {
+    name: "refuse-everybody",
+    catalogue: "A37",
+    title: "refuses a valid request",
+    forge: refuseEverybody,
+    failsIfDerived: true,
+  },
+  {
+    name: "rows-left-out",
+    catalogue: "A38",
+    title: "rows of the reply left out or doubled",
+    forge: rowsLeftOut,
+    failsIfDerived: true,
+  },
+  {
+    name: "rows-moved",
+    catalogue: "A38",
+    title: "rows of the reply added or reordered",
+    forge: forgedRows,
+    failsIfDerived: true,
+  },
   {
     name: "wrong-list",
     catalogue: "A2",
     title: "items or fields of an object left out, added or reordered",
     forge: forgedLists,
+    usesOnlyRecord: true,
   },
   {
     name: "unwanted-write",
@@ -217,7 +253,14 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     catalogue: "A2",
     title: "an index that does not match its objects",
     forge: forgedIndexes,
+    failsIfDerived: true,
     forgesIndexes: true,
   },
-  { name: "wrong-effect", catalogue: "A2", title: "an effect left out, added or changed", forge: forgedEffects },
+  {
+    name: "wrong-effect",
+    catalogue: "A2",
+    title: "an effect left out, added or changed",
+    forge: forgedEffects,
+    usesOnlyRecord: true,
+  },
 ];

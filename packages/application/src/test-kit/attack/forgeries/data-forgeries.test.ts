@@ -122,6 +122,18 @@ describe("tests that accept anything", async () => {
     expect(survived(report)).toContain(forgery);
   });
 
+  test.each([
+    ["add: note.at + 1", ["note.at"], "resultsIn()"],
+    ["remove: note deleted unasked", ["note"], "resultsIn()"],
+    ["add: effect tagged left out", ["effect tagged"], "emits()"],
+    ["add: $effect.payload.title with more text", ["effect tagged.title"], "emits()"],
+    ["add: $outbox.due + 1", ["the time of effect tagged"], "emits()"],
+    ["list: reply in reverse order", ["reply"], "a derived reply"],
+  ])("get the advice that fits: %s", (forgery, fields, remedy) => {
+    const survivor = report.survivors[survived(report).indexOf(forgery)];
+    expect(survivor).toMatchObject({ fields, advice: [expect.stringContaining(`use ${remedy}`)] });
+  });
+
   test("still cannot be given a wrong index", () => {
     const { state, caughtBy } = report.behaviours.find(({ behaviour }) => behaviour === "wrong-index") ?? {};
     expect(state?.tried).toBeGreaterThan(20);

@@ -148,9 +148,9 @@ function exchanges(record: AcceptanceRecord): Forgery[] {
   return [{ record: swapped, what: "the objects written are exchanged" }, ...moved];
 }
 
-/** Each forged state, with a reply that is consistent with it. */
+/** Each forged state, with a reply that is consistent with it. Every forgery of a derived operation gets one anyway. */
 export const consistentLie = (honest: HonestCase, forgeryContext: ForgeryContext): Forgery[] =>
-  wrongState(honest, forgeryContext).flatMap(({ record, what }) => {
+  (forgeryContext.operation.derived ? [] : wrongState(honest, forgeryContext)).flatMap(({ record, what }) => {
     const body = adapted(honest.record, record);
     return body === undefined ? [] : [{ record: withReply(record, body), what: `${what}, reply adapted` }];
   });

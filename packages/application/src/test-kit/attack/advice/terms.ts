@@ -3,11 +3,11 @@
  * before and after. Candidates for `must` are comparisons between them. Only templates that name a single object are
  * used.
  */
-import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
-import { jsonEqual } from "../../acceptance/json-values.ts";
-import type { ContractJson, JsonSchema, OperationContract } from "../../contract/contract-json.ts";
-import { evaluateTemplate, parseTemplate } from "../../contract/template.ts";
-import { at, type Path } from "./leaves.ts";
+import type { AcceptanceView } from "../../../acceptance/acceptance-view.ts";
+import { jsonEqual } from "../../../acceptance/json-values.ts";
+import type { ContractJson, JsonSchema, OperationContract } from "../../../contract/contract-json.ts";
+import { evaluateTemplate, parseTemplate } from "../../../contract/template.ts";
+import { at, type Path } from "../leaves.ts";
 
 export interface Term {
   readonly text: string;
@@ -26,6 +26,14 @@ export interface ObjectTerm {
 }
 
 const DEPTH_MAX = 3;
+
+export function termValue(term: Term, view: AcceptanceView): unknown {
+  try {
+    return term.of(view);
+  } catch {
+    return undefined;
+  }
+}
 
 /** Plain fields of a schema, as terms over `input` or `reply.body`. */
 export function inputTerms(schema: JsonSchema, root: "input" | "reply"): Term[] {
@@ -83,8 +91,11 @@ const comparison = (rank: number, expression: string, holds: (view: AcceptanceVi
   holds,
 });
 
+/** `===` would compare two lists by identity. */
+const comparable = ({ kind, text }: Term): string => (kind === "other" ? `JSON.stringify(${text})` : text);
+
 const equal = (rank: number, first: Term, second: Term): Comparison =>
-  comparison(rank, `${first.text} === ${second.text}`, (view) => jsonEqual(first.of(view), second.of(view)));
+  comparison(rank, `${comparable(first)} === ${comparable(second)}`, (view) => jsonEqual(first.of(view), second.of(view)));
 
 const numbersAre = (view: AcceptanceView, terms: readonly Term[], check: (...values: bigint[]) => boolean): boolean => {
   const values = terms.map((term) => term.of(view));
@@ -96,10 +107,10 @@ const numbersAre = (view: AcceptanceView, terms: readonly Term[], check: (...val
 /** Comparisons of replies with input and objects, and of objects after with before and input. */
 export function equalities(
   operation: OperationContract,
+  replies: readonly Term[],
   objects: readonly ObjectTerm[],
   inputs: readonly Term[],
 ): Comparison[] {
-  const replies = inputTerms(operation.output, "reply");
   return [...replyComparisons(replies, objects, inputs), ...stateComparisons(objects, inputs), ...rowCounts(operation)];
 }
 

@@ -9,28 +9,30 @@ import { SyntaxKind } from "typescript/unstable/ast";
 import * as is from "typescript/unstable/ast/is";
 import { createVirtualFileSystem } from "typescript/unstable/fs";
 import { API } from "typescript/unstable/sync";
+import { type Edit, InstrumentedFile } from "./instrument.ts";
 
-export interface Mutant {
+export interface Mutant extends Edit {
   /** Name of the file in the application's folder. */
   readonly file: string;
   /** From 1. */
   readonly line: number;
   /** Such as `+ instead of -` or `removed transaction.set(…)`. */
   readonly what: string;
-  /** The whole file as mutated. */
-  readonly text: string;
 }
 
-/** A text edit that replaces the range between two offsets. */
-interface Change {
-  readonly start: number;
-  readonly end: number;
-  readonly by: string;
+interface Change extends Edit {
   readonly what: string;
 }
 
-/** Mutants of these sources (by file name), in the order of the text. */
-export function mutantsOf(sources: Readonly<Record<string, string>>): Mutant[] {
+interface MutatedFile {
+  readonly file: string;
+  readonly instrumented: InstrumentedFile;
+  /** In the order of the text. */
+  readonly mutants: readonly Mutant[];
+}
+
+/** @param sources by file name */
+export function mutate(sources: Readonly<Record<string, string>>): MutatedFile[] {
   const root = "/application";
   const files = Object.fromEntries(Object.entries(sources).map(([name, text]) => [`${root}/${name}`, text]));
   const configuration = { compilerOptions: { noLib: true, types: [] }, files: Object.keys(sources) };
@@ -41,19 +43,20 @@ export function mutantsOf(sources: Readonly<Record<string, string>>): Mutant[] {
   try {
     const snapshot = api.updateSnapshot({ openProjects: [`${root}/tsconfig.json`] });
     const program = snapshot.getProjects()[0]?.program;
-    return Object.entries(sources).flatMap(([file, text]) => {
+    return Object.entries(sources).map(([file, text]) => {
       const tree = program?.getSourceFile(`${root}/${file}`);
       if (!tree) throw new Error(`${file} cannot be read as TypeScript`);
-      return unique(changesIn(tree, text)).map((change) => mutantFrom(file, text, change));
+      const instrumented = new InstrumentedFile(file, text, tree);
+      const mutants = unique(changesIn(tree, text)).map((change) => ({
+        file,
+        line: text.slice(0, change.start).split("\n").length,
+        ...change,
+      }));
+      return { file, instrumented, mutants };
     });
   } finally {
     api.close();
   }
-}
-
-function mutantFrom(file: string, text: string, { start, end, by, what }: Change): Mutant {
-  const line = text.slice(0, start).split("\n").length;
-  return { file, line, what, text: text.slice(0, start) + by + text.slice(end) };
 }
 
 function unique(changes: readonly Change[]): Change[] {
@@ -72,7 +75,7 @@ function changesIn(tree: Node, text: string): Change[] {
   const visit = (node: Node, scope: Scope): void => {
     if (is.isImportDeclaration(node) || is.isTypeNode(node)) return;
     const inside = is.isFunctionLikeDeclaration(node) ? withParameters(node, scope) : scope;
-    for (const mutate of MUTATORS) found.push(...mutate(node, inside));
+    for (const mutator of MUTATORS) found.push(...mutator(node, inside));
     node.forEachChild((child) => visit(child, inside));
   };
   visit(tree, { text, siblings: new Map() });
@@ -181,6 +184,9 @@ const conditions: Mutator = (node, scope) => {
   return [];
 };
 
+/** Unlike nothing, it may stand before a comma. */
+const NO_FIELD = "...{}";
+
 const removals: Mutator = (node, scope) => {
   if (is.isExpressionStatement(node)) return [replaced(node, ";", `removed ${brief(sourceOf(node, scope))}`)];
   if (is.isForOfStatement(node) || is.isForStatement(node) || is.isForInStatement(node))
@@ -189,7 +195,7 @@ const removals: Mutator = (node, scope) => {
     return [
       replaced(node, sourceOf(node.expression, scope), `dropped await of ${brief(sourceOf(node.expression, scope))}`),
     ];
-  if (is.isSpreadAssignment(node)) return [replaced(node, "", `removed ${brief(sourceOf(node, scope))}`)];
+  if (is.isSpreadAssignment(node)) return [replaced(node, NO_FIELD, `removed ${brief(sourceOf(node, scope))}`)];
   return [];
 };
 
@@ -202,7 +208,7 @@ const fields: Mutator = (node, scope) => {
   return properties.flatMap((property, index) => {
     const name = sourceOf(property.name, scope);
     const next = properties[(index + 1) % properties.length];
-    const removed = replaced(property, "", `field ${name} missing`);
+    const removed = replaced(property, NO_FIELD, `field ${name} missing`);
     if (!next || next === property) return [removed];
     const value = is.isPropertyAssignment(next) ? sourceOf(next.initializer, scope) : sourceOf(next.name, scope);
     return [removed, replaced(property, `${name}: ${value}`, `field ${name} = ${brief(value)}`)];

@@ -3,10 +3,10 @@
  * derived from one honest reply by replacing values with field names, and is valid if it reproduces every honest reply
  * exactly. Such a string cannot hide data.
  */
-import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
-import { viewOf } from "../../acceptance/acceptance-view.ts";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
-import type { Comparison, ObjectTerm, Term } from "./terms.ts";
+import type { AcceptanceView } from "../../../acceptance/acceptance-view.ts";
+import { viewOf } from "../../../acceptance/acceptance-view.ts";
+import type { AcceptanceRecord } from "../../../acceptance/record.ts";
+import { type Comparison, type ObjectTerm, type Term, termValue } from "./terms.ts";
 
 const DAY: Term = {
   text: "new Date(now).toISOString().slice(0, 10)",
@@ -61,11 +61,3 @@ function wordingOf(text: string, terms: readonly Term[], view: AcceptanceView): 
 
 const between = (pieces: readonly string[], term: Term): (string | Term)[] =>
   pieces.flatMap((piece, index) => (index === 0 ? [piece] : [term, piece]));
-
-function termValue(term: Term, view: AcceptanceView): unknown {
-  try {
-    return term.of(view);
-  } catch {
-    return undefined;
-  }
-}

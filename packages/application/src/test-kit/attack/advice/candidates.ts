@@ -5,17 +5,17 @@
  * application's intent.
  */
 
-import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
-import { viewOf } from "../../acceptance/acceptance-view.ts";
-import { conserves, must, onlyChanges, unchanged } from "../../acceptance/combinators.ts";
-import type { Check } from "../../acceptance/define-acceptance.ts";
-import { changedFields } from "../../acceptance/json-values.ts";
-import { plainText } from "../../acceptance/plain-text.ts";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
-import type { ContractJson, OperationContract } from "../../contract/contract-json.ts";
+import type { AcceptanceView } from "../../../acceptance/acceptance-view.ts";
+import { viewOf } from "../../../acceptance/acceptance-view.ts";
+import { conserves, must, onlyChanges, unchanged } from "../../../acceptance/combinators.ts";
+import type { Check } from "../../../acceptance/define-acceptance.ts";
+import { changedFields } from "../../../acceptance/json-values.ts";
+import { plainText } from "../../../acceptance/plain-text.ts";
+import type { AcceptanceRecord } from "../../../acceptance/record.ts";
+import type { ContractJson, OperationContract } from "../../../contract/contract-json.ts";
 import { labelCandidates, refusalCandidates, schemaCandidates } from "./other-candidates.ts";
-import { equalities, inputTerms, objectTerms, type Term } from "./terms.ts";
-import type { Suggestion } from "./types.ts";
+import { equalities, inputTerms, objectTerms, type Term, termValue } from "./terms.ts";
+import type { Suggestion } from "../types.ts";
 import { wordings } from "./wordings.ts";
 
 /** A suggested check with its predicate. Simpler ones have a lower `rank`. */
@@ -28,8 +28,11 @@ export interface Candidate {
 }
 
 const SUGGESTIONS_MAX = 3;
-/** Forgeries of one kind that candidates are tried on. */
-const TRIED_MAX = 40;
+/** What fewer different requests, or values of a field, have in common is likely to be a coincidence. */
+const VARIETY_MIN = 5;
+
+const isVaried = (values: readonly unknown[]): boolean =>
+  new Set(values.map((value) => JSON.stringify(value))).size >= VARIETY_MIN;
 
 /** A function that names, for accepted forgeries of one kind, the candidates that would have caught them. */
 export type Suggest = (forged: readonly AcceptanceRecord[]) => Suggestion[];
@@ -41,11 +44,11 @@ export function suggesterOf(
   honest: readonly AcceptanceRecord[],
 ): Suggest {
   const successes = honest.filter(({ reply }) => reply.status === 200);
-  const valid = [...acceptCandidates(contract, operation, successes), ...schemaCandidates(operation, successes)].filter(
-    ({ holds }) => successes.every(holds),
-  );
-  return (forged) => {
-    const tried = forged.slice(0, TRIED_MAX);
+  const inferred = isVaried(successes.map(({ input, writes }) => [input, writes.map(({ before }) => before)]))
+    ? [...acceptCandidates(contract, operation, successes), ...schemaCandidates(operation, successes)]
+    : [];
+  const valid = inferred.filter(({ holds }) => successes.every(holds));
+  return (tried) => {
     const refusals = refusalCandidates(contract, operation, honest, tried);
     const labels = labelCandidates(contract, operation, tried);
     return [...valid, ...refusals, ...labels]
@@ -81,16 +84,20 @@ function acceptCandidates(
   operation: OperationContract,
   successes: readonly AcceptanceRecord[],
 ): Candidate[] {
-  if (successes.length === 0) return [];
   const terms = objectTerms(contract, operation);
   const inputs = inputTerms(operation.input, "input");
+  const views = successes.map((record) => viewOf(record));
+  const varies = (term: Term): boolean => isVaried(views.map((view) => termValue(term, view)));
+  const varied = terms.filter(({ before, after }) => varies(before) || varies(after));
+  // A derived reply is only ever wrong because the state is.
+  const replies = operation.derived ? [] : inputTerms(operation.output, "reply").filter(varies);
   return [
-    asCandidate("plainText()", 2, plainText()),
+    ...(operation.derived ? [] : [asCandidate("plainText()", 2, plainText())]),
     ...changeCandidates(operation, successes),
     ...conservationCandidates(contract, operation, inputs),
     ...[
-      ...equalities(operation, terms, inputs),
-      ...wordings(inputTerms(operation.output, "reply"), terms, inputs, successes),
+      ...equalities(operation, replies, varied, inputs),
+      ...wordings(replies, terms, inputs, successes),
     ].map(({ text, rank, holds }) => asCandidate(text, rank, must("candidate", holds))),
   ];
 }

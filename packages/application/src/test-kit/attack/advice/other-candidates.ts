@@ -3,16 +3,16 @@
  * confidential fields. As in candidates.ts each is evaluated, not guessed.
  */
 import { LIMITS } from "@redoubt/shared";
-import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
-import { viewOf } from "../../acceptance/acceptance-view.ts";
-import { decodedForms } from "../../acceptance/decoded-forms.ts";
-import { collectText } from "../../acceptance/json-values.ts";
-import { normalise } from "../../acceptance/normalise.ts";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
-import type { ContractJson, JsonSchema, OperationContract } from "../../contract/contract-json.ts";
-import { evaluateTemplate, parseTemplate } from "../../contract/template.ts";
+import type { AcceptanceView } from "../../../acceptance/acceptance-view.ts";
+import { viewOf } from "../../../acceptance/acceptance-view.ts";
+import { decodedForms } from "../../../acceptance/decoded-forms.ts";
+import { collectText } from "../../../acceptance/json-values.ts";
+import { normalise } from "../../../acceptance/normalise.ts";
+import type { AcceptanceRecord } from "../../../acceptance/record.ts";
+import type { ContractJson, JsonSchema, OperationContract } from "../../../contract/contract-json.ts";
+import { evaluateTemplate, parseTemplate } from "../../../contract/template.ts";
 import type { Candidate } from "./candidates.ts";
-import { at } from "./leaves.ts";
+import { at } from "../leaves.ts";
 import { inputTerms, objectTerms, type Term } from "./terms.ts";
 
 const safely = (check: () => boolean): boolean => {
@@ -30,7 +30,7 @@ export function refusalNameOf(operation: OperationContract, { reply }: Acceptanc
   return Object.keys(operation.refusals).find((name) => typeof type === "string" && type.endsWith(`:${name}`));
 }
 
-/** For a wrongly accepted refusal: conditions that hold for every honest refusal of that name, but not for this one. */
+/** For a wrongly accepted refusal: conditions that hold for every honest refusal of that name, and for no success. */
 export function refusalCandidates(
   contract: ContractJson,
   operation: OperationContract,
@@ -41,7 +41,8 @@ export function refusalCandidates(
   return [...names].flatMap((name) => {
     const justified = honest.filter((record) => refusalNameOf(operation, record) === name);
     const conditions = conditionsOf(contract, operation).filter(({ holds }) =>
-      justified.every((record) => safely(() => holds(viewOf(record)))),
+      justified.every((record) => safely(() => holds(viewOf(record)))) &&
+      !honest.some((record) => record.reply.status === 200 && safely(() => holds(viewOf(record)))),
     );
     const proposals = justified.length === 0 ? [] : conditions;
     return proposals.map(({ text, holds }) => ({
@@ -165,7 +166,7 @@ export function schemaCandidates(operation: OperationContract, successes: readon
         },
       }),
     );
-  return [...complete, ...narrowTexts(operation, successes)];
+  return [...complete, ...(operation.derived ? [] : narrowTexts(operation, successes))];
 }
 
 function namesOf(source: string, { input }: AcceptanceRecord): readonly string[] {
@@ -176,13 +177,22 @@ function namesOf(source: string, { input }: AcceptanceRecord): readonly string[]
 
 const TEXT_CHOICES_MAX = 5;
 
-/** A reply string with only a few values should be an enum, which cannot hide data. */
+/** A word that the handler chose itself. A date, an id or a copied value only seems fixed because few requests ran. */
+function isKeyword(value: unknown, { input, principal, reads, writes }: AcceptanceRecord): boolean {
+  if (typeof value !== "string" || !/^([a-z_-]+|[A-Z_]+)$/.test(value)) return false;
+  const given = [principal];
+  collectText([input, reads, writes.map(({ before }) => before)], given, []);
+  return !given.some((text) => text.toLowerCase().includes(value.toLowerCase()));
+}
+
+/** A reply string that is one of a few keywords should be an enum, which cannot hide data. */
 function narrowTexts(operation: OperationContract, successes: readonly AcceptanceRecord[]): Candidate[] {
   const properties = (operation.output.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
   return Object.entries(properties).flatMap(([name, schema]) => {
     if (schema.type !== "string" || schema.enum !== undefined || schema.const !== undefined) return [];
     const values = [...new Set(successes.map(({ reply }) => at(reply.body, [name])))];
-    if (values.length === 0 || values.length > TEXT_CHOICES_MAX || successes.length < 4 * values.length) return [];
+    if (!successes.every((record) => isKeyword(at(record.reply.body, [name]), record))) return [];
+    if (values.length < 2 || values.length > TEXT_CHOICES_MAX || successes.length < 4 * values.length) return [];
     return [
       {
         where: "contract",

@@ -1,0 +1,182 @@
+/**
+ * Runs each source mutant of the handlers on the honest requests of the operations that reach it. The acceptance test
+ * must reject any result that differs.
+ */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
+import type { Attack } from "../attack.ts";
+import { contentOf, onePer, shapeOf } from "../samples.ts";
+import type { Execution } from "../jobs.ts";
+import { MutantTrial } from "./mutant-trial.ts";
+import type { Variant } from "../worker-entry.ts";
+import type { InstrumentedFile } from "./instrument.ts";
+import { type Mutant, mutate } from "./mutants.ts";
+import { iterationsLimit } from "./probes.ts";
+import type { Threads } from "../threads.ts";
+import type { HonestCase, MutantReport } from "../types.ts";
+
+interface ProbedCase {
+  readonly honest: HonestCase;
+  /** As JSON. */
+  readonly result: string;
+}
+
+/** An operation with a handler. */
+interface Target {
+  /** One case for each path through the handlers. Most mutants show what they do on these. */
+  readonly first: readonly ProbedCase[];
+  readonly others: readonly ProbedCase[];
+  /** The functions that its cases run, or that run while the handlers are loaded. Undefined if that is not known. */
+  readonly units: ReadonlySet<string> | undefined;
+  readonly iterationsMax: number;
+  readonly isDetermined: boolean;
+  readonly isCostly: boolean;
+}
+
+export async function attackWithMutants(attack: Attack, folder: string, threads: Threads): Promise<MutantReport[]> {
+  const sources = await sourcesOf(folder);
+  if (Object.keys(sources).length === 0) return [];
+  const files = mutate(sources);
+  const probed = await threads.build(Object.fromEntries(files.map((each) => [each.file, each.instrumented.probed()])));
+  if (probed === undefined) throw new Error("execution.ts cannot be prepared for mutants; turn them off to attack it");
+  const targets: Target[] = [];
+  for (const cases of casesForMutants(attack)) targets.push(await targetOf(threads, probed, cases));
+  targets.sort((first, second) => Number(first.isDetermined) - Number(second.isDetermined));
+  attack.onProgress(`trying ${files.flatMap(({ mutants }) => mutants).length} mutants`);
+  const reports = new Map<Mutant, MutantReport>();
+  for (const { mutants, instrumented } of files)
+    for (const unit of new Set(mutants.map((mutant) => instrumented.unitOf(mutant)))) {
+      const reaching = targets.filter(({ units }) => !unit || !units || units.has(unit.name));
+      const iterationsMax = Math.max(...reaching.map((target) => target.iterationsMax));
+      const own = mutants.filter((mutant) => instrumented.unitOf(mutant) === unit);
+      for await (const [mutant, variant] of built(threads, instrumented, own))
+        reports.set(
+          mutant,
+          await tryMutant(new MutantTrial(attack, mutant), threads, { ...variant, iterationsMax }, reaching),
+        );
+      attack.survivors.publish();
+    }
+  return files.flatMap(({ mutants }) => mutants.flatMap((mutant) => reports.get(mutant) ?? []));
+}
+
+/** A larger build takes longer to load for each of its mutants. */
+const BUILT_TOGETHER_MAX = 32;
+
+/** Builds the mutants of one function. Those that do not compile are left out. */
+async function* built(
+  threads: Threads,
+  file: InstrumentedFile,
+  mutants: readonly Mutant[],
+): AsyncGenerator<[Mutant, Variant]> {
+  const [first, ...others] = mutants;
+  if (!first) return;
+  const fits = mutants.length <= (file.unitOf(first) ? BUILT_TOGETHER_MAX : 1);
+  const code = fits ? await threads.build({ [first.file]: file.mutated([first, ...others]) }) : undefined;
+  if (code !== undefined)
+    for (const [position, mutant] of mutants.entries()) yield [mutant, { code, mutant: position }];
+  else if (others.length > 0) {
+    const middle = Math.ceil(mutants.length / 2);
+    yield* built(threads, file, mutants.slice(0, middle));
+    yield* built(threads, file, mutants.slice(middle));
+  }
+}
+
+/** With this many loop iterations in a request, as in a hash function, a mutant that was caught gets no further cases. */
+const COSTLY_ITERATIONS = 1_000;
+
+const resultOf = (execution: Execution): string => (execution.kind === "done" ? JSON.stringify(execution.result) : "");
+
+/** The handlers are loaded anew, so that a value that another operation has cached hides no function. */
+async function targetOf(threads: Threads, code: string, cases: readonly HonestCase[]): Promise<Target> {
+  const jobs = cases.map(({ job }) => job);
+  const executions = await threads.run(jobs, { code });
+  const covered = executions.flatMap((each) => (each.kind === "done" && each.coverage) || []);
+  const isKnown = covered.length === cases.length;
+  const iterations = Math.max(...covered.map((each) => each.iterations));
+  const probed = executions.map((each, at) => ({ honest: cases[at] as HonestCase, result: resultOf(each) }));
+  const pathOf = ({ honest }: ProbedCase, at: number): string => JSON.stringify([shapeOf(honest), covered[at]]);
+  const first = onePer(probed, pathOf);
+  return {
+    first,
+    others: probed.filter((each) => !first.includes(each)),
+    isCostly: iterations > COSTLY_ITERATIONS,
+    units: isKnown ? new Set(covered.flatMap(({ units }) => units)) : undefined,
+    iterationsMax: isKnown ? iterationsLimit(iterations) : Infinity,
+    isDetermined: cases.every(({ isDetermined }) => isDetermined),
+  };
+}
+
+async function tryMutant(
+  trial: MutantTrial,
+  threads: Threads,
+  variant: Variant,
+  targets: readonly Target[],
+): Promise<MutantReport> {
+  for (const { first, others, isDetermined, isCostly } of targets) {
+    const judgedBefore = trial.judged;
+    for (const cases of [first, others]) {
+      if (!cases[0] || trial.keepsHanging || trial.hasSurvived(cases[0].honest.operation)) break;
+      if (isDetermined ? trial.judged > 0 : isCostly && trial.judged > judgedBefore) break;
+      const executions = await threads.run(
+        cases.map(({ honest }) => honest.job),
+        variant,
+      );
+      for (const [at, { honest, result }] of cases.entries()) {
+        const execution = executions[at] as Execution;
+        if (resultOf(execution) !== result) trial.judge(honest, execution);
+      }
+    }
+  }
+  return trial.report();
+}
+
+/** A request with queries and indexes costs many times as much as a plain one, and each mutant repeats it. */
+const SCOPED_CASES_MAX = 20;
+
+function casesForMutants(attack: Attack): HonestCase[][] {
+  return Object.values(attack.contract.operations).flatMap(({ name, scoped }) => {
+    const cases = attack.cases.filter((honest) => honest.operation === name && runsHandler(attack, honest));
+    const stride = scoped ? Math.ceil(cases.length / SCOPED_CASES_MAX) : 1;
+    return cases.length === 0
+      ? []
+      : [
+          onePer(
+            cases.filter((_, at) => at % stride === 0),
+            contentOf,
+          ),
+        ];
+  });
+}
+
+/** A derived refusal, a derived read and a `change` are the same whatever execution.ts holds. */
+function runsHandler({ contract, application }: Attack, { operation, record }: HonestCase): boolean {
+  const { derived, readOnly } = contract.operations[operation] ?? {};
+  return !derived || (!readOnly && record.reply.status === 200 && !application.routines.get(operation)?.change);
+}
+
+/** execution.ts and what it imports from its folder at run time, except the contract. */
+export async function sourcesOf(folder: string): Promise<Record<string, string>> {
+  const sources: Record<string, string> = {};
+  const read = async (file: string): Promise<void> => {
+    if (file in sources || file === "contract.ts" || file.startsWith("..")) return;
+    const text = await readFile(join(folder, file), "utf8");
+    sources[file] = text;
+    for (const [, path = ""] of text.matchAll(
+      /^\s*(?:import|export)\s+(?!type\b)[^;]*?from\s+["'](\.[^"']+\.ts)["']/gm,
+    ))
+      await read(relative(folder, join(folder, dirname(file), path)));
+  };
+  if (existsSync(join(folder, "execution.ts"))) await read("execution.ts");
+  return sources;
+}
+
+const WORDS_MAX = 200;
+
+/** Identifiers in the sources, for requests to try where any key is allowed. */
+export function wordsOf(sources: Readonly<Record<string, string>>): string[] {
+  const words = Object.values(sources).flatMap(
+    (text) => text.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, "").match(/\b[a-z][A-Za-z0-9]{2,30}\b/g) ?? [],
+  );
+  return [...new Set(words)].slice(0, WORDS_MAX);
+}
