@@ -75,6 +75,11 @@ async function editUnderDev(cluster: LocalCluster, sign: Sign) {
     await prints(
       "[sign] failed: TypeError: Cannot read properties of null (reading 'push')\n[sign]   at sign (execution.ts:7:",
     );
+    writeFileSync(`${file}~`, source.replace("push(text)", "push(text.toUpperCase())"));
+    renameSync(`${file}~`, file);
+    await prints("change deployed (version 5)");
+    expect((await sign("small", "quiet")).text).not.toContain("QUIET");
+    await prints('of book/small: expected "quiet", actual "QUIET"');
   } finally {
     // SIGINT would stop the cluster, which the last check does.
     dev.signal("SIGKILL");
@@ -87,7 +92,7 @@ const { caller } = cluster;
 
 const sign: Sign = (book, text) => callUntilAnswered(caller, "sign", { book, text }, { deadlineMs: LIMIT_MS });
 checkProduction(cluster, sign);
-check("redoubt dev reloads on each atomic save and prints what handlers log and throw", () =>
+check("redoubt dev reloads on each atomic save and prints what handlers log, throw and get wrong", () =>
   editUnderDev(cluster, sign),
 );
 checkShutdown(cluster);

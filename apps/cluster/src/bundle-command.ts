@@ -1,20 +1,22 @@
 /**
  * The bundler that `redoubt app` runs: one JSON argument in, one line of JSON out. Problems in the application are a
- * normal result; the exit code is 1 only if the application could not be checked.
+ * normal result; the exit code is 1 only if the application could not be checked. `redoubt dev` keeps it running, and
+ * exchanges the same as messages, one at a time.
  */
 import { resolve } from "node:path";
 import { bundleApplication } from "./applications/bundle-application.ts";
+import { keepSteps } from "./applications/kept-steps.ts";
 import { InvalidBundle, packBundle } from "./applications/packed-bundle.ts";
 
-const { folder, out, version, pack } = JSON.parse(process.argv[2] ?? "{}") as {
+interface Request {
   readonly folder?: unknown;
   readonly out?: unknown;
   readonly version?: number;
   /** Also return the bundle as `content`, in the form in which it is uploaded. */
   readonly pack?: boolean;
-};
+}
 
-async function answer(): Promise<object> {
+async function answer({ folder, out, version, pack }: Request): Promise<object> {
   if (typeof folder !== "string" || typeof out !== "string") throw new Error("folder and out expected");
   const bundled = await bundleApplication(resolve(folder), resolve(out), version);
   if (!bundled.ok) return { ok: false, problems: bundled.error };
@@ -28,4 +30,8 @@ async function answer(): Promise<object> {
   }
 }
 
-process.stdout.write(`${JSON.stringify(await answer())}\n`);
+if (process.send) {
+  keepSteps();
+  process.on("message", async (request: Request) => process.send?.(await answer(request)));
+  process.on("disconnect", () => process.exit(0));
+} else process.stdout.write(`${JSON.stringify(await answer(JSON.parse(process.argv[2] ?? "{}") as Request))}\n`);

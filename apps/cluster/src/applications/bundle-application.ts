@@ -14,6 +14,7 @@ import { fail, ok } from "@redoubt/shared";
 import { openBundle } from "./bundle-access.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 import { evaluateContract, evaluateExecution } from "./evaluate-contract.ts";
+import { keptStep } from "./kept-steps.ts";
 import type { ApplicationManifest, BundleFile, LoadedApplication } from "./load-application.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "./load-application.ts";
 import { servingProblems } from "./served-contract.ts";
@@ -78,7 +79,7 @@ async function bundleInto(
     buildsIndexes: true,
     dropsUnknownFields: true,
   };
-  const unservable = servingProblems(contract);
+  const unservable = await keptStep("serving", JSON.stringify(evaluated.value), () => servingProblems(contract));
   if (unservable.length > 0) return fail(unservable);
   await writeFile(join(work, "execution.mjs"), execution.value);
   const complete = await evaluateExecution(work, contract);
@@ -100,7 +101,12 @@ async function bundleInto(
 async function workerCode(name: string, format: "esm" | "cjs" = "esm"): Promise<string> {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const folder = fileURLToPath(new URL("../workers", import.meta.url));
-  const code = await bundleEntry({ folder, entry: `${name}.${extension}`, rules: "any", format });
+  const code = await keptStep(
+    name,
+    "",
+    () => bundleEntry({ folder, entry: `${name}.${extension}`, rules: "any", format }),
+    ({ ok }) => ok,
+  );
   if (!code.ok) throw new Error(`cannot bundle ${name}: ${code.error.map(({ message }) => message).join("; ")}`);
   return code.value;
 }

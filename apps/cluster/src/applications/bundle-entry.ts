@@ -7,8 +7,9 @@ import type { ContractProblem } from "@redoubt/application";
 import { platformPackages } from "@redoubt/application/platform-packages";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
-import type { BuildFailure, BuildResult, Plugin } from "esbuild";
-import { build, stop } from "esbuild";
+import type { BuildFailure, BuildOptions, BuildResult, Plugin } from "esbuild";
+import { build, context, stop } from "esbuild";
+import { keepsSteps, keptStep } from "./kept-steps.ts";
 import {
   ALLOWED_PACKAGES,
   acceptanceImportProblems,
@@ -63,7 +64,7 @@ export async function bundleWithGraph(
     return fail(buildProblems(error, entry.entry));
   } finally {
     building--;
-    if (building === 0) await stop();
+    if (building === 0 && !keepsSteps()) await stop();
   }
 }
 
@@ -76,11 +77,11 @@ async function withoutHandlers({ folder, rules }: BundleEntry, graph: ImportGrap
   return rules === "acceptance" && separated.hasHandlers ? undefined : separated;
 }
 
-function buildWith(
+async function buildWith(
   entry: BundleEntry,
   plugins: readonly Plugin[],
 ): Promise<BuildResult<{ metafile: true; write: false }>> {
-  return build({
+  const options: BuildOptions & { metafile: true; write: false } = {
     ...(entry.contents === undefined
       ? { entryPoints: [join(entry.folder, entry.entry)] }
       : {
@@ -106,7 +107,11 @@ function buildWith(
     plugins: [...(entry.rules !== "acceptance" ? [] : [foreignImports(entry.folder)]), platformPackages, ...plugins],
     // Packages in the CommonJS form call `require` for Node's modules; an ES module has none.
     banner: entry.rules !== "acceptance" && entry.format !== "cjs" ? { js: REQUIRE_BANNER } : {},
-  });
+  };
+  // Any other plugin may hold what the sources were when it was made.
+  if (!keepsSteps() || plugins.some((plugin) => plugin !== englishZod)) return build(options);
+  // A context parses only the files that have changed.
+  return (await keptStep(JSON.stringify([entry, plugins.length]), "", () => context(options))).rebuild();
 }
 
 /** esbuild runs a helper process. It is stopped after the last build, so no cluster process has a stray child. */

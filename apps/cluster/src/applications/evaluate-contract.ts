@@ -10,10 +10,11 @@ import { promisify } from "node:util";
 import type { ContractJson, ContractProblem } from "@redoubt/application";
 import { needsHandler, upgradeProblems } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
-import { fail, ok } from "@redoubt/shared";
+import { FIRST_SCHEMA_VERSION, fail, ok } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../env.ts";
 import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleWithGraph } from "./bundle-entry.ts";
+import { keptStep } from "./kept-steps.ts";
 import { helperFilesOf } from "./trusted-imports.ts";
 
 const run = promisify(execFile);
@@ -54,8 +55,21 @@ export async function evaluateContract(
   const { code, graph, warning } = bundled.value;
   // Every command that bundles shows this process's standard error.
   if (warning !== undefined) process.stderr.write(`warning: ${warning}\n`);
+  const anew = async () =>
+    evaluateBundled(code, await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")), work);
+  return keptStep(entry, code, anew, (result) => result.ok && !dependsOnSources(result.value));
+}
+
+const dependsOnSources = ({ objects }: ContractJson): boolean =>
+  Object.values(objects).some(({ version }) => version !== FIRST_SCHEMA_VERSION);
+
+async function evaluateBundled(
+  code: string,
+  sources: string,
+  work: string,
+): Promise<Result<ContractJson, readonly ContractProblem[]>> {
   await writeFile(join(work, "evaluate-contract.mjs"), code);
-  await writeFile(join(work, SOURCES), await sourceTextOf(folder, helperFilesOf(graph, "acceptance.ts")));
+  await writeFile(join(work, SOURCES), sources);
   const output = await evaluate(work, "evaluate-contract.mjs", "contract.ts");
   await rm(join(work, SOURCES));
   return output.ok ? (JSON.parse(output.value) as Result<ContractJson, readonly ContractProblem[]>) : output;

@@ -1,5 +1,6 @@
 /** The node agent starts the servers in its signed membership, restarts those that exit, and reports on them to the manager. */
 
+import { isDeepStrictEqual } from "node:util";
 import type {
   AskProcessorMessage,
   ControlMessage,
@@ -214,6 +215,8 @@ class NodeAgent {
   }
 
   #take(membership: MembershipMessage, previous: ReadonlyMap<string, ServerReport>): void {
+    const known = this.#membership?.directory;
+    const isDeployment = known && !isDeepStrictEqual(known.applications, membership.directory.applications);
     this.#membership = membership;
     this.#server.takeDirectory(membership.directory);
     this.#detectors.follow(membership.detectors ?? []);
@@ -222,6 +225,7 @@ class NodeAgent {
     const orders = [...servers, ...membership.companions.map(companionOrder)];
     void this.#supplies.follow(membership.directory, orders).then(() => {
       this.#appliedVersion = Math.max(this.#appliedVersion, membership.version);
+      if (isDeployment) this.#reportAtOnce();
     });
     if (!this.#host.hasOthers) this.#appliedVersion = membership.version;
     this.#starts.follow(membership.directory, orders);

@@ -80,6 +80,8 @@ export class ServedApplications {
         this.#byHash.set(hash, application);
         for (const listener of this.#listeners) listener(application);
         this.#server.log.info({ application: hash }, "application version loaded");
+        // A deployment waits for this report.
+        setImmediate(() => this.#server.healthChanged());
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#server.log.warn({ application: hash, reason }, "a version of the application cannot be loaded");

@@ -1,5 +1,5 @@
 /** Bundles an application folder for `app check`, `app deploy` and `dev`, and formats the problems found. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -17,6 +17,37 @@ const BUNDLER = resolve(INSTALLATION_ROOT, "apps", "cluster", "dist", "bundle-co
 /** Bundles into a folder, with this version number instead of the contract's own. */
 export const bundle = (folder: string, out: string, version: number): Promise<Bundled> =>
   runBundler(folder, { out, version });
+
+/** A bundler that stays, and so repeats only the steps that an edit affects. It exits with this process. */
+export class Bundler {
+  readonly #folder: string;
+  readonly #out: string;
+  #child: ChildProcess | undefined;
+
+  constructor(folder: string, out: string) {
+    this.#folder = resolve(folder);
+    this.#out = out;
+  }
+
+  /** One call at a time. @param version instead of the contract's own */
+  bundle(version?: number): Promise<Bundled> {
+    if (!this.#child?.connected) {
+      this.#child = spawn(process.execPath, [BUNDLER], { stdio: ["ignore", "ignore", "inherit", "ipc"] });
+      this.#child.unref();
+      this.#child.channel?.unref();
+    }
+    const child = this.#child;
+    return new Promise((done, failed) => {
+      const onEnd = (): void => failed(new CommandFailure(`${this.#folder} could not be bundled`));
+      child.on("error", onEnd).on("exit", onEnd);
+      child.once("message", (answer) => {
+        child.off("error", onEnd).off("exit", onEnd);
+        done(answer as Bundled);
+      });
+      child.send({ folder: this.#folder, out: this.#out, version });
+    });
+  }
+}
 
 /** In a process of its own, because the developer's contract is evaluated on the way. */
 function runBundler<Answer>(folder: string, options: object): Promise<Answer> {

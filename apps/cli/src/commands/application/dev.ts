@@ -5,13 +5,14 @@
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { administer } from "../../administration.ts";
+import { type Administration, administer } from "../../administration.ts";
 import { ApplicationLog } from "../../application-log.ts";
 import { note } from "../../output.ts";
 import { watchSources } from "../../watch-sources.ts";
 import { untilActive } from "./app-builds.ts";
-import { bundle, lineOf, type Problem } from "./app-bundle.ts";
+import { Bundler, lineOf, type Problem } from "./app-bundle.ts";
 import { TRIAL_REQUESTS } from "./app-versions.ts";
+import { printFailedTests } from "./dev-failures.ts";
 import { wholeNumber } from "../shared-options.ts";
 import { up } from "../cluster/up.ts";
 
@@ -33,17 +34,27 @@ export function registerDev(program: Command): void {
       const port = options.portBase === undefined ? {} : { portBase: options.portBase };
       return up({ ...first, ...port, data }, (interrupted) => {
         printApplicationLog(data, interrupted);
+        void printFailedTests(data, interrupted);
         void serveChanges(resolve(folder), data, !isFirst, interrupted);
       });
     });
 }
 
-/** Deploys each change in turn until interrupted. */
+/** Deploys changes until interrupted. Those that are saved during a deployment go into the next one together. */
 async function serveChanges(folder: string, data: string, isChanged: boolean, interrupted: AbortSignal): Promise<void> {
-  let last = Promise.resolve();
+  const bundler = new Bundler(folder, join(resolve(data), "applications"));
+  // The first run of the bundler is slow, so it does not wait for the first edit, which reports any failure.
+  let last: Promise<unknown> = isChanged ? Promise.resolve() : bundler.bundle().catch(() => null);
+  const deployer = new Deployer(bundler, data);
+  let isQueued = false;
   const serve = (): void => {
+    if (isQueued) return;
+    isQueued = true;
     last = last
-      .then(() => serveNow(folder, data))
+      .then(() => {
+        isQueued = false;
+        return administer(data, (administration) => deployer.deploy(administration));
+      })
       .then(note, (error: Error) => {
         if (!interrupted.aborted) note(error.message);
       });
@@ -67,24 +78,45 @@ function printApplicationLog(data: string, interrupted: AbortSignal): void {
   interrupted.addEventListener("abort", () => clearInterval(timer));
 }
 
-/** Returns the message to print. */
-async function serveNow(folder: string, data: string): Promise<string> {
-  return administer(data, async (administration) => {
+class Deployer {
+  readonly #bundler: Bundler;
+  readonly #data: string;
+  /** It saves asking for the status, which verifies the bundle of every earlier edit. */
+  #last: { readonly hash: string; readonly version: number } | undefined;
+
+  constructor(bundler: Bundler, data: string) {
+    this.#bundler = bundler;
+    this.#data = data;
+  }
+
+  /** Returns the message to print. */
+  async deploy(administration: Administration): Promise<string> {
     const { applications } = administration;
-    const { versions, build } = await applications.status.query();
-    // An earlier run left it, for sources that may have changed since.
-    if (build?.state === "building") await applications.cancelBuild.mutate({ reason: "redoubt dev" }).catch(() => null);
+    const beganAt = performance.now();
+    const elapsed = (): string => `${((performance.now() - beganAt) / 1_000).toFixed(1)} s`;
+    const last = this.#last;
     // Each deployed version needs a higher number than the previous one; the contract's own number is for releases.
-    const version = Math.max(...versions.map((each) => each.version)) + 1;
-    const made = await bundle(folder, join(resolve(data), "applications"), version);
+    const version = (last?.version ?? (await highestVersion(administration))) + 1;
+    const made = await this.#bundler.bundle(version);
     if (!made.ok) return refused(made.problems);
-    const { problems } = await applications.check.query({ hash: made.hash, breaking: true });
+    const bundling = elapsed();
+    this.#last = undefined;
+    const { problems, comparedWith } = await applications.check.query({ hash: made.hash, breaking: true });
+    // Another command has deployed or rolled back meanwhile.
+    if (last && comparedWith !== last.hash) return this.deploy(administration);
     if (problems.length > 0)
-      return `${refused(problems)}\nto start again with empty data, stop this command and remove ${data}`;
+      return `${refused(problems)}\nto start again with empty data, stop this command and remove ${this.#data}`;
     const request = { hash: made.hash, trialRequests: TRIAL_REQUESTS, breaking: true, reason: "redoubt dev" };
-    await untilActive(administration, await applications.deploy.mutate(request));
-    return `change deployed (version ${version})`;
-  });
+    this.#last = await untilActive(administration, await applications.deploy.mutate(request));
+    return `change deployed (version ${version}) in ${elapsed()}, of which ${bundling} bundling`;
+  }
+}
+
+/** Also cancels a build that an earlier run left, for sources that may have changed since. */
+async function highestVersion({ applications }: Administration): Promise<number> {
+  const { versions, build } = await applications.status.query();
+  if (build?.state === "building") await applications.cancelBuild.mutate({ reason: "redoubt dev" }).catch(() => null);
+  return Math.max(...versions.map(({ version }) => version));
 }
 
 const refused = (problems: readonly Problem[]): string =>

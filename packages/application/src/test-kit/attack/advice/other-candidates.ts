@@ -40,9 +40,10 @@ export function refusalCandidates(
   const names = new Set(forged.flatMap((record) => refusalNameOf(operation, record) ?? []));
   return [...names].flatMap((name) => {
     const justified = honest.filter((record) => refusalNameOf(operation, record) === name);
-    const conditions = conditionsOf(contract, operation).filter(({ holds }) =>
-      justified.every((record) => safely(() => holds(viewOf(record)))) &&
-      !honest.some((record) => record.reply.status === 200 && safely(() => holds(viewOf(record)))),
+    const conditions = conditionsOf(contract, operation).filter(
+      ({ holds }) =>
+        justified.every((record) => safely(() => holds(viewOf(record)))) &&
+        !honest.some((record) => record.reply.status === 200 && safely(() => holds(viewOf(record)))),
     );
     const proposals = justified.length === 0 ? [] : conditions;
     return proposals.map(({ text, holds }) => ({
@@ -75,7 +76,12 @@ function conditionsOf(contract: ContractJson, operation: OperationContract): Con
     ...equalInputs(inputs),
     ...pairs.map(([first, second]) => less(first, second)),
     ...perObject.flatMap((terms) => totals(terms, inputs)),
-    ...befores.flatMap((before) => inputs.filter(({ kind }) => kind === "number").map((input) => limit(before, input))),
+    ...befores.flatMap((before) =>
+      inputs.filter(({ kind }) => kind === "number").map((input) => limit(before, [input])),
+    ),
+    ...perObject.flatMap((source) =>
+      numbersIn(objects.filter((term) => !source.includes(term))).map((target) => limit(target, numbersIn(source))),
+    ),
   ];
 }
 
@@ -86,6 +92,9 @@ function groupByTemplate(terms: ObjectTerms): Record<string, ObjectTerms> {
   for (const term of terms) groups[term.template] = [...(groups[term.template] ?? []), term];
   return groups;
 }
+
+const numbersIn = (terms: ObjectTerms): Term[] =>
+  terms.filter(({ kind }) => kind === "number").map(({ before }) => before);
 
 const objectText = (terms: ObjectTerms): string => terms[0]?.before.text.replace(/\)\?\..*$/, ")") ?? "";
 const isAbsent = (terms: ObjectTerms, view: AcceptanceView): boolean =>
@@ -127,7 +136,7 @@ const less = (first: Term, second: Term): Condition => ({
 
 /** Conditions that an object's numbers sum to less than the requested amount. */
 function totals(terms: ObjectTerms, inputs: readonly Term[]): Condition[] {
-  const numbers = terms.filter(({ kind }) => kind === "number").map(({ before }) => before);
+  const numbers = numbersIn(terms);
   if (numbers.length < 2) return [];
   return inputs
     .filter(({ kind }) => kind === "number")
@@ -142,11 +151,12 @@ function totals(terms: ObjectTerms, inputs: readonly Term[]): Condition[] {
     }));
 }
 
-const limit = (before: Term, input: Term): Condition => ({
-  text: `${before.text} > Number.MAX_SAFE_INTEGER - ${input.text}`,
+const limit = (before: Term, added: readonly Term[]): Condition => ({
+  text: [`${before.text} > Number.MAX_SAFE_INTEGER`, ...added.map(({ text }) => text)].join(" - "),
   holds(view) {
-    const [one, two] = [amount(before, view), amount(input, view)];
-    return one !== undefined && two !== undefined && one + two > BigInt(Number.MAX_SAFE_INTEGER);
+    const values = [before, ...added].map((term) => amount(term, view));
+    if (values.includes(undefined)) return false;
+    return values.reduce<bigint>((sum, value) => sum + (value ?? 0n), 0n) > BigInt(Number.MAX_SAFE_INTEGER);
   },
 });
 

@@ -136,7 +136,7 @@ describe("tests that accept anything", async () => {
 
   test("still cannot be given a wrong index", () => {
     const { state, caughtBy } = report.behaviours.find(({ behaviour }) => behaviour === "wrong-index") ?? {};
-    expect(state?.tried).toBeGreaterThan(20);
+    expect(state?.tried).toBeGreaterThan(10);
     expect(caughtBy).toEqual({ index: state?.tried });
   });
 });

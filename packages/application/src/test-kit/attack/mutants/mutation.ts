@@ -149,10 +149,10 @@ function casesForMutants(attack: Attack): HonestCase[][] {
   });
 }
 
-/** A derived refusal, a derived read and a `change` are the same whatever execution.ts holds. */
-function runsHandler({ contract, application }: Attack, { operation, record }: HonestCase): boolean {
+/** A derived refusal, or a derived reply without a handler, is the same whatever execution.ts holds. */
+function runsHandler({ contract }: Attack, { operation, record }: HonestCase): boolean {
   const { derived, readOnly } = contract.operations[operation] ?? {};
-  return !derived || (!readOnly && record.reply.status === 200 && !application.routines.get(operation)?.change);
+  return !derived || (!readOnly && record.reply.status === 200);
 }
 
 /** execution.ts and what it imports from its folder at run time, except the contract. */
