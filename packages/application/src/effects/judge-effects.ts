@@ -5,7 +5,6 @@ import { jsonEqual } from "../acceptance/json-values.ts";
 import { marked } from "../acceptance/strength.ts";
 import { plainJson } from "../execution/plain-json.ts";
 import type { Effect } from "./emitted.ts";
-import { PAYLOAD_TYPE } from "./outbox.ts";
 
 interface ViewWithEffects {
   readonly now: number;
@@ -41,7 +40,8 @@ function failureOf({ name, payload, at }: Effect, emitted: readonly Effect[]): C
   if (!namesakes[0]) return failure("is missing");
   const same = namesakes.find((effect) => jsonEqual(effect.payload, payload));
   if (same) return failure(`must be due at ${at}, not ${same.at}`);
-  const compared = { object: `${PAYLOAD_TYPE}/${name}`, expected: payload, actual: namesakes[0].payload };
+  // Values of reserved objects are masked. Importing the name from outbox.ts would add zod to every test bundle.
+  const compared = { object: `$effect/${name}`, expected: payload, actual: namesakes[0].payload };
   return { ...failure("has an unexpected payload"), compared };
 }
 

@@ -146,7 +146,10 @@ async function honestCases(
   const own = Object.values(contract.operations).filter(({ name }) => !isReserved(name));
   for (const [index, operation] of own.entries()) {
     const source = { contract, world, overlay, words, count, seed: seed + index * 1_000 };
-    const jobs = [...jobsOf(operation.name, source), ...scenarioJobs(operation.name, source, played)];
+    const jobs = [
+      ...jobsOf(operation.name, source, bench.application),
+      ...scenarioJobs(operation.name, source, played),
+    ];
     operations.push(await runOperationJobs(bench, operation, jobs, cases));
   }
   return { cases, operations };

@@ -9,6 +9,7 @@ import { evaluateAccess } from "../../contract/access.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
 import { isIndexObject, isReserved, userOf } from "../../data/names.ts";
+import { type Invariants, violatedBy } from "../../invariants/check-values.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
 import { claimOf, sealForTrial } from "../accounts.ts";
 import { admissionProblem, defaultPrincipal } from "../admission.ts";
@@ -125,11 +126,11 @@ export const requestsIn = (
  * Requests for one operation. Every second one runs on random object values; every third uses a number from the
  * objects.
  */
-export function jobsOf(operation: string, source: RequestSource): ExecutionJob[] {
+export function jobsOf(operation: string, source: RequestSource, invariants: Invariants): ExecutionJob[] {
   const { contract, world, seed } = source;
   const existing = objectsIn(world, source.overlay);
   return sample(requestsIn(operation, source), seed, source.count).flatMap((request, index) => {
-    const random = index % 2 === 0 ? [] : [...randomValues(contract, request, existing, seed + index)];
+    const random = index % 2 === 0 ? [] : [...randomValues(invariants, request, existing, seed + index)];
     const overlay = random.length === 0 ? source.overlay : new Map([...source.overlay, ...random]);
     const input =
       index % 3 === 0 ? atTheEdge(contract, operation, request.input, objectsIn(world, overlay), index) : request.input;
@@ -155,15 +156,16 @@ function atTheEdge(contract: ContractJson, operation: string, input: unknown, wo
   return readersOf(contract).input(operation)?.read(changed).ok ? changed : input;
 }
 
-/** Skips linked objects: random references and index fields would produce an unreachable state. */
-function randomValues(contract: ContractJson, { operation, input }: Request, existing: World, seed: number): World {
+/** Skips what would be an unreachable state: random references and index fields, and values against an invariant. */
+function randomValues(invariants: Invariants, { operation, input }: Request, existing: World, seed: number): World {
+  const { contract } = invariants;
   const access = evaluateAccess(contract, operation, input);
   const values = new Map<string, unknown>();
   for (const [index, { object }] of (access.ok ? access.value : []).entries()) {
     const type = objectContractOf(contract, object);
     if (!type || type.linked || !existing.has(object)) continue;
     const [value] = sample(arbitraryOf(type.schema), seed * 31 + index, 1);
-    values.set(object, value);
+    if (violatedBy(invariants, object, value) === undefined) values.set(object, value);
   }
   return values;
 }

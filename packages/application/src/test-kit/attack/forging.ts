@@ -79,6 +79,7 @@ function forgeCase(
       const harm = harmOf(start.record, forgery.record);
       const kind = { operation: operation.name, behaviour: name, what: forgery.what };
       if (harm === undefined || (skipsHopeless && harm === "reply") || survivors.hasEnough(kind, harm)) continue;
+      if (attack.stoppedBySchema.hasEnough(kind, harm) && attack.judge.breaksSchema(forgery.record)) continue;
       const failure = harm === "state" && !forgesIndexes ? forger.plainFailure(forgery.record) : undefined;
       if (failure) {
         const outcome = { pass: false, ...failure } as const;

@@ -9,6 +9,8 @@ import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import { runAcceptance } from "../../acceptance/run-acceptance.ts";
 import { type ContractJson, operationOf } from "../../contract/contract-json.ts";
+import { typeOfObject } from "../../data/names.ts";
+import { readersOf } from "../../rules/contract-readers.ts";
 import { writeRules } from "../../rules/write-rules.ts";
 import { valueIn, type World } from "./jobs.ts";
 import type { Harm } from "./types.ts";
@@ -39,6 +41,13 @@ export class Judge {
     return outcome.pass ? "it passes when it is judged again" : withValues(outcome.detail);
   }
 
+  breaksSchema({ writes }: AcceptanceRecord): boolean {
+    const readers = readersOf(this.#application.contract);
+    return writes.some(
+      ({ object, after }) => after !== null && readers.object(typeOfObject(object))?.read(after).ok === false,
+    );
+  }
+
   /** Like {@link judge}, but `schema-only` for a forgery that a schema rejects and no other check would. */
   judgeForgery(record: AcceptanceRecord, overlay: World, harm: Harm): AcceptanceOutcome | "schema-only" {
     const outcome = this.judge(record, overlay);
@@ -64,7 +73,12 @@ export class Judge {
       for (const object of this.#overlay.keys()) if (!overlay.has(object)) update(object);
       this.#overlay = overlay;
     }
-    return runAcceptance(application, record, { findConfidential: this.#confidential.find, quotesValues });
+    // As in a cluster: a derived reply is computed by trusted code.
+    const mayLeak = record.writes.length > 0 || !operationOf(application.contract, record.operation)?.derived;
+    return runAcceptance(application, record, {
+      quotesValues,
+      ...(mayLeak && { findConfidential: this.#confidential.find }),
+    });
   }
 }
 

@@ -9,7 +9,10 @@ import type { Harm, SchemaStop, Survivor, Tally } from "./types.ts";
 const ACCEPTED_MAX = 6;
 
 type Kind = Pick<Survivor, "operation" | "behaviour" | "what">;
-export type Advise = (operation: string, accepted: readonly AcceptedForgery[]) => Pick<Survivor, "caughtBy" | "fields" | "advice">;
+export type Advise = (
+  operation: string,
+  accepted: readonly AcceptedForgery[],
+) => Pick<Survivor, "caughtBy" | "fields" | "advice">;
 
 const keyOf = ({ operation, behaviour, what }: Kind, harm: Harm): string => `${operation}|${behaviour}|${what}|${harm}`;
 
@@ -55,6 +58,10 @@ export class SchemaStops {
   add(kind: Kind, harm: Harm): void {
     const name = keyOf(kind, harm);
     this.#groups.set(name, { ...kind, harm, count: (this.#groups.get(name)?.count ?? 0) + 1 });
+  }
+
+  hasEnough(kind: Kind, harm: Harm): boolean {
+    return (this.#groups.get(keyOf(kind, harm))?.count ?? 0) >= ACCEPTED_MAX;
   }
 
   report(): SchemaStop[] {
