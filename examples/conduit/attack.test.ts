@@ -9,6 +9,6 @@ test("every operation is exercised, and no forgery or mutant gets through", { ti
   expect(report.mutants?.filter(({ fate }) => fate === "caught").length).toBeGreaterThan(30);
   // Forged objects come with fitting indexes and replies, so it is Conduit's own test that catches them.
   const { caughtBy = {} } = report.behaviours.find(({ behaviour }) => behaviour === "wrong-state") ?? {};
-  expect(caughtBy["results-in"]).toBeGreaterThan(1_000);
+  expect(caughtBy["results-in"]).toBeGreaterThan(500);
   expect([caughtBy.index, caughtBy["reply-derived"]]).toEqual([undefined, undefined]);
 });

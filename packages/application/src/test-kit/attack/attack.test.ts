@@ -128,6 +128,8 @@ describe("beyond sums", () => {
     );
     const omitted = report.survivors.filter(({ what }) => what === "nothing written");
     expect(proposals(omitted)).toContain('contract: access { object: "note/{id}", mode: "write", complete: true }');
+    const random = report.survivors.find(({ what }) => what === "reply.token cut");
+    expect(random?.advice).toEqual([expect.stringContaining("not deterministic")]);
     const refused = report.survivors.filter(({ what }) => what === "refused as absent");
     expect(proposals(refused).join()).toMatch(/refusals\.absent: .* before\.get\(`note\/\S+\) === null/);
   });

@@ -98,7 +98,7 @@ async function run(bench: Bench, options: AttackOptions, threads: Threads | unde
   const state: Attack = {
     ...bench,
     cases,
-    survivors: new Survivors(adviserOf(bench, cases), onSurvivors),
+    survivors: new Survivors(adviserOf(bench, cases, operations), onSurvivors),
     stoppedBySchema: new SchemaStops(),
     onProgress,
     otherTrueRefusals: 0,
@@ -217,7 +217,11 @@ async function runOperationJobs(
 const comparable = (executions: readonly unknown[]): unknown => JSON.parse(JSON.stringify(executions)) as unknown;
 
 /** Candidates are prepared only for operations that have survivors. */
-function adviserOf({ contract, application }: Bench, cases: readonly HonestCase[]): Advise {
+function adviserOf(
+  { contract, application }: Bench,
+  cases: readonly HonestCase[],
+  reports: readonly OperationReport[],
+): Advise {
   const prepared = new Map<string, Suggest>();
   const asTested = (record: AcceptanceRecord): AcceptanceRecord =>
     withoutIndexes({ ...record, input: normalizedInput(contract, record.operation, record.input) });
@@ -227,6 +231,7 @@ function adviserOf({ contract, application }: Bench, cases: readonly HonestCase[
     const suggest = prepared.get(name) ?? suggesterOf(contract, operation, records());
     prepared.set(name, suggest);
     const caughtBy = suggest(accepted.map(({ forged }) => asTested(forged)));
-    return { caughtBy, ...remedyOf(operation, application.routines.get(name), accepted) };
+    const isUnstable = reports.some((report) => report.operation === name && report.unstable);
+    return { caughtBy, ...remedyOf(operation, application.routines.get(name), accepted, isUnstable) };
   };
 }

@@ -20,12 +20,19 @@ export interface AcceptedForgery {
 
 type Remedy = Pick<Survivor, "fields" | "advice">;
 
+const UNSTABLE =
+  "the handler is not deterministic, so no test can expect its exact result: restrict these fields with must() or an invariant";
+
 export function remedyOf(
   operation: OperationContract,
   routine: AcceptanceRoutine | undefined,
   accepted: readonly AcceptedForgery[],
+  isUnstable: boolean,
 ): Remedy {
-  const remedies = accepted.map((each) => refusalRemedy(operation, each) ?? resultRemedy(routine, each));
+  const remedies = accepted.map(
+    (each) =>
+      refusalRemedy(operation, each) ?? { ...resultRemedy(routine, each), ...(isUnstable && { advice: [UNSTABLE] }) },
+  );
   const all = (part: keyof Remedy): string[] => [...new Set(remedies.flatMap((remedy) => remedy[part]))].sort();
   return { fields: all("fields"), advice: all("advice") };
 }

@@ -185,7 +185,7 @@ const conditions: Mutator = (node, scope) => {
 };
 
 /** Unlike nothing, it may stand before a comma. */
-const NO_FIELD = "...{}";
+const NO_FIELD = "...null";
 
 const removals: Mutator = (node, scope) => {
   if (is.isExpressionStatement(node)) return [replaced(node, ";", `removed ${brief(sourceOf(node, scope))}`)];
