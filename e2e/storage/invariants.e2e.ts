@@ -22,8 +22,8 @@ const ROOMS: Edit[] = [
   },
   { file: "acceptance.ts", from: "$invariants: {", to: "$invariants: { room: { seated: ({ seats }) => seats > 0 }," },
 ];
-/** It sees the next booking instead of the one that is in the way. */
-const WRONG_QUERY: Edit = { file: "contract.ts", from: "below:", to: "max:" };
+/** It misses the bookings that do not start earlier. */
+const WRONG_QUERY: Edit = { file: "contract.ts", from: 'below: "{end}"', to: 'below: "{start}"' };
 const WRONG_CHANGE: Edit = { file: "acceptance.ts", from: '"cancelled", doorCode: null', to: '"cancelled"' };
 const NO_INVARIANTS: Edit[] = [
   ...["immutable:", "transitions:", "noOverlap:"].map((from): Edit => ({ file: "contract.ts", from, to: "//" })),

@@ -106,11 +106,11 @@ type GuardView<Contract extends ContractDefinition, Guard> = ChangeView<
 export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
 } & ([GuardName<Contract>] extends [never]
-    ? unknown
-    : {
-        /** For each guard of the contract: true when the caller is admitted. */
-        readonly $guards: { readonly [Guard in GuardName<Contract>]: (view: GuardView<Contract, Guard>) => boolean };
-      });
+  ? unknown
+  : {
+      /** For each guard of the contract: true when the caller is admitted. */
+      readonly $guards: { readonly [Guard in GuardName<Contract>]: (view: GuardView<Contract, Guard>) => boolean };
+    });
 
 interface HasInvariants<Contract extends ContractDefinition> {
   /** By object type and name: what must be true of every stored object, whichever operation writes it. */

@@ -3,7 +3,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type ContractJson, type ObjectContract, projected, violatedBy, withoutUnknownFields } from "@redoubt/application";
+import {
+  type ContractJson,
+  type ObjectContract,
+  projected,
+  violatedBy,
+  withoutUnknownFields,
+} from "@redoubt/application";
 import { parseStored } from "@redoubt/shared";
 import { APPLICATION_ENVIRONMENT } from "../../../env.ts";
 import { nodePermissionFlags } from "../../../runtime/permission-flags.ts";
