@@ -1,9 +1,9 @@
-import { randomInt } from "node:crypto";
 import { defineExecution } from "@redoubt/application";
 import type contract from "./contract.ts";
 
 export default defineExecution<typeof contract>({
   "new-door-code"(transaction, { id }, { data }) {
-    transaction.set(`booking/${id}`, { ...data.booking, doorCode: randomInt(100_000, 1_000_000) });
+    const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
+    transaction.set(`booking/${id}`, { ...data.booking, doorCode: 100_000 + (random % 900_000) });
   },
 });

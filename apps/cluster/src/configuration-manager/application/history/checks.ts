@@ -18,9 +18,8 @@ import { cancelled, done, failed, type Job, type Status } from "../../cluster/jo
 import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 import { working } from "../../membership/waits.ts";
 import { tryOr } from "../../../adapters/try-or.ts";
-import type { ObjectNames } from "../data-export/object-names.ts";
 import { Upgrader } from "../versions/current-values.ts";
-import { PastRanges } from "./past-ranges.ts";
+import { type NamePages, PastRanges } from "./past-ranges.ts";
 
 /** The version that last checked the whole history. */
 const SETTING = "history.checked";
@@ -36,7 +35,7 @@ type About = z.infer<typeof aboutSchema>;
 
 export interface CheckParts extends BaseParts<"database" | "log"> {
   readonly history: History;
-  readonly names: ObjectNames;
+  readonly names: NamePages;
   readonly jobs: JobRunner;
   readonly applications: Pick<ApplicationVersions, "current" | "deployed" | "candidate" | "bundle" | "contractOf">;
   /** Requests that a repair has removed. */

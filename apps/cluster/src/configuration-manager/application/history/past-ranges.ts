@@ -1,7 +1,6 @@
 /** Applies a version's `noOverlap` entries to the changes of versions that lacked them, and so kept no index of the ranges. */
 import { type ContractJson, enforces, type ObjectContract, RangeHistory, rangeIndexesOf } from "@redoubt/application";
 import { AdministrationError } from "../../api/actor.ts";
-import { namePages, type ObjectNames } from "../data-export/object-names.ts";
 import type { Upgrader } from "../versions/current-values.ts";
 import type { History, HistoryChange, HistoryCursor, HistoryWrite } from "./stream-types.ts";
 
@@ -17,6 +16,9 @@ export interface PastRangesParts {
   readonly served: readonly (ContractJson | undefined)[];
   readonly upgrader: Pick<Upgrader, "currentValues">;
 }
+
+/** At least the objects with this prefix that existed at the cursor. */
+export type NamePages = (prefix: string, at: HistoryCursor) => AsyncIterable<string[]>;
 
 type Write = Omit<HistoryWrite, "number">;
 
@@ -37,12 +39,12 @@ export class PastRanges {
   /** For a check that does not begin with the first change. */
   async load(
     history: Pick<History, "valuesAt">,
-    names: ObjectNames,
+    names: NamePages,
     at: HistoryCursor,
     signal: AbortSignal,
   ): Promise<void> {
     for (const { type } of this.#followed)
-      for await (const page of namePages(names, `${type.type}/`, at)) {
+      for await (const page of names(`${type.type}/`, at)) {
         signal.throwIfAborted();
         const values = [...(await history.valuesAt(page, at))];
         await this.#take(values.map(([object, { bytes }]) => ({ object, before: null, after: bytes ?? "null" })));
