@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 const CONDUIT = fileURLToPath(new URL("../examples/conduit", import.meta.url));
 export const IMPORT_MAX = 50;
 
-const STORED = `({ id, author: present(user), slug: slugOf(title, id), title, description, tagList: [...tagList].sort(),
+const STORED = `({ id, author: user, slug: slugOf(title, id), title, description, tagList: [...tagList].sort(),
   createdAt: timeOf(now), updatedAt: timeOf(now), favoritesCount: 0 })`;
 
 /** By file: the line after which the operation is added, and its text. */
@@ -25,20 +25,11 @@ const ADDITIONS = {
       deadlineMs: 10_000,
     },`,
   ],
-  "execution.ts": [
-    "export default defineExecution<typeof contract>({\n",
-    `async import(transaction, { articles }, { user, now }) {
-      for (const { id, title, description, body, tagList } of articles) {
-        await transaction.create(\`body/\${id}\`, body);
-        await transaction.create(\`article/\${id}\`, ${STORED});
-      }
-    },`,
-  ],
   "acceptance.ts": [
     "export default defineAcceptance<Conduit>({\n",
     `import: {
-      accept: resultsIn(({ input, user, now }) => Object.fromEntries(input.articles.flatMap(
-        ({ id, title, description, body, tagList }) => [[\`body/\${id}\`, body], [\`article/\${id}\`, ${STORED}]]))),
+      change: ({ input, user, now }) => Object.fromEntries(input.articles.flatMap(
+        ({ id, title, description, body, tagList }) => [[\`body/\${id}\`, body], [\`article/\${id}\`, ${STORED}]])),
       reply: ({ input }) => ({ slugs: input.articles.map(({ id, title }) => slugOf(title, id)) }),
     },`,
   ],

@@ -25,10 +25,8 @@ export class ApplicationFolders {
       recursive: true,
       filter: (source) => !/node_modules|dist|attacks|\.test\.ts$/.test(source.slice(projectRoot.length)),
     });
-    for (const { file, from, to } of [
-      { file: "contract.ts", from: "version: 1,", to: `version: ${version},` },
-      ...edits,
-    ]) {
+    const [own = "version: 1,"] = /version: \d+,/.exec(readFileSync(join(folder, "contract.ts"), "utf8")) ?? [];
+    for (const { file, from, to } of [{ file: "contract.ts", from: own, to: `version: ${version},` }, ...edits]) {
       const path = join(folder, file);
       const text = readFileSync(path, "utf8");
       if (!text.includes(from)) throw new Error(`${file} does not say: ${from}`);

@@ -25,7 +25,7 @@ const WITH_AUTHOR = {
 } as const;
 const weak = folders.make(1, [
   WITH_AUTHOR,
-  { file: "acceptance.ts", from: "data.post?.author !== user", to: "!data.post || !user" },
+  { file: "acceptance.ts", from: "data.post.author === user", to: "user !== null" },
 ]);
 const cluster = useCluster(["--app", weak], "conduit");
 const { caller } = cluster;

@@ -2,7 +2,6 @@ import { TestKit } from "@redoubt/application/test";
 import { expect, test } from "vitest";
 import acceptance from "./acceptance.ts";
 import contract from "./contract.ts";
-import execution from "./execution.ts";
 
 interface Listed {
   readonly articles: readonly { readonly title: string; readonly favorited: boolean }[];
@@ -11,7 +10,7 @@ interface Listed {
 
 /** Conduit with the users ada and bob. `call` runs an operation as a user and requires that its change is accepted. */
 function conduit() {
-  const kit = new TestKit({ contract, execution, acceptance });
+  const kit = new TestKit({ contract, acceptance });
   for (const id of ["ada", "bob"])
     kit.put(`user/${id}`, { id, username: id, email: `${id}@example.org`, bio: "", image: "", following: [] });
   let now = 0;

@@ -45,20 +45,19 @@ const refusal = (status: number, message: string) => ({
   detail: message,
   body: errorBody(message),
 });
-const noAccount = { "no-account": refusal(401, "there is no account for this token") };
-const noProfile = { "no-profile": refusal(404, "profile not found") };
-const noArticle = { "no-article": refusal(404, "article not found") };
 const notAuthor = { "not-author": refusal(403, "only the author may do this") };
 const taken = {
   "email-taken": refusal(422, "email has already been taken"),
   "username-taken": refusal(422, "username has already been taken"),
 };
 
-// Access entries that several operations share. `as` names a result for later entries, handlers and acceptance tests.
+// Access entries that several operations share. `as` names a result for later entries and for acceptance.ts.
 const viewer = { object: "user/{$user}", mode: "read", as: "viewer" } as const;
-const ownUser = { ...viewer, mode: "write" } as const;
-const person = { find: "user", where: { username: "{username}" }, as: "person" } as const;
-const post = { find: "article", where: { slug: "{slug}" }, as: "post" } as const;
+const member = { ...viewer, orRefuse: "no-account" } as const;
+const ownUser = { ...member, mode: "write" } as const;
+const person = { find: "user", where: { username: "{username}" }, as: "person", orRefuse: "no-profile" } as const;
+const post = { find: "article", where: { slug: "{slug}" }, as: "post", orRefuse: "no-article" } as const;
+const changedPost = { object: "article/{post.id}", mode: "write" } as const;
 const postAuthor = { object: "user/{post.author}", mode: "read" } as const;
 const postBody = { object: "body/{post.id}", mode: "read" } as const;
 const ownFavorite = { object: "favorite/{$user}/{post.id}", mode: "read", as: "favorite" } as const;
@@ -79,7 +78,7 @@ const newest = (...by: string[]) => ({ by, order: ["-createdAt"] });
 export default defineContract({
   name: "conduit",
   title: "Conduit",
-  version: 1,
+  version: 2,
   derived: true,
   users: { scheme: "Token" },
   cors: { origins: ["*"] },
@@ -88,13 +87,21 @@ export default defineContract({
     unauthenticated: { status: 401, body: errorBody("{detail}") },
     other: { body: errorBody("{detail}") },
   },
+  refusals: {
+    "no-account": refusal(401, "there is no account for this token"),
+    "no-profile": refusal(404, "profile not found"),
+    "no-article": refusal(404, "article not found"),
+    ...notAuthor,
+  },
+  guards: { author: { access: [post], refusal: "not-author" } },
   effects: { purge: { kind: "operation", operation: "purge" } },
   objects: {
-    user: { key: "{id}", schema: user, unique: [["email"], ["username"]] },
+    user: { key: "{id}", schema: user, unique: [["email"], ["username"]], immutable: ["id"] },
     article: {
       key: "{id}",
       schema: article,
       unique: [["slug"]],
+      immutable: ["id", "author", "tagList", "createdAt"],
       indexes: {
         all: newest(),
         byTag: newest("tagList"),
@@ -103,7 +110,7 @@ export default defineContract({
       },
     },
     body: { key: "{article}", schema: body, linked: true },
-    // A favorite repeats the fields by which articles are filtered and sorted. None of them ever changes.
+    // A favorite repeats the immutable fields by which articles are filtered and sorted.
     favorite: {
       key: "{user}/{article}",
       schema: favorite,
@@ -142,7 +149,7 @@ export default defineContract({
       },
       input: z.object({ user: z.object({ email: z.string().max(254).toLowerCase(), password }) }),
       output: oneUser,
-      access: [{ find: "user", where: { email: "{user.email}" }, as: "known" }],
+      access: [{ find: "user", where: { email: "{user.email}" }, as: "known", orRefuse: "invalid" }],
       refusals: { invalid: refusal(401, "email or password is invalid") },
     },
     "current-user": {
@@ -153,8 +160,7 @@ export default defineContract({
       account: { action: "session", token: "user.token" },
       input: z.object({}),
       output: oneUser,
-      access: [viewer],
-      refusals: noAccount,
+      access: [member],
     },
     "update-user": {
       title: "Update the current user",
@@ -166,7 +172,7 @@ export default defineContract({
       }),
       output: oneUser,
       access: [ownUser, ...rivals],
-      refusals: { ...noAccount, ...taken },
+      refusals: taken,
     },
     profile: {
       title: "Get the profile of {username}",
@@ -176,7 +182,6 @@ export default defineContract({
       input: z.object({ username: name }),
       output: oneProfile,
       access: [viewer, person],
-      refusals: noProfile,
     },
     follow: {
       title: "Follow {username}",
@@ -185,11 +190,7 @@ export default defineContract({
       input: z.object({ username: name }),
       output: oneProfile,
       access: [ownUser, person],
-      refusals: {
-        ...noAccount,
-        ...noProfile,
-        "too-many": refusal(422, `at most ${FOLLOWING_MAX} users can be followed`),
-      },
+      refusals: { "too-many": refusal(422, `at most ${FOLLOWING_MAX} users can be followed`) },
     },
     unfollow: {
       title: "Unfollow {username}",
@@ -198,7 +199,6 @@ export default defineContract({
       input: z.object({ username: name }),
       output: oneProfile,
       access: [ownUser, person],
-      refusals: { ...noAccount, ...noProfile },
     },
     "list-articles": {
       title: "List articles",
@@ -253,7 +253,6 @@ export default defineContract({
       input: z.object({ slug }),
       output: oneArticle,
       access: [viewer, post, postAuthor, postBody, ownFavorite],
-      refusals: noArticle,
     },
     publish: {
       title: "Publish an article",
@@ -262,35 +261,32 @@ export default defineContract({
       input: z.object({ article: z.object({ title, description, body, tagList: tagList.default([]) }) }),
       output: oneArticle,
       access: [
-        viewer,
+        member,
         { object: "article/{$new}", mode: "create" },
         { object: "body/{$new}", mode: "create" },
         { object: "favorite/{$user}/{$new}", mode: "read" },
       ],
-      refusals: noAccount,
     },
     "update-article": {
       title: "Update the article {slug}",
       route: { method: "PUT", path: "/api/articles/{slug}" },
-      allow: signedIn,
+      guard: "author",
       input: z.object({ slug, article: z.object({ title, description, body }).partial() }),
       output: oneArticle,
-      access: [viewer, { ...post, mode: "write" }, { ...postBody, mode: "write" }, ownFavorite],
-      refusals: { ...noArticle, ...notAuthor },
+      access: [viewer, changedPost, { ...postBody, mode: "write" }, ownFavorite],
     },
     "delete-article": {
       title: "Delete the article {slug}",
       route: { method: "DELETE", path: "/api/articles/{slug}", status: 204 },
-      allow: signedIn,
+      guard: "author",
       input: z.object({ slug }),
       output: z.null(),
       access: [
-        { ...post, mode: "delete" },
+        { ...changedPost, mode: "delete" },
         { ...postBody, mode: "delete" },
         { query: "favorite", where: { article: "{post.id}" }, limit: 20, mode: "delete", as: "favorites" },
       ],
       effects: { purge: { max: 1 } },
-      refusals: { ...noArticle, ...notAuthor },
     },
     // A request changes a bounded number of objects, so this one schedules itself until nothing is left.
     purge: {
@@ -310,8 +306,7 @@ export default defineContract({
       allow: signedIn,
       input: z.object({ slug }),
       output: oneArticle,
-      access: [viewer, { ...post, mode: "write" }, postAuthor, postBody, { ...ownFavorite, mode: "create" }],
-      refusals: { ...noAccount, ...noArticle },
+      access: [member, { ...post, mode: "write" }, postAuthor, postBody, { ...ownFavorite, mode: "create" }],
     },
     unfavorite: {
       title: "Unfavorite the article {slug}",
@@ -320,7 +315,6 @@ export default defineContract({
       input: z.object({ slug }),
       output: oneArticle,
       access: [viewer, { ...post, mode: "write" }, postAuthor, postBody, { ...ownFavorite, mode: "delete" }],
-      refusals: noArticle,
     },
     "list-comments": {
       title: "List the comments on {slug}",
@@ -335,7 +329,6 @@ export default defineContract({
         { query: "comment", where: { article: "{post.id}" }, limit: "{limit}", offset: "{offset}", as: "comments" },
         { object: "user/{comments[].author}", mode: "read" },
       ],
-      refusals: noArticle,
     },
     "add-comment": {
       title: "Comment on {slug}",
@@ -343,8 +336,7 @@ export default defineContract({
       allow: signedIn,
       input: z.object({ slug, comment: z.object({ body: note.body }) }),
       output: z.object({ comment: shownComment }),
-      access: [viewer, post, { object: "comment/{post.id}/{$newNumber}", mode: "create" }],
-      refusals: { ...noAccount, ...noArticle },
+      access: [member, post, { object: "comment/{post.id}/{$newNumber}", mode: "create" }],
     },
     "delete-comment": {
       title: "Delete comment {id} on {slug}",
@@ -352,8 +344,8 @@ export default defineContract({
       allow: signedIn,
       input: z.object({ slug, id: z.int() }),
       output: z.null(),
-      access: [post, { object: "comment/{post.id}/{id}", mode: "delete", as: "comment" }],
-      refusals: { ...noArticle, "no-comment": refusal(404, "comment not found"), ...notAuthor },
+      access: [post, { object: "comment/{post.id}/{id}", mode: "delete", as: "comment", orRefuse: "no-comment" }],
+      refusals: { "no-comment": refusal(404, "comment not found"), ...notAuthor },
     },
     tags: {
       title: "List tags",
@@ -366,22 +358,3 @@ export default defineContract({
     },
   },
 });
-
-/** The title's words, followed by a part of the id so that equal titles get different slugs. */
-export function slugOf(text: string, articleId: string): string {
-  const words =
-    text
-      .normalize("NFKD")
-      .replace(/\p{Mark}/gu, "")
-      .toLowerCase()
-      .match(/[a-z0-9]+/g) ?? [];
-  return [...words.slice(0, 8).map((word) => word.slice(0, 20)), articleId.slice(0, 12)].join("-");
-}
-
-export const timeOf = (now: number): string => new Date(now).toISOString();
-
-/** For a result that a refusal has already shown to exist. */
-export function present<Value>(value: Value | null | undefined): Value {
-  if (value === null || value === undefined) throw new TypeError("an object is missing");
-  return value;
-}

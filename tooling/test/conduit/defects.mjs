@@ -9,29 +9,42 @@ const CONDUIT = fileURLToPath(new URL("../../../examples/conduit", import.meta.u
 const EXPAND = `const expand = (text: string, user: object | null): string =>
   text.replace(/\\{\\{(\\w+)\\}\\}/g, (_, field) => String(Reflect.get(user ?? {}, field)));`;
 
-/** Each is a text of execution.ts and its replacement. */
+/** Each is a handler, which runs in place of the operation's `change` and is judged by it. */
 export const DEFECTS = /** @type {const} */ ({
   /** The input is the cause. */
-  "template in a comment": [", body, createdAt,", ", body: expand(body, context.data.viewer), createdAt,"],
+  "template in a comment": `async "add-comment"(transaction, { comment }, { data, user, now, newNumber }) {
+    const [id, article, createdAt] = [newNumber(), data.post.id, new Date(now).toISOString()];
+    const body = expand(comment.body, data.viewer);
+    await transaction.create(\`comment/\${article}/\${id}\`, { id, article, author: user, body, createdAt, updatedAt: createdAt });
+  }`,
   /** The same, in an operation with a secret field. */
-  "template in a bio": ['user.bio = changes.bio ?? "";', 'user.bio = expand(changes.bio ?? "", user);'],
+  "template in a bio": `"update-user"(transaction, { user: { password, ...changes } }, { data }) {
+    const user = { ...data.viewer, ...changes };
+    if (changes.bio !== undefined) user.bio = expand(changes.bio ?? "", user);
+    transaction.set(\`user/\${user.id}\`, { ...user, image: user.image ?? "" });
+  }`,
   /** Stored data is the cause, and whoever favorites the article is a victim. */
-  "template in a stored article": [
-    "{ ...post, favoritesCount: post.favoritesCount + 1 }",
-    "{ ...post, description: expand(post.description, data.viewer), favoritesCount: post.favoritesCount + 1 }",
-  ],
+  "template in a stored article": `async favorite(transaction, _input, { data: { post, favorite, viewer }, user }) {
+    if (favorite) return;
+    const { id, author, tagList, createdAt } = post;
+    await transaction.create(\`favorite/\${user}/\${id}\`, { user, article: id, author, tagList, createdAt });
+    const description = expand(post.description, viewer);
+    transaction.set(\`article/\${id}\`, { ...post, description, favoritesCount: post.favoritesCount + 1 });
+  }`,
   /** Stored data is the cause, and there is no result to test. */
-  "error on a stored article": [
-    "    if (!data.favorite) return;\n",
-    '    if (data.post?.description === "") throw new RangeError("no description");\n    if (!data.favorite) return;\n',
-  ],
+  "error on a stored article": `async unfavorite(transaction, _input, { data: { post, favorite }, nameOf }) {
+    if (post.description === "") throw new RangeError("no description");
+    if (!favorite) return;
+    await transaction.delete(nameOf(favorite));
+    transaction.set(nameOf(post), { ...post, favoritesCount: post.favoritesCount - 1 });
+  }`,
 });
 
 /** Each is a text of acceptance.ts and its replacement, and makes a derived read fail on one stored value. */
 export const READ_DEFECTS = /** @type {const} */ ([
   [
-    "profile: { refusals: noProfile, reply: theProfile },",
-    `profile: { refusals: noProfile, reply: (view) => {
+    "profile: { reply: theProfile },",
+    `profile: { reply: (view) => {
       const { profile } = theProfile(view);
       if (profile.bio === "throw") throw new RangeError("a bad bio");
       while (profile.bio === "hang");
@@ -58,6 +71,7 @@ export function writeConduitWith(folder, defects, version = 1, acceptance = []) 
   };
   mkdirSync(folder, { recursive: true });
   copy("acceptance.ts", acceptance);
-  copy("contract.ts", [["version: 1,", `version: ${version},`]]);
-  copy("execution.ts", [["export default ", `${EXPAND}\n\nexport default `], ...defects.map((name) => DEFECTS[name])]);
+  copy("contract.ts", [["version: 2,", `version: ${version},`]]);
+  const handlers = defects.map((name) => DEFECTS[name]).join(",\n  ");
+  writeFileSync(join(folder, "execution.ts"), `${EXPAND}\n\nexport default {\n  ${handlers}\n};\n`);
 }
