@@ -10,7 +10,11 @@ import { afterAll, describe, expect, test } from "vitest";
 type Files = Readonly<Record<string, string>>;
 
 interface Kit {
-  run(operation: string, input: unknown): Promise<{ outcome: unknown; reply: { status: number; body: unknown } }>;
+  run(
+    operation: string,
+    input: unknown,
+    request?: object,
+  ): Promise<{ outcome: unknown; reply: { status: number; body: unknown } }>;
   value(object: string): unknown;
 }
 
@@ -64,7 +68,9 @@ const application = { contract, execution, acceptance };
 /** Evaluates an expression beside an example's three files. */
 async function evaluate<Value>(files: Files, expression: string): Promise<Value> {
   const main = `${IMPORTS}export default ${expression};`;
-  return (await load<{ default: Value }>({ ...files, "main.ts": main }, "main.ts")).default;
+  return (
+    await load<{ default: Value }>({ "execution.ts": "export default {};", ...files, "main.ts": main }, "main.ts")
+  ).default;
 }
 
 const kitOf = (files: Files): Promise<Kit> => evaluate(files, "new TestKit(application)");
@@ -130,13 +136,29 @@ test("develop/versions.md: the migration bundles", BUNDLING, async () => {
   const changed = edited(credits, "contract.ts", /account: \{ key.*\n/, objectType);
   const withSchema = edited(changed, "contract.ts", "value: { credits: 1_000_000", "$&, limit: 0");
 
-  const migrated = edited(edited(withSchema, "execution.ts", /$/, upgrades), "acceptance.ts", /$/, upgrades);
+  const migrated = edited(withSchema, "acceptance.ts", /$/, upgrades);
   expect(await bundlingProblems(migrated)).toEqual([]);
+});
+
+test("develop/changes.md: only staff ship an order, and only once", async () => {
+  const objects = { "user/sam": { role: "staff" }, "order/1": { email: "ada@example.org", status: "open" } };
+  const genesis = JSON.stringify(Object.entries(objects).map(([object, value]) => ({ object, value })));
+  const kit = await kitOf(
+    edited(filesOf("develop/changes.md"), "contract.ts", "users: {},", `$& genesis: ${genesis},`),
+  );
+  for (const [user, id, status] of [
+    ["eve", "1", 403],
+    ["sam", "2", 404],
+    ["sam", "1", 200],
+    ["sam", "1", 409],
+  ] as const)
+    expect(await kit.run("ship", { id }, { user })).toMatchObject({ outcome: { pass: true }, reply: { status } });
 });
 
 test("develop/data.md: the notes service bundles, adds, refuses, lists and deletes", BUNDLING, async () => {
   const notes = filesOf("develop/data.md");
-  expect(await bundlingProblems(notes)).toEqual([]);
+  const bundled = await bundleApplication(write(notes), join(scratch, "bundles"));
+  expect(bundled.ok ? bundled.value.contract.withoutHandler : bundled.error).toEqual(["add", "clear"]);
   const kit = await kitOf(notes);
   const note = { title: "Milk", topic: "shopping" };
   const passed = (reply: object): object => ({ outcome: { pass: true }, reply });

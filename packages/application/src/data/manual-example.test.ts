@@ -17,7 +17,6 @@ test("the notes service adds, refuses, pages and deletes", async () => {
   const load = async (file: string) => (await import(join(folder, file))).default;
   const kit = new TestKit({
     contract: await load("contract.ts"),
-    execution: await load("execution.ts"),
     acceptance: await load("acceptance.ts"),
   });
   const call = async (operation: string, input: object, now = 0) => {
