@@ -88,6 +88,7 @@ export const fullParts = [
 /** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
 export const releaseParts = [
   { name: "upgrade-short", minutes: 16, e2e: "upgrade", env: { E2E_RELEASE: "740c09da", E2E_UPGRADE: "running" } },
+  { name: "upgrade-examples", minutes: 10, e2e: "deployment/examples" },
   { name: "upgrade", minutes: 40, e2e: "upgrade" },
   { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
   { name: "upgrade-ff5652bd", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
