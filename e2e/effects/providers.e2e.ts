@@ -252,7 +252,7 @@ check("the next version totals the earlier invoices, refuses their numbers, and 
   const { staff, customer, tenant } = await shop();
   const old = await issue();
   const folder = join(cluster.data, "version-2");
-  for (const file of ["contract.ts", "execution.ts", "acceptance.ts"]) cpSync(join(app, file), join(folder, file));
+  for (const file of ["contract.ts", "acceptance.ts"]) cpSync(join(app, file), join(folder, file));
   const env = { ...process.env, GIT_CEILING_DIRECTORIES: cluster.data };
   expect(spawnSync("git", ["apply", join(app, "version-2.patch")], { cwd: folder, env }).status).toBe(0);
   await cluster.redoubt("app", "deploy", folder);

@@ -1,38 +1,17 @@
-/** The trusted part: who may do what, what each operation must write, and the replies. */
-import {
-  all,
-  type CallFailure,
-  defineAcceptance,
-  emits,
-  type QueryRows,
-  resultsIn,
-  type ValueOf,
-} from "@redoubt/application";
+/** The trusted part: who may do what, what each operation changes, and the replies. */
+import { type CallFailure, defineAcceptance, type QueryRows, type ValueOf } from "@redoubt/application";
 import type contract from "./contract.ts";
 
-type Billing = typeof contract;
-type Invoice = ValueOf<Billing, "invoice">;
-type WithCaller = { readonly data: { readonly caller: ValueOf<Billing, "member"> | null } };
-type WithInvoice = { readonly data: { readonly invoice: Invoice | null } };
-
-const isNotStaff = ({ data }: WithCaller): boolean => data.caller?.role !== "staff";
+type Invoice = ValueOf<typeof contract, "invoice">;
+type Member = ValueOf<typeof contract, "member">;
 
 /** Staff see all invoices of their tenant, and a customer only their own. */
-function isHidden({ data: { caller, invoice } }: WithCaller & WithInvoice): boolean {
-  if (caller === null || invoice?.tenant !== caller.tenant) return true;
-  return caller.role === "customer" && invoice.customer !== caller.user;
-}
+const isHidden = ({ data: { caller, invoice } }: { data: { caller: Member | null; invoice: Invoice } }): boolean =>
+  caller?.tenant !== invoice.tenant || (caller.role === "customer" && invoice.customer !== caller.user);
 
-/** For use after the refusals, which have shown that it exists. */
-const invoiceOf = ({ data }: WithInvoice): Invoice => data.invoice as Invoice;
-const updated = (view: WithInvoice, fields: Partial<Invoice>) => ({
-  [`invoice/${invoiceOf(view).id}`]: { ...invoiceOf(view), ...fields },
-});
-const listed = ({ data: { page } }: { readonly data: { readonly page: QueryRows<Invoice, number> } }) => ({
-  invoices: page,
-  total: page.count,
-  next: page.next,
-});
+const isWaiting = ({ status }: Invoice): boolean => status === "processing" || status === "unconfirmed";
+const updated = (old: Invoice, fields: Partial<Invoice>) => ({ [`invoice/${old.id}`]: { ...old, ...fields } });
+const listed = (page: QueryRows<Invoice, number>) => ({ invoices: page, total: page.count, next: page.next });
 
 function statusAfterCharge({ status }: Invoice, failure: CallFailure | null): Invoice["status"] {
   if (status !== "charging") return status;
@@ -40,81 +19,63 @@ function statusAfterCharge({ status }: Invoice, failure: CallFailure | null): In
   return failure ? "unconfirmed" : "processing";
 }
 
-export default defineAcceptance<Billing>({
+export default defineAcceptance<typeof contract>({
+  $guards: { staff: ({ data }) => data.caller?.role === "staff" },
+  $invariants: { invoice: { covered: ({ status, amount, received }) => status !== "paid" || received >= amount } },
   register: {
     refusals: { taken: ({ data }) => data.person !== null },
-    accept: resultsIn(({ input, newId }) => ({ [`user/${newId()}`]: { id: newId(), email: input.email } })),
-    reply: ({ input, newId }) => ({ id: newId(), email: input.email }),
+    change: ({ input, newId }) => ({ [`user/${newId()}`]: { id: newId(), email: input.email } }),
+    reply: ({ after, newId }) => after.getOrThrow(`user/${newId()}`),
   },
-  login: {
-    refusals: { denied: ({ data }) => data.person === null },
-    reply: ({ data }) => data.person as ValueOf<Billing, "user">,
-  },
+  login: { reply: ({ data }) => data.person },
   "create-tenant": {
-    accept: resultsIn(({ input: { name }, newId, user }) => ({
+    change: ({ input: { name }, newId, user }) => ({
       [`tenant/${newId()}`]: { id: newId(), name },
       [`member/${newId()}/${user}`]: { role: "staff", tenant: newId(), user },
-    })),
-    reply: ({ input: { name }, newId }) => ({ id: newId(), name }),
+    }),
+    reply: ({ after, newId }) => after.getOrThrow(`tenant/${newId()}`),
   },
   "add-member": {
-    refusals: {
-      "not-staff": isNotStaff,
-      unregistered: ({ data }) => data.person === null,
-      duplicate: ({ data }) => data.existing !== null,
-    },
-    accept: resultsIn(({ input: { tenant, role }, data: { person } }) => ({
-      [`member/${tenant}/${person?.id}`]: { role, tenant, user: person?.id },
-    })),
-    reply: ({ input: { tenant, role }, data: { person } }) => ({ role, tenant, user: person?.id as string }),
+    refusals: { duplicate: ({ data }) => data.existing !== null },
+    change: ({ input: { tenant, role }, data: { person } }) => ({
+      [`member/${tenant}/${person.id}`]: { role, tenant, user: person.id },
+    }),
+    reply: ({ after, input, data }) => after.getOrThrow(`member/${input.tenant}/${data.person.id}`),
   },
   issue: {
-    refusals: { "not-staff": isNotStaff, "not-customer": ({ data }) => data.recipient?.role !== "customer" },
-    accept: resultsIn(({ input, newId, now }) => ({
+    refusals: { "not-customer": ({ data }) => data.recipient?.role !== "customer" },
+    change: ({ input, newId, now }) => ({
       [`invoice/${newId()}`]: { ...input, id: newId(), issuedAt: now, status: "open", charges: 0, received: 0 },
-    })),
-    reply: ({ after, newId }) => after.get(`invoice/${newId()}`) as Invoice,
+    }),
+    reply: ({ after, newId }) => after.getOrThrow(`invoice/${newId()}`),
   },
-  list: { refusals: { "not-staff": isNotStaff }, reply: listed },
-  "list-mine": { refusals: { "not-member": ({ data }) => data.caller === null }, reply: listed },
-  show: { refusals: { "not-found": isHidden }, reply: invoiceOf },
+  list: { reply: ({ data }) => listed(data.page) },
+  "list-mine": { refusals: { "not-member": ({ data }) => !data.caller }, reply: ({ data }) => listed(data.page) },
+  show: { refusals: { "not-found": isHidden }, reply: ({ data }) => data.invoice },
   pay: {
-    refusals: { "not-found": isHidden, "not-open": (view) => invoiceOf(view).status !== "open" },
-    accept: all(
-      resultsIn((view) => updated(view, { status: "charging" })),
-      emits((view) => [
-        { name: "charge", payload: { invoice: view.input.id, amount: invoiceOf(view).amount, card: view.input.card } },
-      ]),
-    ),
-    reply: (view) => ({ ...invoiceOf(view), status: "charging" }),
+    refusals: { "not-found": isHidden, "not-open": ({ data }) => data.invoice.status !== "open" },
+    change: ({ input: { card }, data: { invoice } }) => ({
+      ...updated(invoice, { status: "charging" }),
+      effects: [{ name: "charge", payload: { invoice: invoice.id, amount: invoice.amount, card } }],
+    }),
+    reply: ({ after, input }) => after.getOrThrow(`invoice/${input.id}`),
   },
   reopen: {
-    refusals: {
-      "not-staff": isNotStaff,
-      "not-found": isHidden,
-      "not-waiting": (view) => !["processing", "unconfirmed"].includes(invoiceOf(view).status),
-    },
-    accept: resultsIn((view) => updated(view, { status: "open" })),
-    reply: (view) => ({ ...invoiceOf(view), status: "open" }),
+    refusals: { "not-found": isHidden, "not-waiting": ({ data }) => !isWaiting(data.invoice) },
+    change: ({ data }) => updated(data.invoice, { status: "open" }),
+    reply: ({ after, input }) => after.getOrThrow(`invoice/${input.id}`),
   },
   charged: {
-    refusals: { "not-found": ({ data }) => data.invoice === null },
-    accept: resultsIn((view) => {
-      const before = invoiceOf(view);
-      return updated(view, { charges: before.charges + 1, status: statusAfterCharge(before, view.input.failure) });
-    }),
-    reply: () => null,
+    change: ({ input, data: { invoice } }) =>
+      updated(invoice, { charges: invoice.charges + 1, status: statusAfterCharge(invoice, input.failure) }),
   },
   "payment-event": {
     refusals: {
       ignored: ({ input }) => input.type !== "payment_intent.succeeded" || input.data.object?.currency !== "eur",
-      "not-found": ({ data }) => data.invoice === null,
     },
-    accept: resultsIn((view) => {
-      const before = invoiceOf(view);
-      const received = before.received + (view.input.data.object?.amount_received ?? 0);
-      return updated(view, { received, status: received < before.amount ? before.status : "paid" });
-    }),
-    reply: () => null,
+    change({ input, data: { invoice } }) {
+      const received = invoice.received + (input.data.object?.amount_received ?? 0);
+      return updated(invoice, { received, status: received < invoice.amount ? invoice.status : "paid" });
+    },
   },
 });

@@ -2,11 +2,10 @@ import { TestKit } from "@redoubt/application/test";
 import { expect, test } from "vitest";
 import acceptance from "./acceptance.ts";
 import contract from "./contract.ts";
-import execution from "./execution.ts";
 
 /** A tenant whose staff member sam has issued an invoice to the customer ada. Bob is another customer. */
 async function billing() {
-  const kit = new TestKit({ contract, execution, acceptance });
+  const kit = new TestKit({ contract, acceptance });
   const call = async (user: string, operation: string, input: object) => {
     const { outcome, reply } = await kit.run(operation, input, { user });
     expect(outcome).toEqual({ pass: true });
@@ -69,7 +68,8 @@ test("other events, currencies and payments leave the invoice open", async () =>
   const about = (fields: object) => ({ ...event, data: { object: { ...event.data.object, ...fields } } });
   for (const [other, status] of [
     [{ ...event, type: "charge.succeeded" }, 422],
-    [{ ...about({ metadata: null, currency: null }), type: "checkout.session.completed" }, 422],
+    [{ ...about({ metadata: null, currency: null }), type: "checkout.session.completed" }, 404],
+    [about({ currency: null }), 422],
     [about({ currency: "jpy" }), 422],
     [about({ metadata: {} }), 404],
   ] as const)

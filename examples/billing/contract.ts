@@ -40,16 +40,16 @@ const payment = z.object({
 });
 
 const refusal = (status: number, title: string, detail: string) => ({ status, title, detail });
-const notStaff = { "not-staff": refusal(403, "Staff only", "You are not on this tenant's staff.") };
-const notMember = { "not-member": refusal(403, "Members only", "You do not belong to this tenant.") };
-const notFound = { "not-found": refusal(404, "Invoice not found", "You have no invoice with this ID.") };
 
 const caller = { object: "member/{tenant}/{$user}", mode: "read", as: "caller" } as const;
 const byEmail = { find: "user", where: { email: "{email}" }, as: "person" } as const;
+const registered = { ...byEmail, orRefuse: "unregistered" } as const;
+const theInvoice = { object: "invoice/{id}", mode: "write", as: "invoice", orRefuse: "not-found" } as const;
 const named = z.object({ tenant: id, id });
 const paging = { limit: 50, after: "{cursor}", count: true, as: "page" } as const;
 const listInput = z.object({ tenant: id, cursor: z.string().optional() });
 const listOutput = z.object({ invoices: z.array(invoice), total: z.int(), next: z.string().nullable() });
+const listing = { readOnly: true, input: listInput, output: listOutput } as const;
 
 export default defineContract({
   name: "billing",
@@ -57,6 +57,11 @@ export default defineContract({
   version: 2,
   derived: true,
   users: {},
+  refusals: {
+    "not-staff": refusal(403, "Staff only", "You are not on this tenant's staff."),
+    "not-found": refusal(404, "Invoice not found", "You have no invoice with this ID."),
+  },
+  guards: { staff: { access: [caller], refusal: "not-staff" } },
   objects: {
     user: { key: "{id}", schema: user, unique: [["email"]] },
     tenant: { key: "{id}", schema: tenant, linked: true },
@@ -64,6 +69,7 @@ export default defineContract({
     invoice: {
       key: "{id}",
       schema: invoice,
+      immutable: ["id", "tenant", "customer", "number", "amount", "issuedAt"],
       indexes: {
         ofTenant: { by: ["tenant"], order: ["-issuedAt"] },
         ofCustomer: { by: ["tenant", "customer"], order: ["-issuedAt"] },
@@ -107,7 +113,7 @@ export default defineContract({
       account: { action: "login", user: "{person.id}", password: "password", token: "token", refusal: "denied" },
       input: z.object({ email, password }),
       output: user,
-      access: [byEmail],
+      access: [{ ...byEmail, orRefuse: "denied" }],
       refusals: { denied: refusal(401, "Login failed", "The address or the password is wrong.") },
     },
     "create-tenant": {
@@ -123,49 +129,42 @@ export default defineContract({
     },
     "add-member": {
       title: "Add {email} as {role}",
-      allow: ["user"],
+      guard: "staff",
       route: { method: "POST", path: "/tenants/{tenant}/members", status: 201 },
       input: z.object({ tenant: id, email, role }),
       output: member,
-      access: [caller, byEmail, { object: "member/{tenant}/{person.id}", mode: "create", as: "existing" }],
+      access: [registered, { object: "member/{tenant}/{person.id}", mode: "create", as: "existing" }],
       refusals: {
-        ...notStaff,
         unregistered: refusal(422, "No account", "Nobody has registered with this address."),
         duplicate: refusal(409, "Already a member", "This user belongs to the tenant already."),
       },
     },
     issue: {
       title: "Issue invoice {number}",
-      allow: ["user"],
+      guard: "staff",
       route: { method: "POST", path: "/tenants/{tenant}/invoices", status: 201 },
       input: invoice.pick({ tenant: true, customer: true, number: true, amount: true }),
       output: invoice,
       access: [
-        caller,
         { object: "member/{tenant}/{customer}", mode: "read", as: "recipient" },
         { object: "invoice/{$new}", mode: "create" },
       ],
-      refusals: { ...notStaff, "not-customer": refusal(422, "Not a customer", "Add this user as a customer first.") },
+      refusals: { "not-customer": refusal(422, "Not a customer", "Add this user as a customer first.") },
     },
     list: {
       title: "List the invoices of {tenant}",
-      allow: ["user"],
-      readOnly: true,
+      guard: "staff",
       route: { method: "GET", path: "/tenants/{tenant}/invoices" },
-      input: listInput,
-      output: listOutput,
-      access: [caller, { query: "invoice", where: { tenant: "{tenant}" }, ...paging }],
-      refusals: notStaff,
+      ...listing,
+      access: [{ query: "invoice", where: { tenant: "{tenant}" }, ...paging }],
     },
     "list-mine": {
       title: "List my invoices from {tenant}",
       allow: ["user"],
-      readOnly: true,
       route: { method: "GET", path: "/tenants/{tenant}/my-invoices" },
-      input: listInput,
-      output: listOutput,
+      ...listing,
       access: [caller, { query: "invoice", where: { tenant: "{tenant}", customer: "{$user}" }, ...paging }],
-      refusals: notMember,
+      refusals: { "not-member": refusal(403, "Members only", "You do not belong to this tenant.") },
     },
     show: {
       title: "Show invoice {id}",
@@ -174,8 +173,7 @@ export default defineContract({
       route: { method: "GET", path: "/tenants/{tenant}/invoices/{id}" },
       input: named,
       output: invoice,
-      access: [caller, { object: "invoice/{id}", mode: "read", as: "invoice" }],
-      refusals: notFound,
+      access: [caller, { ...theInvoice, mode: "read" }],
     },
     pay: {
       title: "Pay invoice {id}",
@@ -183,21 +181,19 @@ export default defineContract({
       route: { method: "POST", path: "/tenants/{tenant}/invoices/{id}/payments", status: 202 },
       input: named.extend({ card: charge.payload.shape.card }),
       output: invoice,
-      access: [caller, { object: "invoice/{id}", mode: "write", as: "invoice" }],
+      access: [caller, theInvoice],
       effects: { charge: { max: 1 } },
-      refusals: { ...notFound, "not-open": refusal(409, "Not open", "The invoice is paid, or is being paid.") },
+      refusals: { "not-open": refusal(409, "Not open", "The invoice is paid, or is being paid.") },
     },
     reopen: {
       title: "Reopen invoice {id}",
       description: "For staff who have seen at the provider that a payment did not go through.",
-      allow: ["user"],
+      guard: "staff",
       route: { method: "POST", path: "/tenants/{tenant}/invoices/{id}/reopen" },
       input: named,
       output: invoice,
-      access: [caller, { object: "invoice/{id}", mode: "write", as: "invoice" }],
+      access: [theInvoice],
       refusals: {
-        ...notStaff,
-        ...notFound,
         "not-waiting": refusal(409, "Not waiting", "The invoice is not waiting for the provider's confirmation."),
       },
     },
@@ -205,16 +201,15 @@ export default defineContract({
       title: "Record the outcome of a card payment",
       input: callResult(charge),
       output: z.null(),
-      access: [{ object: "invoice/{request.invoice}", mode: "write", as: "invoice" }],
-      refusals: notFound,
+      access: [{ ...theInvoice, object: "invoice/{request.invoice}" }],
     },
     "payment-event": {
       title: "Record the provider's event {type}",
       route: { method: "POST", path: "/webhooks/payments", verify: { scheme: "stripe", secret: "payments" } },
       input: z.object({ type: z.string().max(255), data: z.object({ object: payment.optional() }) }),
       output: z.null(),
-      access: [{ object: "invoice/{data.object.metadata.invoice}", mode: "write", as: "invoice" }],
-      refusals: { ignored: refusal(422, "Ignored", "The event is not a payment in euros."), ...notFound },
+      access: [{ ...theInvoice, object: "invoice/{data.object.metadata.invoice}" }],
+      refusals: { ignored: refusal(422, "Ignored", "The event is not a payment in euros.") },
     },
   },
 });
