@@ -72,7 +72,7 @@ const pageDetails = [
 ] as const;
 
 const anybody = ["anonymous"];
-const signedIn = ["user"];
+const signedIn = ["user"] as const;
 const newest = (...by: string[]) => ({ by, order: ["-createdAt"] });
 
 export default defineContract({
