@@ -14,6 +14,7 @@ import { refusalProblem } from "../contract/refusal-problem.ts";
 import { BUILT_INS } from "../data/built-ins.ts";
 import { checkScope } from "../data/check-scope.ts";
 import { isIndexObject } from "../data/names.ts";
+import { factsOfTicket, type RequestFacts } from "../data/request-facts.ts";
 import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
@@ -100,6 +101,8 @@ interface Change {
   readonly record: AcceptanceRecord;
   readonly results?: Scope["results"];
   readonly scope?: Scope;
+  /** Remembers the IDs that the scope has derived. */
+  readonly id?: RequestFacts["id"];
 }
 
 function checkedTemplates(
@@ -119,18 +122,19 @@ function checkedScope(
   stored: AcceptanceRecord,
   normalized: AcceptanceRecord,
 ): Change | CheckFailure {
-  const scope = checkScope({ contract, operation, input: normalized.input }, stored);
+  const facts = factsOfTicket(stored);
+  const scope = checkScope({ contract, operation, input: normalized.input }, stored, facts);
   if ("check" in scope) return scope;
   const isOwn = ({ object }: { readonly object: string }): boolean => !isIndexObject(object);
   // Rows that a query only compared are not the request's to see.
   const reads = normalized.reads.filter(({ object }) => scope.access.has(object));
   const record = { ...normalized, reads, writes: normalized.writes.filter(isOwn) };
-  return { operation, access: [...scope.access.values()], record, results: scope.results, scope };
+  return { operation, access: [...scope.access.values()], record, results: scope.results, scope, id: facts.id };
 }
 
 /** The refusal that the previous state requires, where trusted code decides that. */
 function dueRefusal({ routines }: AcceptanceApplication, { operation, record, results }: Change): string | undefined {
-  if (!derivesRefusals(operation)) return undefined;
+  if (!derivesRefusals(operation) || Object.keys(operation.refusals).length === 0) return undefined;
   const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
   return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
 }
@@ -204,7 +208,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
   const due = dueRefusal(application, change);
   if (due !== undefined) return { check: "refusal-missed", detail: `${operation.name} must be refused as ${due}` };
   const routine = application.routines.get(operation.name);
-  const view = viewOf(record, results);
+  const view = viewOf(record, results, change.id);
   for (const { check } of BUILT_INS) {
     const failure = check?.({ contract, predicates: application.predicates, operation, record, view });
     if (failure) return failure;

@@ -41,9 +41,12 @@ export function applyChange(request: ChangeRequest, transaction: Transaction<Con
 /** @param mayEmit false if the operation declares no effects, in which case those of the view are an account's mail */
 export function checkChange(request: ChangeRequest, mayEmit: boolean): CheckFailure | undefined {
   const { writes, effects } = statedChange(request);
-  const { view } = request;
+  const { contract, view } = request;
   const failure = resultsIn(() => Object.fromEntries(writes))(view);
-  return failure ?? (mayEmit || effects.length > 0 ? emits<AcceptanceView>(() => effects)(view) : undefined);
+  if (failure || (!mayEmit && effects.length === 0)) return failure;
+  if (isPlainJson(effects) && jsonEqual(effects, view.effects)) return undefined;
+  const stored = effects.map((each) => ({ ...each, payload: normalizedPayload(contract, each.name, each.payload) }));
+  return emits<AcceptanceView>(() => stored)(view);
 }
 
 function statedChange(request: ChangeRequest): StatedChange {
@@ -61,7 +64,9 @@ function statedChange(request: ChangeRequest): StatedChange {
     const access = scope.access.get(object);
     if (!access || isReserved(object)) throw wrong(`writes ${object}, which its access list does not name`);
     const before = view.before.get(object);
-    const after = storedValue(contract, object, value);
+    // A value in the view has passed its schema, so an equal one need not be parsed again.
+    const proposed = view.after.get(object);
+    const after = jsonEqual(proposed, value) && isPlainJson(value) ? proposed : storedValue(contract, object, value);
     if (before !== null && after !== null && (access.rights & (MAY.create | MAY.replace)) === MAY.create)
       throw new ObjectExists(`${object} already exists`);
     if (jsonEqual(before, after) && (after === null || !access.complete)) continue;
@@ -69,14 +74,7 @@ function statedChange(request: ChangeRequest): StatedChange {
     if ((access.rights & MAY[act]) === 0) throw wrong(`may not ${act} ${object}: its access entry has another mode`);
     writes.push([object, after]);
   }
-  return {
-    writes,
-    effects: effects.map(({ name, payload, at = view.now }) => ({
-      name,
-      payload: normalizedPayload(contract, name, payload),
-      at,
-    })),
-  };
+  return { writes, effects: effects.map(({ name, payload, at = view.now }) => ({ name, payload, at })) };
 }
 
 function storedValue(contract: ContractJson, object: string, value: unknown): unknown {

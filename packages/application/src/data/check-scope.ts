@@ -14,12 +14,16 @@ import { factsOfTicket } from "./request-facts.ts";
 import { MAY, resolveScope, type Scope, type ScopedRequest } from "./scope.ts";
 
 /** `record` has its values as they are stored, before any upgrade. */
-export function checkScope(request: ScopedRequest, record: AcceptanceRecord): Scope | CheckFailure {
+export function checkScope(
+  request: ScopedRequest,
+  record: AcceptanceRecord,
+  facts = factsOfTicket(record),
+): Scope | CheckFailure {
   const { name } = request.operation;
   const before = new Map(record.reads.map(({ object, value }) => [object, value]));
   for (const write of record.writes) before.set(write.object, write.before);
   const read: ReadObject = (object) => before.get(object);
-  const scope = resolveScope(request, factsOfTicket(record), read);
+  const scope = resolveScope(request, facts, read);
   if (scope.kind === "failed") return { check: scope.check, detail: scope.detail };
   const [unread] = scope.missing;
   if (unread !== undefined) return { check: "completeness", detail: `${name} must read ${unread}, and did not` };

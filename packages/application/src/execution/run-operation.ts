@@ -69,7 +69,7 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   if (!operation || (!handler && !change && needsHandler(operation)))
     throw new Error(`the application has no operation "${run.operation}"`);
   const buffer = new TransactionBuffer(
-    async (object) => knownValue(run.contract, object, await run.read(object)),
+    async (object) => knownValue(run.contract, object, (await run.read(object)) ?? null),
     emitterOf({ contract: run.contract, operation }, { now: run.now, id: run.deriveId }),
   );
   const loaded = operation.scoped ? await loadScope(run, operation, buffer) : undefined;

@@ -8,14 +8,15 @@ import { plainJson } from "./plain-json.ts";
 export class ObjectExists extends Error {}
 
 export class TransactionBuffer {
-  readonly #read: (object: string) => unknown;
+  readonly #read: (object: string) => Promise<unknown>;
   readonly #seen = new Map<string, Promise<unknown>>();
   readonly #written = new Map<string, unknown>();
   /** Calls that the handler may not have awaited. */
   readonly #open = new Set<Promise<unknown>>();
   readonly transaction: Transaction<ContractDefinition>;
 
-  constructor(read: (object: string) => unknown, emit: Emit) {
+  /** @param read gives null for an absent object */
+  constructor(read: (object: string) => Promise<unknown>, emit: Emit) {
     this.#read = read;
     this.transaction = {
       get: (object) => this.#opened(this.#get(object)),
@@ -74,13 +75,13 @@ export class TransactionBuffer {
   }
 
   /** The value before the request, not copied. */
-  async before(object: string): Promise<unknown> {
+  before(object: string): Promise<unknown> {
     let seen = this.#seen.get(object);
     if (!seen) {
-      seen = Promise.resolve(this.#read(object));
+      seen = this.#read(object);
       this.#seen.set(object, seen);
     }
-    return (await seen) ?? null;
+    return seen;
   }
 
   #set(object: string, value: unknown): void {
