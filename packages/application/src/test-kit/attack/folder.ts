@@ -21,7 +21,12 @@ export async function attackFolder(folder: string, options: Omit<AttackOptions, 
       load(source, "contract", work),
       load(source, "acceptance", work),
     ]);
-    const files = { contract: contract.default as ContractDefinition, execution: undefined, acceptance: acceptance.default, acceptanceUpgrades: acceptance.upgrades };
+    const files = {
+      contract: contract.default as ContractDefinition,
+      execution: undefined,
+      acceptance: acceptance.default,
+      acceptanceUpgrades: acceptance.upgrades,
+    };
     const scenarios = options.scenarios ?? (await loadScenarios(source, work));
     return await attack(files, { ...options, scenarios, folder: source });
   } finally {
@@ -38,7 +43,12 @@ async function loadScenarios(folder: string, work: string): Promise<AnyScenarios
   throw new Error("scenarios.ts: the default export must be an object with one function for each scenario");
 }
 
-async function load(folder: string, name: string, work: string, platform: Platform = "neutral"): Promise<Readonly<Record<string, unknown>>> {
+async function load(
+  folder: string,
+  name: string,
+  work: string,
+  platform: Platform = "neutral",
+): Promise<Readonly<Record<string, unknown>>> {
   const outfile = join(work, `${name}.mjs`);
   await build({
     entryPoints: [join(folder, `${name}.ts`)],

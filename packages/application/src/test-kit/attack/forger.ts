@@ -69,7 +69,8 @@ export class Forger {
     const hasSameObjects =
       forged.writes.length === plain.writes.length &&
       plain.writes.every(({ object }) => forged.writes.some((write) => write.object === object));
-    if (!scope || !operation.derived || hasAccount(operation) || forged.reply.status !== 200 || !hasSameObjects) return undefined;
+    if (!scope || !operation.derived || hasAccount(operation) || forged.reply.status !== 200 || !hasSameObjects)
+      return undefined;
     const record = { ...forged, reads: forged.reads.filter(({ object }) => scope.access.has(object)) };
     let needsReply = false;
     const reply = {

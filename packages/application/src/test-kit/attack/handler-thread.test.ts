@@ -23,7 +23,12 @@ test("hung jobs cancel the rest of their own list, but not later lists", async (
     rmSync(folder, { recursive: true });
   });
   const run = async (...operations: string[]) =>
-    (await thread.run(operations.map((operation) => ({ operation, overlay: new Map() }) as never), { code: "" })).map(({ kind }) => kind);
+    (
+      await thread.run(
+        operations.map((operation) => ({ operation, overlay: new Map() }) as never),
+        { code: "" },
+      )
+    ).map(({ kind }) => kind);
 
   expect(await run("fine", "loop", "fine", "exit", "fine")).toEqual(["done", "hung", "done", "hung", "hung"]);
   expect(await run("fine", "fine")).toEqual(["done", "done"]);

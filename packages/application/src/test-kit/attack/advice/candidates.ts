@@ -95,10 +95,9 @@ function acceptCandidates(
     ...(operation.derived ? [] : [asCandidate("plainText()", 2, plainText())]),
     ...changeCandidates(operation, successes),
     ...conservationCandidates(contract, operation, inputs),
-    ...[
-      ...equalities(operation, replies, varied, inputs),
-      ...wordings(replies, terms, inputs, successes),
-    ].map(({ text, rank, holds }) => asCandidate(text, rank, must("candidate", holds))),
+    ...[...equalities(operation, replies, varied, inputs), ...wordings(replies, terms, inputs, successes)].map(
+      ({ text, rank, holds }) => asCandidate(text, rank, must("candidate", holds)),
+    ),
   ];
 }
 

@@ -95,7 +95,9 @@ const comparison = (rank: number, expression: string, holds: (view: AcceptanceVi
 const comparable = ({ kind, text }: Term): string => (kind === "other" ? `JSON.stringify(${text})` : text);
 
 const equal = (rank: number, first: Term, second: Term): Comparison =>
-  comparison(rank, `${comparable(first)} === ${comparable(second)}`, (view) => jsonEqual(first.of(view), second.of(view)));
+  comparison(rank, `${comparable(first)} === ${comparable(second)}`, (view) =>
+    jsonEqual(first.of(view), second.of(view)),
+  );
 
 const numbersAre = (view: AcceptanceView, terms: readonly Term[], check: (...values: bigint[]) => boolean): boolean => {
   const values = terms.map((term) => term.of(view));
