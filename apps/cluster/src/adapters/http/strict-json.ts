@@ -15,7 +15,7 @@ export interface JsonFault {
   /** JSON Pointer to the affected value; empty for the whole document. */
   readonly field: string;
   readonly message: string;
-  /** The text may be valid, but too much of it would be kept. */
+  /** The text may be valid, but exceeds a limit of a selection. */
   readonly isTooLarge?: true;
 }
 
@@ -30,6 +30,9 @@ export interface Selection {
 /** Characters of a provider's JSON in the fields that its schema names, in any alternative of a union. @limit Sizes */
 const SELECTED_LENGTH_MAX = 1024 * 1024;
 const TOO_LARGE = `at most ${SELECTED_LENGTH_MAX} characters expected in the fields that the schema names`;
+/** Dropped values in a provider's JSON, which bounds the time to skip them. A run of simple ones counts once. @limit Sizes */
+const SKIPPED_VALUES_MAX = 1_000_000;
+const TOO_MANY = `at most ${SKIPPED_VALUES_MAX} values expected in the fields that the schema drops`;
 const INEXACT_NUMBERS_MAX = 10_000;
 
 export type ParsedJson =
@@ -66,7 +69,7 @@ export function parseStrictJson(text: string, depthMax = JSON_DEPTH_MAX, selecti
         column: position - before.lastIndexOf("\n"),
         field: pointerTo(path),
         message,
-        ...(message === TOO_LARGE && { isTooLarge: true }),
+        ...([TOO_LARGE, TOO_MANY].includes(message) && { isTooLarge: true }),
       },
     };
   }
@@ -82,6 +85,13 @@ const pointerTo = (path: readonly (string | number)[]): string =>
     .slice(0, FIELD_SHOWN_MAX);
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const BLANKS = String.raw`[ \t\r\n]*`;
+const UNESCAPED = String.raw`[^"\\\x00-\x1f]*`;
+const STRING = String.raw`"${UNESCAPED}(?:\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})${UNESCAPED}){0,64}"`;
+const ITEM = String.raw`${BLANKS}(?:${STRING}|${NUMBER.source}|true|false|null|\[\]|\{\})${BLANKS},`;
+/** Shortcuts for skipping: runs of simple values, each with its comma. The counts bound the stack for backtracking. */
+const SIMPLE_ITEMS = new RegExp(`(?:${ITEM}){0,256}`, "y");
+const SIMPLE_FIELDS = new RegExp(`(?:${BLANKS}${STRING}${BLANKS}:${ITEM}){0,256}`, "y");
 const INTEGER = /^-?\d+$/;
 const FIRST_PRINTABLE = 0x20;
 const QUOTATION_MARK = 0x22;
@@ -118,6 +128,7 @@ class Parser {
   readonly #path: (string | number)[] = [];
   /** Characters of the fields that were skipped. */
   #skipped = 0;
+  #skippedValues = 0;
   /** With a selection: the numbers that are faults if they are kept. */
   #inexact: Pick<Fault, "position" | "path" | "message">[] | undefined;
 
@@ -209,6 +220,8 @@ class Parser {
     let isObject = new Uint8Array(16);
     let depth = 0;
     do {
+      if (++this.#skippedValues > SKIPPED_VALUES_MAX) this.#fail(TOO_MANY);
+      if (depth > 0) this.#skipMatch(isObject[depth - 1] ? SIMPLE_FIELDS : SIMPLE_ITEMS);
       if (depth > 0 && isObject[depth - 1]) {
         if (this.#peek() !== '"') this.#fail("a key in quotation marks expected");
         this.#string();
@@ -220,16 +233,17 @@ class Parser {
         isObject[depth++] = Number(first === "{");
         this.#at++;
         if (this.#peek() !== (first === "{" ? "}" : "]")) continue;
-      } else this.#skipScalar(first);
+      } else if (!this.#skipMatch(NUMBER)) this.#value(0);
       for (; depth > 0 && this.#peek() === (isObject[depth - 1] ? "}" : "]"); depth--) this.#at++;
       if (depth > 0) this.#expect(",", "a comma or a closing bracket expected");
     } while (depth > 0);
   }
 
-  #skipScalar(first: string): void {
-    NUMBER.lastIndex = this.#at;
-    if (first !== '"' && NUMBER.test(this.#text)) this.#at = NUMBER.lastIndex;
-    else this.#value(0);
+  #skipMatch(pattern: RegExp): boolean {
+    pattern.lastIndex = this.#at;
+    const isMatch = pattern.test(this.#text);
+    if (isMatch) this.#at = pattern.lastIndex;
+    return isMatch;
   }
 
   #expect(character: string, message: string): void {

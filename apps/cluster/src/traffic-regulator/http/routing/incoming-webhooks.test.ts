@@ -74,7 +74,7 @@ it.each([
   expect(payload).toEqual({ items: [{ n: 1 }], byName: { a: { n: 1 } } });
 });
 
-it.each(["[1,]", "[1}", '{"a"}', '{"a":1,}', "{1:1}", "[[", "01", "tru", '"\\x"', ""])(
+it.each(["[1,]", "[01,1]", '["\\x",1]', "[1}", '{"a"}', '{"a":1,}', "{1:1}", "[[", "01", "tru", '"\\x"', ""])(
   "refuses %s in a dropped field",
   (value) => {
     expect(post("github", `{"x":${value}}`).status).toBe(400);
@@ -89,6 +89,11 @@ it("applies the limits to what is kept, and names the field", () => {
   expect(post("github", '{"strict":{"x":1}}').status).toBe(400);
   for (const length of [70_000, 1_100_000]) expect(post("github", `{"all":"${"x".repeat(length)}"}`).status).toBe(413);
   expect(post("github", "", { "Content-Length": "26214401" }).detail).toContain("exceed 26214400 bytes");
+});
+
+it("bounds the work of skipping", () => {
+  expect(post("github", `{"x":[${"0,".repeat(1_000_001)}0]}`).payload).toEqual({});
+  expect(post("github", `{"x":${"[".repeat(1_000_001)}`).status).toBe(413);
 });
 
 it("identifies events as the scheme and the route say", () => {
