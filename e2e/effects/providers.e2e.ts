@@ -174,9 +174,9 @@ check("a call whose repeat is refused waits until an operator resolves it", asyn
     expect(await cluster.api.effects.retry.mutate({ name: "charge" })).toMatchObject({ count: 0, unknown: 1 });
     await expect(cluster.api.effects.retry.mutate({ name: "charge", id })).rejects.toThrow("effect resolve");
     await invoice.endsAs({ ...expected, charges: 0, status: expected === PAID ? "paid" : "charging" });
-    expect((await cluster.command(["state", "value", `$effect/${id}`, "--reason", "test"])).stdout).toContain(
-      invoice.id,
-    );
+    expect(
+      (await cluster.command(["state", "value", `$effect/${id}`, "--unmask", "--reason", "test"])).stdout,
+    ).toContain(invoice.id);
     await cluster.redoubt("effect", "resolve", "charge", id, ...flags, "--reason", "test");
     await invoice.endsAs(expected);
   }
