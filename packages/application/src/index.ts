@@ -98,7 +98,7 @@ export {
 export type { ReadValue, ValueReader } from "./rules/open-rules.ts";
 export type { ValueRules } from "./rules/value-rules.ts";
 export * from "./users/account-part.ts";
-export { CREDENTIAL, isAccountObject, withoutFingerprint } from "./users/account-state.ts";
+export { CREDENTIAL, isAccountObject, isDisabled, passwordOf, withoutFingerprint } from "./users/account-state.ts";
 export * from "./users/code-text.ts";
 export type { LogoutInput } from "./users/logouts.ts";
 export * from "./users/sealing.ts";

@@ -9,7 +9,7 @@ import { compareStorage, isAllLinked } from "../data/compare-data.ts";
 import { isIndexObject } from "../data/names.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
-import { compareUsers } from "../users/compare-users.ts";
+import { compareUsers, withoutAccounts } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
@@ -52,7 +52,8 @@ export function compareContracts(
     if (isOutboxOperation(operation.name) || operation.name === REHASH_OPERATION) continue;
     if (next) {
       compareOperation(operation, next, where, problem, note);
-      if (!isAllLinked(after, next)) compareHome(operation, next, where, problem, note);
+      if (!isAllLinked(after, next))
+        compareHome(withoutAccounts(before, operation), withoutAccounts(after, next), where, problem, note);
     } else if (isInUse(operation.name))
       problem(where, "", "was removed, but clients have called it within the last day");
     else note(where, "", "was removed; no client has called it within the last day");

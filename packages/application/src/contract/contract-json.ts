@@ -7,7 +7,7 @@
 import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";
 import type { Precondition } from "../preconditions/types.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
-import type { AccountContract, SecretsContract, UsersContract } from "../users/types.ts";
+import type { AccountContract, SecretsContract, StoredAddress, UsersContract } from "../users/types.ts";
 import type { CorsContract, ErrorsContract, OperationRoute } from "./http-contract.ts";
 import type { Exclusion, InvariantsContract } from "../invariants/types.ts";
 
@@ -126,6 +126,8 @@ export interface OperationContract {
   /** The roles that may call it; empty allows any client with a key. */
   readonly allow: readonly string[];
   readonly account?: AccountContract;
+  /** Present if it can change an address to which codes are mailed. */
+  readonly addresses?: readonly StoredAddress[];
   /** Absent when the input has no `secret()` field. */
   readonly secrets?: SecretsContract;
   readonly route: OperationRoute | null;

@@ -79,6 +79,7 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
     ? {
         input: run.input,
         now: run.now,
+        principal: run.principal,
         id: run.deriveId,
         before: loaded?.before ?? new Map(),
         results: loaded?.scope.results,
@@ -107,7 +108,9 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
       const handlersTest = handler && routineOf(run.routines, operation.name);
       refuseViolation(invariants, handlersTest, { ...after, reply: result.reply }, constrained);
     }
-    return account ? withAccount(operation, account, result) : result;
+    if (!account) return result;
+    const stored = writes.map(({ object, value }) => ({ object, value: storedValue(run.contract, object, value) }));
+    return withAccount(operation, account, result, stored);
   } catch (thrown) {
     const reply = refusalReply(run.contract, operation, thrown);
     if (!reply) throw thrown;
@@ -149,6 +152,11 @@ async function valuesBefore(buffer: TransactionBuffer): Promise<LoadedScope["bef
   return new Map(await Promise.all(objects.map(async (object) => [object, await buffer.before(object)] as const)));
 }
 
+function storedValue(contract: ContractJson, object: string, value: unknown): unknown {
+  const reader = readersOf(contract).object(objectContractOf(contract, object)?.type ?? "");
+  return value === null ? null : inCanonicalOrder(normalizedValue(reader, value));
+}
+
 /** The view that a tester will have of this run. */
 function viewOfRun(
   run: OperationRun,
@@ -156,10 +164,6 @@ function viewOfRun(
   writes: OperationResult["writes"],
 ): AcceptanceView {
   const { contract, operation, input, principal, now } = run;
-  const stored = (object: string, value: unknown): unknown => {
-    const reader = readersOf(contract).object(objectContractOf(contract, object)?.type ?? "");
-    return value === null ? null : inCanonicalOrder(normalizedValue(reader, value));
-  };
   const record = {
     operation,
     applicationVersion: "",
@@ -170,7 +174,7 @@ function viewOfRun(
     writes: writes.map(({ object, value }) => ({
       object,
       before: before.get(object) ?? null,
-      after: stored(object, value),
+      after: storedValue(contract, object, value),
     })),
     reply: { status: 200, body: undefined },
   };

@@ -71,7 +71,7 @@ export function clientReplyOf(contract: ContractJson, record: AcceptanceRecord, 
   const { body, account: part } = splitAccountPart(record.reply.body);
   if (account.action === "login") {
     const sent = operation.secrets && readSentInput(operation.secrets, input);
-    const isRight = sent?.ok && part?.verifier === verifierOf(valueAtPath(sent.value, account.password));
+    const isRight = sent?.ok && part?.verifier?.startsWith(verifierOf(valueAtPath(sent.value, account.password)));
     const problem = refusalProblem(contract, operation, account.refusal);
     if (!isRight && problem) return { reply: { status: problem.status, body: problem } };
   }

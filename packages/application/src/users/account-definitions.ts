@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { AccessDefinition, ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { effectLabel } from "../effects/emitted.ts";
 import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../effects/outbox.ts";
+import { isStaffAction } from "./account-part.ts";
 import { ACCOUNT_TYPES, CODES, CREDENTIAL, REVOKED } from "./account-state.ts";
 import { INVALID_CODE, purposeOf, takesCode } from "./code-text.ts";
 import { CODES_OBJECT } from "./codes.ts";
@@ -27,6 +28,14 @@ function accessOf(account: AccountContract | undefined, { objects, effects }: Co
       (type): AccessDefinition => ({ object: `${type}/{${effectLabel(0)}}`, mode: "create" }),
     ),
   ];
+  const types = ACCOUNT_TYPES.filter((type) => type in objects);
+  if (isStaffAction(account))
+    return types.flatMap((type): AccessDefinition[] => [
+      { object: `${type}/${account.user}`, mode: "upsert" },
+      ...(type === CREDENTIAL || account.action === "delete"
+        ? [{ object: `${type}/${account.user}`, mode: "delete" } as const]
+        : []),
+    ]);
   switch (account?.action) {
     case "register":
       return [{ object: `${CREDENTIAL}/{$new}`, mode: "create" }];
@@ -37,10 +46,7 @@ function accessOf(account: AccountContract | undefined, { objects, effects }: Co
         ? [{ object: OWN_CREDENTIAL, mode: "write", when: `{${account.password}}` }]
         : [];
     case "delete":
-      return ACCOUNT_TYPES.filter((type) => type in objects).map((type) => ({
-        object: `${type}/${OWN}`,
-        mode: "delete",
-      }));
+      return types.map((type) => ({ object: `${type}/${OWN}`, mode: "delete" }));
     case "send-reset":
       return typeof account.user === "string"
         ? [{ object: `${CREDENTIAL}/${account.user}`, mode: "read" }, ...sending(account.user)]

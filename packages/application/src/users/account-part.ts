@@ -1,6 +1,7 @@
 /** The part of a reply that is meant for the regulator: testers derive it, and no client gets it. */
 import { isAccountOperation, isUserId } from "@redoubt/shared";
 import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
+import type { AccountContract, StaffAction } from "./types.ts";
 
 /** Its name in the body of the reply. */
 export const ACCOUNT_PART = "$account";
@@ -29,8 +30,14 @@ export function splitAccountPart(body: unknown): SplitBody {
   return { body: rest, account: isValid ? { user, verifier, ...(Array.isArray(revoked) && { revoked }) } : undefined };
 }
 
-export const hasAccount = ({ name, account }: OperationContract): boolean =>
-  account !== undefined || isAccountOperation(name);
+export const hasAccount = ({ name, account, addresses }: OperationContract): boolean =>
+  account !== undefined || addresses !== undefined || isAccountOperation(name);
+
+export const isStaffAction = (account: AccountContract | undefined): account is StaffAction =>
+  account !== undefined &&
+  ["disable", "enable", "delete"].includes(account.action) &&
+  "user" in account &&
+  typeof account.user === "string";
 
 /** Applies `change` to the application's own part of a reply. */
 export function keepingAccountPart(

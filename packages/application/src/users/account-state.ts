@@ -12,10 +12,10 @@ export const ACCOUNT_TYPES = [CREDENTIAL, REVOKED, CODES] as const;
 
 export const isAccountObject = (object: string): boolean => ACCOUNT_TYPES.some((type) => object.startsWith(`${type}/`));
 
-export interface AccountRequest extends Pick<RequestFacts, "id" | "now"> {
+export interface AccountRequest extends Pick<RequestFacts, "id" | "now" | "principal"> {
   /** Sealed. */
   readonly input: unknown;
-  /** The objects in the request's scope with their values before it. They are of one user at most. */
+  /** The objects in the request's scope with their values before it. Only `$codes` can be of several users. */
   readonly before: ReadonlyMap<string, unknown>;
   readonly results: Scope["results"] | undefined;
 }
@@ -47,3 +47,12 @@ export const deletionOf = (stored: Stored<unknown> | undefined): Write[] =>
 
 /** A verifier has five parts. An optional sixth is the fingerprint that the user's tokens must have. */
 export const withoutFingerprint = (verifier: string): string => verifier.split("$", 5).join("$");
+
+/** Precedes the verifier of a disabled account. No password or token matches such a verifier, in any release. */
+export const DISABLED = "disabled:";
+
+export const isDisabled = (verifier: string | null | undefined): boolean => verifier?.startsWith(DISABLED) === true;
+
+/** The part of a verifier that neither a logout nor disabling changes. */
+export const passwordOf = (verifier: string): string =>
+  withoutFingerprint(isDisabled(verifier) ? verifier.slice(DISABLED.length) : verifier);

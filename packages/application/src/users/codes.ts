@@ -7,8 +7,17 @@ import { z } from "zod";
 import type { OperationContract } from "../contract/contract-json.ts";
 import type { ObjectDefinition } from "../contract/define-contract.ts";
 import { nameHash } from "../data/name-hash.ts";
+import { userOf } from "../data/names.ts";
 import { objectsOfEffect } from "../effects/emitted.ts";
-import { type AccountRequest, CODES, credentialOf, storedOf, type Write, withoutFingerprint } from "./account-state.ts";
+import {
+  type AccountRequest,
+  CODES,
+  credentialOf,
+  isDisabled,
+  type Stored,
+  type Write,
+  withoutFingerprint,
+} from "./account-state.ts";
 import {
   afterCodeMail,
   CODE_MAILS_MAX,
@@ -29,13 +38,21 @@ const CODE_LIFETIME_MS = {
   verification: 24 * 60 * 60_000,
 } as const;
 
-/** `series` stays until a code is used, so that asking again does not revoke the code that the user has. */
+/** `series` stays until a code is used or revoked, so that asking again does not revoke the code that the user has. */
 const sent = z.strictObject({ series: z.string(), fullAt: z.int() });
 const schema = z.strictObject({ reset: sent.optional(), verification: sent.optional() });
 
 export const CODES_OBJECT: ObjectDefinition = { title: "State of codes", key: "{user}", schema };
 
-export const codesOf = (request: AccountRequest) => storedOf<z.output<typeof schema>>(request, CODES);
+type Codes = z.output<typeof schema>;
+
+/** Those of the action's user, who is the caller unless the scope has a credential. */
+export function codesOf(request: AccountRequest): Stored<Codes> | undefined {
+  const user = credentialOf(request)?.user ?? userOf(request.principal);
+  const object = `${CODES}/${user}`;
+  if (user === undefined || !request.before.has(object)) return undefined;
+  return { object, user, value: (request.before.get(object) ?? null) as Codes | null };
+}
 
 /** The address that a template such as `{found.email}` names, if mail can be sent to it. */
 function addressOf({ results, before }: AccountRequest, template: string): string | undefined {
@@ -46,10 +63,10 @@ function addressOf({ results, before }: AccountRequest, template: string): strin
   return typeof address === "string" && address.length <= 254 && MAIL_ADDRESS.test(address) ? address : undefined;
 }
 
-/** It changes with the address, and for a reset with the password. Undefined if the user has no password to reset. */
+/** It changes with the address, and for a reset with the password. Undefined if the user has no password, or is disabled. */
 function nonceOf(request: AccountRequest, purpose: CodePurpose, series: string, address: string): string | undefined {
   const verifier = purpose === "reset" ? credentialOf(request)?.value?.verifier : "";
-  if (verifier === undefined) return undefined;
+  if (verifier === undefined || isDisabled(verifier)) return undefined;
   return nameHash(JSON.stringify([series, address, withoutFingerprint(verifier)])).slice(0, 16);
 }
 
@@ -83,4 +100,18 @@ export function usingWrites(purpose: CodePurpose, request: AccountRequest): Writ
   if (!codes?.value) return [];
   const { [purpose]: _used, ...value } = codes.value;
   return [{ object: codes.object, value }];
+}
+
+/** Begins a new series for each purpose that has one. The limit on mails stays as it is. */
+export function revokingWrites(
+  codes: Write | undefined,
+  purposes: readonly CodePurpose[],
+  { id }: AccountRequest,
+): Write[] {
+  const stored = (codes?.value ?? {}) as Codes;
+  const renewed = purposes
+    .filter((purpose) => stored[purpose])
+    .map((purpose) => [purpose, { ...stored[purpose], series: id("$revocation") }]);
+  if (!codes || renewed.length === 0) return [];
+  return [{ object: codes.object, value: { ...stored, ...Object.fromEntries(renewed) } }];
 }

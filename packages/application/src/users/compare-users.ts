@@ -1,7 +1,7 @@
 /** What a new version of a contract may not change about end users and secrets. */
 import { SESSION_OPERATION } from "@redoubt/shared";
-import { type ContractJson, operationOf } from "../contract/contract-json.ts";
-import { REVOKED } from "./account-state.ts";
+import { type ContractJson, type OperationContract, objectContractOf, operationOf } from "../contract/contract-json.ts";
+import { isAccountObject, REVOKED } from "./account-state.ts";
 
 type Report = (where: string, field: string, message: string) => void;
 
@@ -24,6 +24,12 @@ export function compareUsers(before: ContractJson, after: ContractJson, problem:
     for (const field of is.filter((each) => !was.includes(each)))
       note(where, "input", `${field} is now a secret; values sent to earlier versions remain in the journals`);
   }
+}
+
+/** The objects of accounts are linked, so they cannot change the home of an operation that names another linked object. */
+export function withoutAccounts(contract: ContractJson, operation: OperationContract): OperationContract {
+  const access = operation.access.filter(({ object }) => !isAccountObject(object));
+  return access.some(({ object }) => objectContractOf(contract, object)?.linked) ? { ...operation, access } : operation;
 }
 
 /**

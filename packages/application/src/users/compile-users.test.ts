@@ -77,6 +77,10 @@ describe("account", () => {
   it.each([
     [{ account: { action: "register", password: "name" } }, "must be the path of a secret() field"],
     [{ input: z.object({ pin: pin.optional() }) }, "must not be optional"],
+    [{ account: { action: "disable", user: "{name}" } }, "would let anybody disable"],
+    [{ account: { action: "delete", user: "{name}" }, allow: ["user"] }, "every user could delete any account"],
+    [{ account: { action: "delete" }, allow: [] }, "unless account.user names"],
+    [{ account: { action: "enable", user: "{id}" }, allow: [] }, 'there is no field "id"'],
     [{ allow: [] }, 'allow: must be ["anonymous"]'],
     [{ output: z.object({ token: z.string() }) }, "leave it out of the output schema"],
     [{ account: { action: "register", password: "pin", token: "user.token" } }, "an object that every reply has"],

@@ -2,6 +2,8 @@
 import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { schemaAt } from "../contract/schema/schema-path.ts";
+import { isStaffAction } from "./account-part.ts";
+import { withAddressChanges } from "./addresses.ts";
 import { checkCodes } from "./compile-codes.ts";
 import { findSecrets, hasSecrets } from "./secret.ts";
 import type { AccountContract } from "./types.ts";
@@ -16,7 +18,9 @@ const MEMBERS: Readonly<Record<AccountContract["action"], { required: string[]; 
   login: { required: ["user", "password", "token", "refusal"], optional: [] },
   update: { required: ["password"], optional: ["token"] },
   session: { required: ["token"], optional: [] },
-  delete: { required: [], optional: [] },
+  delete: { required: [], optional: ["user"] },
+  disable: { required: ["user"], optional: [] },
+  enable: { required: ["user"], optional: [] },
   logout: { required: [], optional: [] },
   "logout-everywhere": { required: [], optional: [] },
   "send-reset": { required: ["user", "to", "effect", "subject", "text"], optional: [] },
@@ -53,7 +57,7 @@ export function compileUsers(
   }
   if (!definition.users) return { ...contract, operations };
   const { scheme = "Bearer", tokenLifetimeSeconds = TOKEN_LIFETIME_SECONDS } = definition.users;
-  return { ...contract, operations, users: { scheme, tokenLifetimeSeconds } };
+  return withAddressChanges({ ...contract, operations, users: { scheme, tokenLifetimeSeconds } });
 }
 
 function withSecrets(operation: OperationContract, report: Report): OperationContract {
@@ -82,18 +86,27 @@ function hasMembers(account: AccountContract, report: Report): boolean {
 function checkAccount(operation: OperationContract, account: AccountContract, report: Report): void {
   const { action } = account;
   const role = ANONYMOUS_ACTIONS.includes(action) ? "anonymous" : "user";
-  if (operation.allow.join() !== role) report("allow", `must be ["${role}"] for account action "${action}"`);
+  const hint = action === "delete" ? ", unless account.user names whose account it is" : "";
+  if (isStaffAction(account)) checkStaff(operation, action, report);
+  else if (operation.allow.join() !== role)
+    report("allow", `must be ["${role}"] for account action "${action}"${hint}`);
   if (action === "login" && !operation.readOnly)
     report("readOnly", "must be true for a login: the password is checked after the operation has run");
   if (!READ_ONLY_ACTIONS.includes(action) && operation.readOnly)
     report("readOnly", `must be false for account action "${action}", which changes a credential`);
   if (action === "login" && !Object.hasOwn(operation.refusals, account.refusal))
     report("account", `refusal "${account.refusal}" is not one of the operation's refusals`);
-  if ("user" in account && account.user.includes("[]")) report("account", `user "${account.user}" must name one user`);
+  if ("user" in account && account.user?.includes("[]")) report("account", `user "${account.user}" must name one user`);
   if ("password" in account) checkSecret(operation, "password", account.password, action !== "update", report);
   if ("code" in account) checkSecret(operation, "code", account.code, true, report);
   if (account.token !== undefined) checkToken(operation.output, account.token, report);
   if (operation.output.type !== "object") report("output", "must be an object in an operation with `account`");
+}
+
+function checkStaff({ allow, refusals }: OperationContract, action: string, report: Report): void {
+  if (allow.includes("anonymous")) report("allow", `"anonymous" would let anybody ${action} an account`);
+  else if (allow.includes("user") && Object.keys(refusals).length === 0)
+    report("refusals", `every user could ${action} any account: add a refusal for callers who may not`);
 }
 
 const stepsOf = (names: readonly string[]) => names.map((name) => ({ name, each: false }));

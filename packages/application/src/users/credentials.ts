@@ -13,12 +13,21 @@ import { factsOfTicket } from "../data/request-facts.ts";
 import { isOutboxType } from "../effects/outbox.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
 import { withAccountDefinitions } from "./account-definitions.ts";
-import { ACCOUNT_PART, type AccountPart, splitAccountPart } from "./account-part.ts";
-import { type AccountRequest, credentialOf, deletionOf, isAccountObject, type Write } from "./account-state.ts";
+import { ACCOUNT_PART, type AccountPart, isStaffAction, splitAccountPart } from "./account-part.ts";
+import {
+  type AccountRequest,
+  credentialOf,
+  deletionOf,
+  isAccountObject,
+  isDisabled,
+  type Write,
+} from "./account-state.ts";
+import { withRevokedCodes } from "./addresses.ts";
 import { sendsCode } from "./code-text.ts";
 import { codesOf, sendingWrites, usingWrites } from "./codes.ts";
 import { logoutWrites, revokedOf } from "./logouts.ts";
 import { passwordPathOf, valueAtPath } from "./sealing.ts";
+import { staffWrites } from "./staff.ts";
 
 const forEachOperation = <Value>(value: Value): Record<string, Value> =>
   Object.fromEntries([SESSION_OPERATION, REHASH_OPERATION, LOGOUT_OPERATION].map((name) => [name, value]));
@@ -34,6 +43,7 @@ function partOf({ name, account }: OperationContract, request: AccountRequest): 
   const credential = credentialOf(request);
   const user = credential && isUserId(credential.user) ? credential.user : null;
   if (account?.action === "register") return { user, verifier: valueAtPath(request.input, account.password) as string };
+  if (isStaffAction(account)) return { user, verifier: null };
   if (account?.action !== "login" && name !== SESSION_OPERATION) return undefined;
   const revoked = revokedOf(request)?.value?.tokens.map(({ id }) => id);
   return { user, verifier: credential?.value?.verifier ?? null, ...(revoked && { revoked }) };
@@ -42,6 +52,7 @@ function partOf({ name, account }: OperationContract, request: AccountRequest): 
 function writesOf(operation: OperationContract, request: AccountRequest): Write[] {
   const { name, account } = operation;
   if (name === LOGOUT_OPERATION) return logoutWrites(request);
+  if (isStaffAction(account)) return staffWrites(account, request);
   if (sendsCode(account)) return sendingWrites(operation, account, request);
   if (account?.action === "verify") return usingWrites("verification", request);
   const credential = credentialOf(request);
@@ -57,8 +68,8 @@ function writesOf(operation: OperationContract, request: AccountRequest): Write[
     case "register":
       return [password];
     case "update":
-      // An update must not bring a deleted account back.
-      return stored ? [password] : [];
+      // An update must not bring a deleted or disabled account back.
+      return stored && !isDisabled(stored.verifier) ? [password] : [];
     case "reset":
       return [password, ...usingWrites("reset", request)];
     case "delete":
@@ -68,22 +79,25 @@ function writesOf(operation: OperationContract, request: AccountRequest): Write[
   }
 }
 
-/** A successful result with the derived writes and the account part of the reply. */
+/** A successful result with the derived writes and the account part of the reply. `own` has its writes as they will be stored. */
 export function withAccount(
   operation: OperationContract,
   request: AccountRequest,
   result: OperationResult,
+  own: readonly Write[] = [],
 ): OperationResult {
   const part = partOf(operation, request);
   const body = part ? { ...(result.reply.body as object), [ACCOUNT_PART]: part } : result.reply.body;
-  return { ...result, reply: { ...result.reply, body }, writes: [...result.writes, ...writesOf(operation, request)] };
+  const derived = withRevokedCodes(operation, request, own, writesOf(operation, request));
+  return { ...result, reply: { ...result.reply, body }, writes: [...result.writes, ...derived] };
 }
 
 /** The scope check has passed, so the objects in the record are the ones that the request names. */
 export function accountRequestOf(record: AcceptanceRecord, results: AccountRequest["results"]): AccountRequest {
   const before = new Map(record.reads.map(({ object, value }) => [object, value]));
   for (const write of record.writes) before.set(write.object, write.before);
-  return { input: record.input, now: record.now, id: factsOfTicket(record).id, before, results };
+  const { input, now, principal } = record;
+  return { input, now, principal, id: factsOfTicket(record).id, before, results };
 }
 
 /** Requires the derived writes and account part, and returns the record without that part. */
@@ -96,12 +110,19 @@ export function checkAccount(
   const written = record.writes.filter(
     ({ object }) => isAccountObject(object) || (hasMail && isOutboxType(typeOfObject(object))),
   );
-  const derived = writesOf(operation, request);
+  const own = record.writes.map(({ object, after }) => ({ object, value: after }));
+  const ofAction = writesOf(operation, request);
   const isWritten = ({ object, value }: Write): boolean =>
     written.some((write) => write.object === object && jsonEqual(write.after, value));
-  if (written.length !== derived.length || !derived.every(isWritten)) {
-    const what = hasMail ? "mail the code as the contract specifies" : "store the account as the regulator sealed it";
-    return { check: "credential", detail: `${operation.name} did not ${what}` };
+  const matches = (derived: readonly Write[]): boolean => written.length === derived.length && derived.every(isWritten);
+  if (!matches(withRevokedCodes(operation, request, own, ofAction))) {
+    if (!matches(ofAction)) {
+      const what = hasMail ? "mail the code as the contract specifies" : "store the account as the regulator sealed it";
+      return { check: "credential", detail: `${operation.name} did not ${what}` };
+    }
+    // A past change may have been made by a bundle that revoked no codes.
+    if (!record.isPast)
+      return { check: "credential", detail: `${operation.name} changed an address and did not revoke its codes` };
   }
   if (!jsonEqual(valueAtPath(record.reply.body, ACCOUNT_PART) ?? null, partOf(operation, request) ?? null))
     return { check: "credential", detail: `the reply of ${operation.name} names another user or credential` };

@@ -20,6 +20,8 @@ export const ACCOUNT_SHAPE = z.strictObject({
     "update",
     "session",
     "delete",
+    "disable",
+    "enable",
     "logout",
     "logout-everywhere",
     "send-reset",

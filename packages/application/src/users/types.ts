@@ -31,6 +31,7 @@ export type AccountContract =
   | { readonly action: "session"; readonly token: string }
   /** Deletes the caller's credential. */
   | { readonly action: "delete"; readonly token?: undefined }
+  | StaffAction
   /** Revokes the caller's token, or all of the caller's tokens. */
   | { readonly action: "logout" | "logout-everywhere"; readonly token?: undefined }
   /** Mails a reset code to the user whose id the template `user` names, if there is one. */
@@ -41,6 +42,23 @@ export type AccountContract =
   | (CodeUseContract & { readonly action: "reset"; readonly password: string; readonly token?: string })
   /** Runs as the user of a verification code, and uses the code up. */
   | (CodeUseContract & { readonly action: "verify"; readonly token?: undefined });
+
+/** Acts on the account whose id the template `user` names, instead of the caller's. */
+export interface StaffAction {
+  readonly action: "disable" | "enable" | "delete";
+  readonly user: string;
+  readonly token?: undefined;
+}
+
+/** A field of an object type that holds the address for one kind of code. */
+export interface StoredAddress {
+  readonly type: string;
+  readonly field: string;
+  readonly purpose: "reset" | "verification";
+  readonly isKeyedByUser: boolean;
+  /** The field that holds the user's id. */
+  readonly idField?: string;
+}
 
 export interface CodeMailContract {
   /** The stored address: a field of an access entry's result, such as `{found.email}`. */

@@ -5,6 +5,7 @@ import {
   type CodeClaim,
   type ContractJson,
   INVALID_CODE,
+  isStaffAction,
   type LogoutInput,
   OMITTED_PASSWORD,
   type OperationContract,
@@ -214,9 +215,16 @@ export class Accounts {
     return answerWithToken(answer, operation.account?.token, token);
   }
 
+  async #submitForStaff(request: AdmitRequest): Promise<SplitAnswer> {
+    const submitted = await this.#parts.submit(request);
+    if (submitted.account?.user) this.#parts.sessions.forget(submitted.account.user);
+    return submitted;
+  }
+
   #submit({ request, operation }: Call, inputText: string): Promise<SplitAnswer> {
     const { key, endUser, inputProblem } = request;
     const isValidKey = key !== undefined && key.length <= LIMITS.idempotencyKeyBytesMax && /^[\x21-\x7e]+$/.test(key);
+    if (isStaffAction(operation.account)) return this.#submitForStaff({ ...request, inputText });
     if (endUser?.id !== null || !isValidKey || inputProblem) return this.#parts.submit({ ...request, inputText });
     // Anonymous callers behind one address are one principal: only key and input together tell their requests apart.
     if (key.length < ANONYMOUS_KEY_LENGTH_MIN && !operation.account && !operation.readOnly)

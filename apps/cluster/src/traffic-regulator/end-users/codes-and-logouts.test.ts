@@ -70,3 +70,10 @@ test("a logout revokes its own token, and one everywhere revokes all, but not th
   await site.as(second, "logout-everywhere");
   expect(await statusesOf(second, third, await logIn())).toEqual([401, 401, 200]);
 });
+
+test("disabling an account refuses its cached token and its password at once", async () => {
+  expect(await statusesOf(token)).toEqual([200]);
+  expect((await site.call("disable", { name: "ann" })).body).toEqual({ name: "ann" });
+  expect(await site.as(token)).toMatchObject({ status: 401, body: { detail: "The account has been disabled." } });
+  expect((await site.call("login", ANN)).status).toBe(422);
+});

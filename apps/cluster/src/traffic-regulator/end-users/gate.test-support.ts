@@ -41,6 +41,7 @@ const compiled = compileContract({
     me: { ...common, allow: ["user"], input: z.object({}), account: { action: "session", token: "token" } },
     logout: { ...common, allow: ["user"], input: z.object({}), account: { action: "logout" } },
     "logout-everywhere": { ...common, allow: ["user"], input: z.object({}), account: { action: "logout-everywhere" } },
+    disable: { ...common, input: z.object({ name: z.string() }), account: { action: "disable", user: "{name}" } },
     forgot: {
       ...common,
       allow: ["anonymous"],
@@ -151,7 +152,8 @@ export class Site {
     if (operation === REHASH_OPERATION && this.verifiers.get(name) === valueAtPath(input, "previous"))
       this.verifiers.set(name, valueAtPath(input, "verifier"));
     if (operation === LOGOUT_OPERATION) this.#logOut(name, input as LogoutInput);
-    const hasPart = ["register", "login", SESSION_OPERATION].includes(operation);
+    if (operation === "disable") this.verifiers.set(name, `disabled:${this.verifiers.get(name) ?? ""}`);
+    const hasPart = ["register", "disable", "login", SESSION_OPERATION].includes(operation);
     const $account = { user: name, verifier: this.verifiers.get(name) ?? null, revoked: this.revoked };
     return json({ name, ...(hasPart && { $account }) });
   }

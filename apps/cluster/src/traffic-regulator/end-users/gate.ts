@@ -3,7 +3,7 @@
  * reaching the core, and keeps credentials from reaching clients.
  */
 import { setTimeout as wait } from "node:timers/promises";
-import { type ContractJson, operationOf } from "@redoubt/application";
+import { type ContractJson, isDisabled, isStaffAction, operationOf } from "@redoubt/application";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { isAccountOperation, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
@@ -161,7 +161,7 @@ export class EndUserGate {
   }
 
   async #identify({ address, credentialDigest }: Sender, authorization = ""): Promise<Caller> {
-    const { users } = this.#parts.current().contract;
+    const { users, operations } = this.#parts.current().contract;
     if (!users) return CLIENT;
     const [, scheme = "bearer", token = ""] = AUTHORIZATION.exec(authorization) ?? [];
     if (!["bearer", users.scheme.toLowerCase()].includes(scheme.toLowerCase()))
@@ -171,9 +171,10 @@ export class EndUserGate {
     if (credentialDigest !== undefined && !token.includes(".")) return CLIENT;
     const identity = await this.#tokens.verify(token);
     const { user, fingerprint, tokenId = "" } = identity;
-    if (fingerprint !== undefined) {
+    if (fingerprint !== undefined || Object.values(operations).some(({ account }) => isStaffAction(account))) {
       const valid = await this.#sessions.of(user, this.#now(), () => this.#readValidTokens(user, address));
-      if (valid.fingerprint !== fingerprint || valid.revoked?.includes(tokenId))
+      if (valid.isDisabled) throw invalidToken("The account has been disabled.");
+      if (fingerprint !== undefined && (valid.fingerprint !== fingerprint || valid.revoked?.includes(tokenId)))
         throw invalidToken("The token has been revoked. Log in again.");
     }
     return { signedIn: { identity, token }, endUser: { id: user } };
@@ -194,6 +195,7 @@ export class EndUserGate {
     if (answer.status === 429) throw new Rejection(answer);
     if (account?.user !== id) throw unavailable("The token cannot be checked at the moment.");
     const { verifier, revoked } = account;
+    if (isDisabled(verifier)) return { fingerprint: null, isDisabled: true };
     return { fingerprint: verifier === null ? null : fingerprintOf(this.#keys(), verifier), revoked };
   }
 

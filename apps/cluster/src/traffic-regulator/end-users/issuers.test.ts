@@ -116,3 +116,9 @@ test("--user-issuer needs an audience and HTTPS", () => {
   for (const url of ["http://a.example", "http://127.a.example", "a.example"])
     expect(() => parseUserIssuers([`${url}=api`])).toThrow("https URL");
 });
+
+test("a disabled user is refused even with a new token of the identity provider", async () => {
+  await site.call("disable", (await site.as(await sign())).body);
+  expect((await site.as(await sign({ jti: "new" }))).status).toBe(401);
+  expect((await site.as(await sign({ sub: "other" }))).status).toBe(200);
+});

@@ -11,6 +11,7 @@ const USERS_MAX = 100_000;
 export interface ValidTokens {
   /** Null when the user has no credential. */
   readonly fingerprint: string | null;
+  readonly isDisabled?: boolean;
   readonly revoked?: readonly string[] | undefined;
 }
 

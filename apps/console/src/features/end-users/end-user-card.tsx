@@ -24,6 +24,7 @@ type EndUser = Answers["endUsers"]["find"][number];
 const LOGINS: Readonly<Record<EndUser["login"], string>> = {
   password: "With a password",
   "identity-provider": "Through the identity provider, which also ends their sessions",
+  disabled: "Disabled by an operation of the application",
   none: "No account",
 };
 

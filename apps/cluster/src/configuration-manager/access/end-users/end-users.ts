@@ -1,5 +1,13 @@
 /** Finds end users for support staff, and logs them out. A search reads a few objects by name, and never scans. */
-import { type ContractJson, CREDENTIAL, objectName, operationOf, userOf, valueAtPath } from "@redoubt/application";
+import {
+  type ContractJson,
+  CREDENTIAL,
+  isDisabled,
+  objectName,
+  operationOf,
+  userOf,
+  valueAtPath,
+} from "@redoubt/application";
 import {
   isEndUser,
   isUserId,
@@ -123,11 +131,14 @@ export class EndUsers {
       this.#parts.blocks.of(principal),
       this.#parts.quarantined(principal, QUARANTINED_READ),
     ]);
+    const withCredential = isDisabled(String(valueAtPath(stored.get(credential), "verifier")))
+      ? "disabled"
+      : "password";
     const withoutPassword = OF_IDENTITY_PROVIDER.test(id) ? "identity-provider" : "none";
     return {
       principal,
       foundBy,
-      login: stored.has(credential) ? "password" : withoutPassword,
+      login: stored.has(credential) ? withCredential : withoutPassword,
       objects: [...new Set([...(object ? [object] : []), ...own.filter((name) => stored.has(name))])],
       sanctions: sanctionsOf(principal, blocks, quarantined),
     };

@@ -10,7 +10,7 @@ import {
   type ObjectContract,
   operationOf,
   type RepairInput,
-  withoutFingerprint,
+  passwordOf,
 } from "@redoubt/application";
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import {
@@ -91,7 +91,7 @@ const indexesOf = ({ objects }: ContractJson, type: string): string =>
 
 /** Logging out everywhere also writes the credential, but changes only its fingerprint. */
 const passwordIn = (credential: string | null): string =>
-  withoutFingerprint((JSON.parse(credential ?? "null") as { readonly verifier: string } | null)?.verifier ?? "");
+  passwordOf((JSON.parse(credential ?? "null") as { readonly verifier: string } | null)?.verifier ?? "");
 
 export class Planner {
   readonly state: RepairedState;
