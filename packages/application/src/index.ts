@@ -82,6 +82,9 @@ export { withPredicates } from "./invariants/predicates.ts";
 export { RangeHistory } from "./invariants/range-history.ts";
 export { enforces, entangledObjects, rangeIndexesOf } from "./invariants/ranges.ts";
 export { InvariantViolated } from "./invariants/violation.ts";
+export { maskedDetail } from "./privacy/mask-failure.ts";
+export { maskText } from "./privacy/mask-text.ts";
+export { EXPORT_MASK, MASK, maskedFieldsOf, maskedNames } from "./privacy/masked-fields.ts";
 export { type RepairInput, type RepairWrite, repairWriteOf } from "./repair/repair-operation.ts";
 export { ObjectExists } from "./execution/transaction-buffer.ts";
 export {

@@ -11,6 +11,7 @@ import type { AcceptanceOutcome, AcceptanceRecord, ContractJson, ReadOutcome } f
 import {
   deriveRead,
   judgeStored,
+  maskedDetail,
   ParsedObjects,
   prepareAcceptance,
   runAcceptance,
@@ -63,9 +64,10 @@ function runEach<Job>(jobs: readonly Job[], run: (job: Job) => AcceptanceOutcome
 function judge(posted: PostedTest): AcceptanceOutcome | ReadOutcome {
   const stored = storedRecordOf(posted, received);
   const { results, quotesValues } = posted;
-  return results
+  const outcome = results
     ? deriveRead(application, { ...stored, results }, parsed.parse, helpers)
     : judgeStored(application, stored, parsed.parse, quotesValues ? { ...helpers, quotesValues } : helpers);
+  return outcome.pass ? outcome : { ...outcome, detail: maskedDetail(contract, stored, outcome) };
 }
 
 // During a rolling upgrade, a host of an older release sends parsed records.

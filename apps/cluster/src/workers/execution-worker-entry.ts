@@ -19,6 +19,7 @@ import {
   derivedId,
   hasInvariants,
   InvariantViolated,
+  maskText,
   ObjectExists,
   runOperation,
   valueNow,
@@ -35,6 +36,7 @@ const [directory = "", outputBytesMax = "0", objectsMax = "0"] = process.argv.sl
 
 /** Values given to one execution, and the reads that wait for one. */
 interface RunningExecution {
+  readonly input: unknown;
   readonly values: Map<string, unknown>;
   /** The schema versions of values stored in a schema other than this version's. */
   readonly schemas: Map<string, number>;
@@ -55,7 +57,10 @@ const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) 
 const shell = new Socket({ fd: SHELL_DESCRIPTOR });
 const places = new SourcePlaces(directory);
 watch.listen((attempt) => sendAtOnce({ kind: "attempt", ...attempt }));
-captureConsole((text) => sendAtOnce({ kind: "output", execution: watch.current(), text: places.translate(text) }));
+captureConsole((text) => {
+  const execution = watch.current();
+  sendAtOnce({ kind: "output", execution, text: masked(places.translate(text), running.get(execution ?? "")) });
+});
 const application = (await import(pathToFileURL(`${directory}/execution.mjs`).href)) as {
   default: unknown;
   upgrades?: unknown;
@@ -121,6 +126,7 @@ const sha256 = (text: string): string => createHash("sha256").update(text).diges
 async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<void> {
   const { execution, operation, input, context } = frame;
   const state: RunningExecution = {
+    input,
     values: new Map(frame.provided),
     schemas: new Map(Object.entries(frame.schemas ?? {})),
     waiting: new Map(),
@@ -149,19 +155,24 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
     finish(execution, JSON.stringify(result));
   } catch (error) {
     watch.run(execution, () => watch.noteDenial(error));
-    finish(execution, JSON.stringify({ kind: "failed", execution, ...failureOf(error) } satisfies WorkerFrame));
+    finish(execution, JSON.stringify({ kind: "failed", execution, ...failureOf(error, state) } satisfies WorkerFrame));
   }
 }
 
-function failureOf(error: unknown): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
+function failureOf(error: unknown, state: RunningExecution): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
   if (error instanceof InvariantViolated) return { reason: "oversize", detail: error.message };
   if (error instanceof ObjectExists)
     return { reason: "oversize", detail: duplicateReport(error.message + places.framesOf(error)) };
-  const detail = error instanceof Error ? describe(error) : "the handler threw a value that is not an Error";
+  const detail = error instanceof Error ? describe(error, state) : "the handler threw a value that is not an Error";
   return { reason: "thrown", detail };
 }
 
-const describe = (error: Error): string => `${error.name}: ${error.message}${places.framesOf(error)}`;
+const describe = (error: Error, state: RunningExecution): string =>
+  `${error.name}: ${masked(String(error.message), state)}${places.framesOf(error)}`;
+
+function masked(text: string, state: RunningExecution | undefined): string {
+  return state ? maskText(text, contract, state.input, state.values) : text;
+}
 
 function finish(execution: string, line: string): void {
   watch.ended(execution);

@@ -136,6 +136,8 @@ function compareObject(
   for (const { field } of before.confidential)
     if (!after.confidential.some((each) => each.field === field))
       note(where, "confidential", `"${field}" is no longer confidential`);
+  for (const field of before.sensitive ?? [])
+    if (!after.sensitive?.includes(field)) note(where, "sensitive", `"${field}" is no longer sensitive`);
 }
 
 /** Why a type's declaration does not fit the objects that were stored under another. It does not try the upgrades. */

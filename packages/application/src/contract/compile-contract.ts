@@ -12,6 +12,7 @@ import { withUncounted } from "../data/indexes/uncounted.ts";
 import { isReserved, typeOfObject } from "../data/names.ts";
 import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
 import { compilePreconditions, withGuards } from "../preconditions/compile-preconditions.ts";
+import { compileSensitive } from "../privacy/masked-fields.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { compileUsers } from "../users/compile-users.ts";
@@ -153,6 +154,7 @@ function compileObject(type: string, object: ObjectDefinition, report: Report): 
     confidential: object.confidential ?? [],
     ...compileIndexes(type, withRangeIndexes(object), schema?.json, report),
     ...compileInvariants(object, schema?.json, report),
+    ...compileSensitive(object.sensitive, schema?.json, [object.key], report),
     ...(object.deletable ? { deletable: true } : {}),
   };
 }
@@ -207,6 +209,12 @@ function compileOperation(
     route: operation.route ?? null,
     home: operation.home ?? null,
     ...compileAllowances(operation),
+    ...compileSensitive(
+      operation.sensitive,
+      input?.json,
+      access.map(({ object }) => object),
+      report,
+    ),
     refusals: operation.refusals ?? {},
   };
 }

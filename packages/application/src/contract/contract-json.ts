@@ -130,6 +130,8 @@ export interface OperationContract {
   readonly addresses?: readonly StoredAddress[];
   /** Absent when the input has no `secret()` field. */
   readonly secrets?: SecretsContract;
+  /** Fields of the input that are masked for operators. */
+  readonly sensitive?: readonly string[];
   readonly route: OperationRoute | null;
   /** Template of the object whose object cluster keeps the request record; null: the lowest cluster accessed (docs/internals/protocol.md §3). */
   readonly home: string | null;
@@ -157,6 +159,8 @@ export interface ObjectContract extends InvariantsContract {
   /** Validation rules for values; absent in older bundles. */
   readonly rules?: ValueRules;
   readonly confidential: readonly ConfidentialField[];
+  /** Fields that are masked for operators, and not searched for. */
+  readonly sensitive?: readonly string[];
   /** By the name under which each is stored. One that a deployment built ends in `~` and the number of that build. */
   readonly indexes?: Readonly<Record<string, IndexContract>>;
   /** Lists of fields whose values no two objects may share. */

@@ -26,6 +26,8 @@ export interface ObjectDefinition extends InvariantsDefinition {
   /** Name of the part of the key that correlates objects; default: the first. */
   readonly correlation?: string;
   readonly confidential?: readonly ConfidentialField[];
+  /** Top-level fields that are masked for operators. Unlike confidential ones, they never make a request fail. */
+  readonly sensitive?: readonly string[];
   /** Version of the schema, from 1. */
   readonly version?: number;
   /** By name. Objects are grouped by the `by` fields and sorted by the `order` fields (`-field`: descending). */
@@ -90,6 +92,8 @@ export interface OperationDefinition {
   readonly title: string;
   readonly description?: string;
   readonly input: z.ZodType;
+  /** Top-level fields of the input to mask, besides those with the name of a masked field of an object. */
+  readonly sensitive?: readonly string[];
   readonly output: z.ZodType;
   readonly access: readonly AccessDefinition[];
   /** Default false. */

@@ -80,6 +80,7 @@ export const SHAPES = {
     key: text,
     correlation: text.optional(),
     confidential: z.array(z.strictObject({ field: text, visibleTo: z.enum(["naming-operations"]) })).optional(),
+    sensitive: z.array(text).optional(),
     version: z.int().min(1).max(999_999).optional(),
     indexes: z
       .record(text, z.strictObject({ by: z.array(text), order: z.array(text), sum: z.array(text) }).partial())
@@ -95,6 +96,7 @@ export const SHAPES = {
     title: text,
     description: text.optional(),
     input: schema,
+    sensitive: z.array(text).optional(),
     output: schema,
     access: z.array(accessEntry),
     derived: z.boolean().optional(),

@@ -24,7 +24,7 @@ export function registerChanges(data: Command): void {
     .option("--cursor <cursor>", "start after this line or export; default: the beginning of history")
     .option("--follow", "keep printing new changes", false)
     .option("--type <type...>", "only objects of these types")
-    .option("--unmask", "include confidential fields", false)
+    .option("--unmask", "include sensitive and confidential fields", false)
     .option("--reason <text>", "reason to record in the audit log", "requested from the command line")
     .action((options: ChangesOptions) => administer(options.data, (api) => printChanges(api, options)));
 }

@@ -66,7 +66,7 @@ async function search({ history }: Administration, options: SearchOptions): Prom
 const withValueOptions = (command: Command): Command =>
   command
     .option("--reason <text>", "reason to record in the audit log; required for administrators and with --unmask")
-    .option("--unmask", "show confidential fields too", false);
+    .option("--unmask", "show sensitive and confidential fields too", false);
 
 function registerShow(history: Command): void {
   withValueOptions(subcommand(history, "show", "show a change's input, reply and values before and after (audited)"))

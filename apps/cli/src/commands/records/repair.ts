@@ -55,7 +55,7 @@ export function registerRepair(program: Command): void {
   showing(numbered("show", "show the requests, objects, callers and effects that a repair affects")).action(show);
   numbered("values", "show the objects of a repair before and after it (audited)")
     .option("--offset <n>", "objects to skip", wholeNumber(0), 0)
-    .option("--unmask", "show confidential values too", false)
+    .option("--unmask", "show sensitive and confidential values too", false)
     .option("--reason <text>", `${REASON}; required with --unmask`)
     .action(values);
   numbered("apply", "write a planned repair as new versions; requests wait meanwhile")

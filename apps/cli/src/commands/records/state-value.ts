@@ -14,7 +14,7 @@ export function registerValue(state: Command): void {
   subcommand(state, "value", "print the value of an object's newest verified version (audited)")
     .argument("<object>", "object name as type/key, such as account/1")
     .option("--reason <text>", "reason to record in the audit log; required for administrators and with --unmask")
-    .option("--unmask", "show confidential fields too", false)
+    .option("--unmask", "show sensitive and confidential fields too", false)
     .action(async (object: string, { data, json, reason, unmask }: ValueOptions) => {
       const value = await administer(data, async (administration) => {
         const { versions } = await administration.state.show.query({ object, limit: 1 });

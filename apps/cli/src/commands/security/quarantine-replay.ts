@@ -33,7 +33,7 @@ export function registerReplay(quarantine: Command): void {
         new Option("--app <folder>", "load this application as the candidate, and replay on it").conflicts("on"),
       )
       .option("--reason <text>", "reason to record in the audit log; required with --unmask")
-      .option("--unmask", "show confidential values too", false),
+      .option("--unmask", "show sensitive and confidential values too", false),
   ).action(async (given: string, options: ReplayOptions) => {
     const { unmask, app, on } = options;
     const reason = options.reason ?? (unmask ? undefined : DEFAULT_REASON);

@@ -10,9 +10,9 @@ export function ObjectsTable({ objects }: Pick<ApplicationVersion, "objects">) {
   if (objects.length === 0) return <Empty title="This version has no objects" />;
   return (
     <Table label="Objects">
-      <Head titles={["Type", "Title", { figures: "Schema" }, "Confidential fields"]} />
+      <Head titles={["Type", "Title", { figures: "Schema" }, "Confidential fields", "Sensitive fields"]} />
       <tbody>
-        {objects.map(({ type, title, schemaVersion, confidentialFields }) => (
+        {objects.map(({ type, title, schemaVersion, confidentialFields, sensitiveFields }) => (
           <Row key={type}>
             <RowHeader>
               <PlainLink href={`/state?prefix=${encodeURIComponent(`${type}/`)}`}>{inert(type)}</PlainLink>
@@ -26,6 +26,7 @@ export function ObjectsTable({ objects }: Pick<ApplicationVersion, "objects">) {
                 confidentialFields.map(inert).join(", ")
               )}
             </Cell>
+            <Cell>{sensitiveFields?.map(inert).join(", ") ?? <span className="text-ink-faint">none</span>}</Cell>
           </Row>
         ))}
       </tbody>

@@ -1,6 +1,6 @@
 /** The verified changes of the application's objects, for copies outside the cluster. Opening a feed is audited, not each page. */
 import { randomUUID } from "node:crypto";
-import { type ContractJson, isReserved } from "@redoubt/application";
+import { type ContractJson, isReserved, maskedFieldsOf } from "@redoubt/application";
 import { parseStored, trimOldest } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { compareCursors } from "./cursor.ts";
@@ -69,7 +69,7 @@ export class ChangeFeed {
     const from = await timeline.resolve(published);
     const objects = (object: string): boolean =>
       !isReserved(object) && (open.types.length === 0 || open.types.includes(typeOf(object)));
-    const hidden = open.unmask ? new Map() : this.#confidentialFields();
+    const hidden = open.unmask ? new Map() : this.#maskedFields();
     const [to, endsAt] = [await history.end(), performance.now() + PAGE_MS];
     const page: FeedPage = { changes: [], cursor: from, isAtEnd: false };
     let characters = 0;
@@ -85,11 +85,12 @@ export class ChangeFeed {
   }
 
   /** By type, as any version declares them. */
-  #confidentialFields(): Map<string, Set<string>> {
+  #maskedFields(): Map<string, Set<string>> {
     const fields = new Map<string, Set<string>>();
     for (const { objects } of this.#parts.applications.contracts)
-      for (const { type, confidential } of Object.values(objects))
-        for (const { field } of confidential) fields.set(type, (fields.get(type) ?? new Set<string>()).add(field));
+      for (const [type, object] of Object.entries(objects))
+        for (const field of maskedFieldsOf(object))
+          fields.set(type, (fields.get(type) ?? new Set<string>()).add(field));
     return fields;
   }
 }

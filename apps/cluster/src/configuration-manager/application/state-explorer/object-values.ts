@@ -1,4 +1,5 @@
 /** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
+import { MASK } from "@redoubt/application";
 import { weakQuorum } from "@redoubt/protocol";
 import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
@@ -7,8 +8,6 @@ import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { StateLink } from "../../links/state-link.ts";
 import { droppedNote, type HorizonMark } from "./horizon.ts";
 import type { ObjectValue } from "./types.ts";
-
-const MASK = "••••••";
 
 type Masked = Pick<ObjectValue, "text" | "maskedFields">;
 
@@ -66,14 +65,16 @@ export class ObjectValues {
 
   /** System objects copy application data, such as indexed fields and effect payloads, under other names. */
   async masked(object: string, text: string): Promise<Masked> {
-    return object.startsWith("$") ? ALL_MASKED : mask(text, await this.#confidentialFields(object));
+    return object.startsWith("$") ? ALL_MASKED : mask(text, await this.#maskedFields(object));
   }
 
-  /** A field stays masked if any deployed version of the application declared it confidential. */
-  async #confidentialFields(object: string): Promise<ReadonlySet<string>> {
+  /** A field stays masked if any deployed version of the application declared it sensitive or confidential. */
+  async #maskedFields(object: string): Promise<ReadonlySet<string>> {
     const { versions } = await this.#parts.applications.overview();
     const types = versions.flatMap(({ objects }) => objects.filter(({ type }) => object.startsWith(`${type}/`)));
-    return new Set(types.flatMap(({ confidentialFields }) => confidentialFields));
+    return new Set(
+      types.flatMap(({ confidentialFields, sensitiveFields = [] }) => [...confidentialFields, ...sensitiveFields]),
+    );
   }
 }
 

@@ -61,11 +61,12 @@ export const describeContract = (
 });
 
 const describeObjects = (contract: ContractJson): ApplicationObject[] =>
-  Object.values(contract.objects).map(({ type, title, version, confidential }) => ({
+  Object.values(contract.objects).map(({ type, title, version, confidential, sensitive }) => ({
     type,
     title,
     schemaVersion: version,
     confidentialFields: confidential.map(({ field }) => field),
+    ...(sensitive && { sensitiveFields: [...sensitive] }),
   }));
 
 export const describeBreakers = (status: ApplicationStatusMessage | undefined): BreakerState[] =>

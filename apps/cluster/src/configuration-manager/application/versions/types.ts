@@ -29,6 +29,8 @@ export interface ApplicationObject {
   /** Its schema version. Data in older versions is upgraded on read. */
   schemaVersion: number;
   confidentialFields: string[];
+  /** Absent if it has none. */
+  sensitiveFields?: string[];
 }
 
 /** The canary period: the breaker evaluates all of a new version's first requests, not just the last 60 s. */

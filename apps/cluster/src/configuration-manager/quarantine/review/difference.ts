@@ -1,7 +1,7 @@
 /** What a failed check found: the field, its expected value and its actual value. Pure. */
-import { ACCOUNT_PART, type ContractJson } from "@redoubt/application";
+import { ACCOUNT_PART, type ContractJson, maskedNames } from "@redoubt/application";
 import { hasSecretValue, type Mismatch } from "@redoubt/shared";
-import { confidentialNames, MASK } from "./quarantine-payload.ts";
+import { MASK } from "./quarantine-payload.ts";
 import type { Difference } from "./replay-types.ts";
 
 /** The details of the built-in checks. Deployed bundles contain these texts, so they do not change. */
@@ -29,7 +29,7 @@ export function differenceOf({
 /** Masked like the rest of a replay. */
 export function shownMismatch(mismatch: Mismatch, contracts: readonly ContractJson[], unmask: boolean): Difference {
   const { object, path, expected, actual } = mismatch;
-  const names = confidentialNames(contracts);
+  const names = maskedNames(contracts);
   // A reply or an internal object can hold a confidential value under any name.
   const isOpaque = object.startsWith("$") || (object === "reply" && names.size > 0);
   const isSecret = hasSecretValue(object) || path.includes(ACCOUNT_PART);

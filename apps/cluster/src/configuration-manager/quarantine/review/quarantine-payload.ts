@@ -1,13 +1,14 @@
 /**
- * The payload of a quarantined request for the inert viewer. Its size is bounded, and confidential fields are masked
- * unless the caller gave a reason.
+ * The payload of a quarantined request for the inert viewer. Its size is bounded, and sensitive and confidential
+ * fields are masked unless the caller gave a reason.
  */
-import type { ContractJson } from "@redoubt/application";
+import { type ContractJson, MASK, maskedNames } from "@redoubt/application";
 import type { QuarantinePayload } from "./types.ts";
 
 const BYTES_MAX = 256 * 1024;
 const DEPTH_MAX = 32;
-export const MASK = "••••••";
+
+export { MASK };
 
 export function maskPayload(
   contracts: readonly ContractJson[],
@@ -16,7 +17,7 @@ export function maskPayload(
   unmask: boolean,
 ): Omit<QuarantinePayload, "reduced"> {
   const masked = new Set<string>();
-  const shown = unmask ? text : maskText(text, confidentialNames(contracts), masked);
+  const shown = unmask ? text : maskText(text, maskedNames(contracts), masked);
   const bytes = Buffer.from(shown);
   return {
     requestId,
@@ -31,17 +32,9 @@ export function maskPayload(
 
 /** Undefined if the payload is not JSON. */
 export function maskedInput(contracts: readonly ContractJson[], text: string): unknown {
-  const shown = maskText(text, confidentialNames(contracts), new Set());
+  const shown = maskText(text, maskedNames(contracts), new Set());
   return shown === MASK ? undefined : JSON.parse(shown);
 }
-
-/** Field names that any object of any version declares confidential. Input fields with these names are treated the same way. */
-export const confidentialNames = (contracts: readonly ContractJson[]): ReadonlySet<string> =>
-  new Set(
-    contracts
-      .flatMap(({ objects }) => Object.values(objects))
-      .flatMap(({ confidential }) => confidential.map(({ field }) => field)),
-  );
 
 /** Appends a name to a JSON Pointer (RFC 6901). */
 export const pointerTo = (parent: string, name: string): string =>

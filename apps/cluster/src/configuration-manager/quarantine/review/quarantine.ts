@@ -2,7 +2,7 @@
  * Reviews of quarantined requests. It is the regulator's log that keeps a request from running. The regulator previews
  * and applies each decision; the rows here are updated when its events arrive.
  */
-import { operationTitle, requestTitle } from "@redoubt/application";
+import { maskedNames, operationTitle, requestTitle } from "@redoubt/application";
 import type { ManagerOpening, QuarantineBrief, QuarantineGrouping } from "@redoubt/database";
 import {
   isDecided,
@@ -19,7 +19,7 @@ import type { BaseParts } from "../../links/base-parts.ts";
 import type { Signatures } from "../signatures/signatures.ts";
 import { type ItemParts, quarantineItem, toSummary } from "./quarantine-item.ts";
 import { classifyOlderRows, countsOf, toGroup, undecidedOf } from "./quarantine-lists.ts";
-import { confidentialNames, maskedInput, maskPayload } from "./quarantine-payload.ts";
+import { maskedInput, maskPayload } from "./quarantine-payload.ts";
 import { markGuiltyFields } from "./reduced-attack.ts";
 import { askedRerun, idsOf, type ReleaseAsk, ReleaseAsks } from "./release-asks.ts";
 import { decideRelease } from "./release-policy.ts";
@@ -180,7 +180,7 @@ export class Quarantine {
     if (!row) throw notFound();
     if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
     const { contracts } = this.#parts.applications;
-    const reduced = await this.#reduced(row, unmask ? new Set() : confidentialNames(contracts));
+    const reduced = await this.#reduced(row, unmask ? new Set() : maskedNames(contracts));
     return { ...maskPayload(contracts, requestId, Buffer.from(payload).toString("utf8"), unmask), reduced };
   }
 

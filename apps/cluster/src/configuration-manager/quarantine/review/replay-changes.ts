@@ -2,9 +2,9 @@
  * Turns the result of a dry run into the reply and the state diff that a reviewer sees. The values come from an
  * execution server that may be compromised, so they can be any text. Pure.
  */
-import { ACCOUNT_PART, type ContractJson, operationOf } from "@redoubt/application";
+import { ACCOUNT_PART, type ContractJson, maskedFieldsOf, maskedNames, operationOf } from "@redoubt/application";
 import { type DryRunResult, hasSecretValue, parseStored } from "@redoubt/shared";
-import { confidentialNames, MASK, pointerTo } from "./quarantine-payload.ts";
+import { MASK, pointerTo } from "./quarantine-payload.ts";
 import type { FieldChange, ObjectChange, ReplayChanges } from "./replay-types.ts";
 
 /** Changed fields that a replay shows. @limit Quarantine */
@@ -16,7 +16,7 @@ const OUTBOX_PREFIX = "$outbox/";
 const EFFECT_PREFIX = "$effect/";
 
 export interface ReplayView {
-  /** A field is confidential if any of these versions declares it so. */
+  /** A field is masked if any of these versions declares it so. */
   readonly contracts: readonly ContractJson[];
   readonly operation: string;
   readonly hasPassed: boolean;
@@ -43,11 +43,11 @@ class Renderer {
     return MASK;
   }
 
-  text(value: unknown, lengthMax: number, hidesStrings = false): string {
+  text(value: unknown, lengthMax: number, hiddenTypes: readonly string[] = []): string {
     const text = JSON.stringify(value, (name, field: unknown) => {
       // It holds a password verifier, which is never shown.
       if (name === ACCOUNT_PART) return undefined;
-      return this.#names.has(name) || (hidesStrings && typeof field === "string") ? this.hidden() : field;
+      return this.#names.has(name) || hiddenTypes.includes(typeof field) ? this.hidden() : field;
     });
     if (text.length <= lengthMax) return text;
     this.truncated = true;
@@ -56,7 +56,7 @@ class Renderer {
 }
 
 export function describeChanges({ reply, writes, omittedWrites }: DryRunResult, view: ReplayView): ReplayChanges {
-  const renderer = new Renderer(view.unmask ? new Set() : confidentialNames(view.contracts));
+  const renderer = new Renderer(view.unmask ? new Set() : maskedNames(view.contracts));
   const isListed = (object: string): boolean =>
     !object.startsWith("$") || hasSecretValue(object) || object.startsWith(EFFECT_PREFIX);
   const deliveries = writes.filter(({ object }) => object.startsWith(OUTBOX_PREFIX));
@@ -77,21 +77,24 @@ const effectName = (delivery: unknown): string =>
 function describeReply(text: string, view: ReplayView, renderer: Renderer): ReplayChanges["reply"] {
   const reply = parse(text);
   if (!isRecord(reply) || typeof reply.status !== "number") return { status: null, body: '"(not a valid reply)"' };
-  const hidesStrings = !view.unmask && mayQuoteConfidential(view, reply.status);
-  return { status: reply.status, body: renderer.text(reply.body ?? null, REPLY_LENGTH_MAX, hidesStrings) };
+  const hiddenTypes = view.unmask ? [] : quotedTypes(view, reply.status);
+  return { status: reply.status, body: renderer.text(reply.body ?? null, REPLY_LENGTH_MAX, hiddenTypes) };
 }
 
 /**
- * A reply can contain a confidential value under any name or inside a sentence. One that passed has only values of the
+ * The kinds of value to hide in a reply. Confidential values are strings, and sensitive ones can be anything.
+ * A reply can contain such a value under any name or inside a sentence. One that passed has only values of the
  * objects that its operation names, and a refusal has none. One that failed may be a leak of anything.
  */
-function mayQuoteConfidential({ contracts, operation, hasPassed }: ReplayView, status: number): boolean {
-  const types = contracts.flatMap(({ objects }) =>
-    Object.values(objects).filter((each) => each.confidential.length > 0),
-  );
-  if (!hasPassed) return types.length > 0;
-  const templates = contracts.flatMap((contract) => operationOf(contract, operation)?.access ?? []);
-  return status < 400 && templates.some(({ object }) => types.some(({ type }) => object.startsWith(`${type}/`)));
+function quotedTypes({ contracts, operation, hasPassed }: ReplayView, status: number): string[] {
+  if (hasPassed && status >= 400) return [];
+  const operations = contracts.flatMap((contract) => operationOf(contract, operation) ?? []);
+  const templates = operations.flatMap(({ access }) => access);
+  const types = contracts
+    .flatMap(({ objects }) => Object.values(objects))
+    .filter(({ type }) => !hasPassed || templates.some(({ object }) => object.startsWith(`${type}/`)));
+  if ([...types, ...operations].some(({ sensitive }) => sensitive)) return ["string", "number", "boolean"];
+  return types.flatMap(maskedFieldsOf).length > 0 ? ["string"] : [];
 }
 
 function describeWrite(write: DryRunResult["writes"][number], view: ReplayView, renderer: Renderer): ObjectChange {

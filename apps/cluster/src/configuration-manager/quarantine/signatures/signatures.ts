@@ -3,6 +3,7 @@
  * it and changed there. Exact signatures also have rows in the database. The switches are cluster settings, which are
  * sent with the regulator's configuration.
  */
+import { maskedNames } from "@redoubt/application";
 import type { ContractJson } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
 import { matchesPattern } from "@redoubt/protocol";
@@ -234,10 +235,9 @@ export class Signatures {
   }
 
   #readerOf({ role }: Actor): Reader {
-    const objects = this.#parts.applications.contracts.flatMap((contract) => Object.values(contract.objects));
     return {
       mayReadPayloads: isAllowed(role, "payload.unmask"),
-      confidential: new Set(objects.flatMap(({ confidential }) => confidential.map(({ field }) => field))),
+      confidential: maskedNames(this.#parts.applications.contracts),
     };
   }
 

@@ -1,0 +1,40 @@
+/** Every role sees why a test failed, so the reason must not quote a sensitive or confidential value. */
+import { splitMismatch } from "@redoubt/shared";
+import type { CheckFailure } from "../acceptance/define-acceptance.ts";
+import { recordOfStored, type StoredRecord } from "../acceptance/stored-record.ts";
+import type { ContractJson } from "../contract/contract-json.ts";
+import { fieldSchemas, typesOf } from "../contract/http-contract.ts";
+import { maskText } from "./mask-text.ts";
+import { MASK, maskedNames } from "./masked-fields.ts";
+
+/** Their details name fields and quote no values, and the manager parses them. */
+const WITHOUT_VALUES: ReadonlySet<string> = new Set([
+  "results-in",
+  "only-changes",
+  "unchanged",
+  "reply-derived",
+  "emits",
+]);
+const SUMS = /^the sum over (\S+) objects must be -?\d+, not -?\d+$/;
+
+/** The sum over a few objects nearly is their value. */
+function hasSensitiveAmounts({ objects }: ContractJson, type: string): boolean {
+  const { schema = {}, sensitive = [] } = objects[type] ?? {};
+  return sensitive.some((field) => !typesOf(fieldSchemas(schema).get(field) ?? {}).has("string"));
+}
+
+/** An appended mismatch stays, because the manager masks it for each reader. */
+export function maskedDetail(contract: ContractJson, stored: StoredRecord, failure: CheckFailure): string {
+  if (WITHOUT_VALUES.has(failure.check) || maskedNames([contract]).size === 0) return failure.detail;
+  const [, summed] = SUMS.exec(failure.detail) ?? [];
+  if (summed !== undefined)
+    return hasSensitiveAmounts(contract, summed) ? failure.detail.replace(/ -?\d+/g, ` ${MASK}`) : failure.detail;
+  const { input, reads = [], writes = [] } = recordOfStored(contract, { ...stored, reply: '{"status":200}' }) ?? {};
+  const objects = [
+    ...reads.map(({ object, value }) => [object, value] as const),
+    ...writes.map(({ object, before, after }) => [object, [before, after]] as const),
+  ];
+  const split = splitMismatch(failure.detail);
+  const { detail } = split.mismatch ? split : failure;
+  return maskText(detail, contract, input, objects) + failure.detail.slice(detail.length);
+}
