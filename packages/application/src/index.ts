@@ -82,6 +82,7 @@ export { withPredicates } from "./invariants/predicates.ts";
 export { RangeHistory } from "./invariants/range-history.ts";
 export { enforces, entangledObjects, rangeIndexesOf } from "./invariants/ranges.ts";
 export { InvariantViolated } from "./invariants/violation.ts";
+export { findLeak, isReplyChosen, isSearchedFor } from "./privacy/find-leak.ts";
 export { maskedDetail } from "./privacy/mask-failure.ts";
 export { maskText } from "./privacy/mask-text.ts";
 export { EXPORT_MASK, MASK, maskedFieldsOf, maskedNames } from "./privacy/masked-fields.ts";

@@ -6,10 +6,10 @@
  */
 import {
   type AcceptanceRecord,
-  type CheckFailure,
   type ContractJson,
-  checkConfidentiality,
-  type FindConfidential,
+  findLeak,
+  isReplyChosen,
+  isSearchedFor,
   namedObjects,
   type ObjectContract,
   operationOf,
@@ -88,9 +88,13 @@ export function createAcceptanceTesting(
         return answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
       // The thread rejects a change that is not JSON.
       const record = hasSecrets && mayLeak(contract, effect) ? parsedRecordOf(contract, effect) : undefined;
-      worker.test(effect.test, effect, record && (() => findLeak(contract, record, confidential.find)));
+      worker.test(
+        effect.test,
+        effect,
+        record && ((determined) => findLeak(contract, record, confidential.find, determined)),
+      );
       const leak = record && !isDryRunId(effect.requestId) && watchReply(contract, replies, effect, record);
-      if (leak) onPartedLeak(effect, leak);
+      if (leak && isSearchedFor(contract, leak.object, leak.field)) onPartedLeak(effect, leak);
     },
     derive({ name, read, versions, results }, done) {
       const stored = { ...read, reads: versions, results: results as StoredRead["results"] };
@@ -109,12 +113,6 @@ export function createAcceptanceTesting(
 /** The reply of a derived operation is computed by trusted code, so only its writes can leak. */
 const mayLeak = (contract: ContractJson, { operation, writes }: AcceptanceTestEffect): boolean =>
   writes.length > 0 || !operationOf(contract, operation)?.derived;
-
-function findLeak(contract: ContractJson, record: AcceptanceRecord, find: FindConfidential): CheckFailure | undefined {
-  const isDerived = operationOf(contract, record.operation)?.derived;
-  const untrusted = isDerived ? { ...record, reply: { status: record.reply.status, body: null } } : record;
-  return checkConfidentiality(namedObjects(contract, record), untrusted, find);
-}
 
 /**
  * Merges the confidential fields of all deployed versions present at startup. For a field that only a later version declares,
@@ -152,6 +150,7 @@ function watchReply(
   { executionServer: server }: AcceptanceTestEffect,
   record: AcceptanceRecord,
 ): PartedLeak | undefined {
+  if (!isReplyChosen(contract, record)) return undefined;
   const { operation, input, reads, writes, reply } = record;
   const named = (): string[] => namedObjects(contract, record).map(({ object }) => object);
   const known = [input, ...reads.map(({ value }) => value), ...writes.map(({ before }) => before)];

@@ -33,7 +33,7 @@ export interface AcceptanceWorkerOptions {
   readonly batchMax?: number;
 }
 
-export type FindLeak = () => CheckFailure | undefined;
+export type FindLeak = (determined?: readonly string[]) => CheckFailure | undefined;
 
 export interface AcceptanceWorker {
   /**
@@ -174,8 +174,9 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   #postedTests(sent: SentVersions): PostedTests {
-    const tests = this.#testing.map(({ stored, results }) => {
+    const tests = this.#testing.map(({ stored, results, findLeak }) => {
       const posted = postedTest(this.#options.application.contract, stored, sent);
+      if (findLeak) return Object.assign(posted, { listsDetermined: true });
       return results ? { ...posted, results } : posted;
     });
     return { tests, versions: sent.takeUpdate() };
@@ -223,7 +224,7 @@ class AcceptanceThread implements AcceptanceWorker {
         onDerived(derivedOutcomeOf(outcome as ReadOutcome));
         continue;
       }
-      const failure = outcome.pass ? findLeak?.() : outcome;
+      const failure = outcome.pass ? findLeak?.(outcome.determined) : outcome;
       this.#options.onVerdict(id, failure ? failed(failure) : { kind: "pass" });
     }
   }

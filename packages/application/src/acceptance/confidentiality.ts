@@ -43,24 +43,33 @@ export function namedObjects(
   return access.ok ? access.value : [];
 }
 
+/** The parts of a change to search. */
+interface Searched extends Pick<AcceptanceRecord, "writes"> {
+  readonly reply: unknown;
+  /** Strings of the contract. A match that consists of these alone reveals nothing. */
+  readonly constants?: ReadonlySet<string>;
+}
+
 /** Returns the `confidentiality` failure, if any. Its detail names the object and field, never the secret. */
 export function checkConfidentiality(
   access: readonly (ObjectAccess | Pick<ObjectAccess, "object">)[],
   record: AcceptanceRecord,
   find: FindConfidential,
+  { reply, writes, constants }: Searched = { reply: record.reply.body, writes: record.writes },
 ): CheckFailure | undefined {
   // Payloads were checked when they were emitted, and one that looks like a leak only now must not stop the others.
   if (isManagerOperation(record.operation)) return undefined;
   const values: string[] = [];
   const keys: string[] = [];
-  collectText(record.reply.body, values, keys);
-  for (const { object, before, after } of record.writes)
+  collectText(reply, values, keys);
+  for (const { object, before, after } of writes)
     if (!isIndexObject(object)) collectText(changedPart(before, after), values, keys);
   const named = new Set(access.map(({ object }) => object));
+  const constantIn = (texts: readonly string[]): string[] => texts.filter((text) => constants?.has(text));
   let known: string | undefined;
   const isLeak = (hit: ConfidentialHit): boolean => {
     for (const object of named) if (hit.owners.has(object)) return false;
-    known ??= knownText(record);
+    known ??= [knownText(record), ...decodedForms(constantIn(values), constantIn(keys))].join("\n");
     return !known.includes(hit.text);
   };
   for (const form of decodedForms(values, keys)) {

@@ -49,5 +49,6 @@ export interface AcceptanceRecord {
 
 /** Outcome of an acceptance test. `check` is a stable name, `detail` a message for administrators. */
 export type AcceptanceOutcome =
-  | { readonly pass: true }
+  /** A test thread adds `determined` on request: the objects whose new values the test dictated. */
+  | { readonly pass: true; readonly determined?: readonly string[] }
   | { readonly pass: false; readonly check: string; readonly detail: string };

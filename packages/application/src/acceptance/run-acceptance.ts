@@ -17,6 +17,8 @@ import { isIndexObject } from "../data/names.ts";
 import { factsOfTicket, type RequestFacts } from "../data/request-facts.ts";
 import type { Scope } from "../data/scope.ts";
 import { acceptWithEffects } from "../effects/judge-effects.ts";
+import { determinedWrites } from "../privacy/determined.ts";
+import { findLeak } from "../privacy/find-leak.ts";
 import { normalizedInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { takesCode } from "../users/code-text.ts";
@@ -24,7 +26,6 @@ import { codeRefusal } from "../users/codes.ts";
 import { accountRequestOf, checkAccount } from "../users/credentials.ts";
 import { MissingEvidence, viewOf } from "./acceptance-view.ts";
 import type { FindConfidential } from "./confidentiality.ts";
-import { checkConfidentiality } from "./confidentiality.ts";
 import { inCurrentSchemas, schemaFailure } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
 import { derivedRefusal, derivedReply, derivesRefusals } from "./derived.ts";
@@ -37,6 +38,8 @@ import { checkInvariants } from "../invariants/check-values.ts";
 export interface AcceptanceHelpers {
   /** Searches the caller's store for confidential strings. Without it, the leak check is left to the caller. */
   readonly findConfidential?: FindConfidential;
+  /** For a caller that makes the leak check itself: gets the objects whose new values a passed test dictated. */
+  readonly onDetermined?: ((objects: readonly string[]) => void) | undefined;
   /** Maps an error thrown by a routine to locations in the developer's sources. */
   readonly framesOf?: (error: Error) => string;
   /** Appends the expected and the actual value to a failure's detail. */
@@ -85,12 +88,24 @@ function firstFailure(
     if ("check" in change) return change;
     const failure = record.reply.status === 200 ? checkSuccess(application, change) : checkRefusal(application, change);
     if (failure) return failure;
-    return helpers.findConfidential ? checkConfidentiality(change.access, record, helpers.findConfidential) : undefined;
+    return checkLeaks(application, change, record, helpers);
   } catch (error) {
     if (error instanceof MissingEvidence) return { check: "missing-evidence", detail: error.message };
     const detail = error instanceof Error ? `${error.message}${helpers.framesOf?.(error) ?? ""}` : "the routine threw";
     return { check: "acceptance-error", detail };
   }
+}
+
+function checkLeaks(
+  { contract, routines }: AcceptanceApplication,
+  change: Change,
+  record: AcceptanceRecord,
+  { findConfidential, onDetermined }: AcceptanceHelpers,
+): CheckFailure | undefined {
+  const determined = (): string[] => determinedWrites(routines.get(record.operation), change.record, change.results);
+  onDetermined?.(determined());
+  const suspected = findConfidential && findLeak(contract, record, findConfidential);
+  return suspected && findConfidential && findLeak(contract, record, findConfidential, determined());
 }
 
 /** A change whose reads and writes are within what its operation may touch. */

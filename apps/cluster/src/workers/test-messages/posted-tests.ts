@@ -10,6 +10,8 @@ export interface PostedTest extends Omit<StoredRecord, "reads" | "writes"> {
   /** Set for a derived read, whose reply is to be computed. */
   readonly results?: StoredRead["results"];
   readonly quotesValues?: boolean;
+  /** The host will look for leaks. Threads of older bundles ignore this, so all their writes are searched. */
+  readonly listsDetermined?: boolean;
 }
 
 export interface PostedTests {
