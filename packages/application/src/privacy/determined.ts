@@ -26,7 +26,7 @@ export function determinedWrites(
   results: Scope["results"] | undefined,
 ): string[] {
   const { writes } = record;
-  if (writes.length === 0 || ownField(routine, "change")) return writes.map(({ object }) => object);
+  if (writes.length === 0 || routine?.change) return writes.map(({ object }) => object);
   return expectationsOf(routine?.accept).flatMap(({ kind, expected }) => {
     try {
       const values = expected(viewBefore(record, results));

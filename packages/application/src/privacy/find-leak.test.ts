@@ -44,7 +44,11 @@ function clinic(routine: AcceptanceRoutine, note: Partial<ObjectDefinition> = {}
     },
   };
   const refusals: AcceptanceRoutine["refusals"] = { late: ({ input }) => Object(input).isLate === true };
-  return new TestKit({ contract, execution: { cancel }, acceptance: { cancel: { ...routine, refusals } } });
+  return new TestKit({
+    contract,
+    execution: routine.change ? {} : { cancel },
+    acceptance: { cancel: { ...routine, refusals } },
+  });
 }
 
 /** Those of the notes that make a cancellation fail. */
@@ -66,6 +70,7 @@ const reply = () => "Thank you";
 
 test.each<[string, AcceptanceRoutine, string[]]>([
   ["a weak test", { accept: weak }, [WRITTEN, MAILED, REPLIED]],
+  ["a change", { change: () => ({ "visit/1": VISIT, effects: EFFECTS }), reply }, []],
   ["resultsIn", { accept: all(weak, all(exact)) }, [MAILED, REPLIED]],
   [
     "resultsIn, emits and a derived reply",

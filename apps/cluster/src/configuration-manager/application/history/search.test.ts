@@ -9,7 +9,10 @@ import { FIRST_AT, StoredHistory } from "./stored-history.test-support.ts";
 import { Timeline } from "./timeline.ts";
 
 const contract = {
-  objects: { user: { type: "user", confidential: [{ field: "phone" }] }, note: { type: "note", confidential: [] } },
+  objects: {
+    user: { type: "user", confidential: [{ field: "phone" }], sensitive: ["fax"] },
+    note: { type: "note", confidential: [] },
+  },
   operations: { register: { name: "register", access: [], secrets: { fields: ["password"] } } },
 } as unknown as ContractJson;
 const applications = { contracts: [contract] };
@@ -20,9 +23,12 @@ const history = new StoredHistory();
 history.add([
   {
     operation: "register",
-    input: { name: "ann", phone: "555-0100", password: "a-verifier" },
+    input: { name: "ann", phone: "555-0100", fax: 5550199, password: "a-verifier" },
     reply: { status: 200, body: { $account: { verifier: "a-verifier" } } },
-    writes: { "user/ann": { name: "ann", phone: "555-0100" }, "$credential/ann": { verifier: "a-verifier" } },
+    writes: {
+      "user/ann": { name: "ann", phone: "555-0100", fax: 5550199 },
+      "$credential/ann": { verifier: "a-verifier" },
+    },
   },
 ]);
 history.add([

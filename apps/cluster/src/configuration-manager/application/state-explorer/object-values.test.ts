@@ -11,7 +11,7 @@ function show(replies: readonly (string | undefined)[], { object = "account/1", 
     versions: bytes === undefined ? [] : [{ number: 2, c1, bytes }],
   }));
   const versions = [[], ["holder"]].map((confidentialFields) => ({
-    objects: [{ type: "account", confidentialFields }],
+    objects: [{ type: "account", confidentialFields, sensitiveFields: ["pay"] }],
   }));
   const values = new ObjectValues({
     storedData: { retention: { horizon: undefined } },
@@ -54,4 +54,9 @@ test("a credential is refused even when it is asked for unmasked and the replica
 test("another system object is masked entirely until it is unmasked", async () => {
   expect((await show([account, account], { object: "$effect/1" })).text).not.toContain("Ada");
   expect((await show([account, account], { object: "$effect/1", unmask: true })).text).toBe(account);
+});
+
+test("a sensitive field is masked whatever its type", async () => {
+  const value = '{"pay":{"cents":4711}}';
+  expect(await show([value, value])).toMatchObject({ text: '{"pay":"••••••"}', maskedFields: ["pay"] });
 });

@@ -94,3 +94,12 @@ test("says when it leaves something out", () => {
   expect([shown.objects[0]?.fields.length, shown.truncated]).toEqual([500, true]);
   expect(describe({ omittedWrites: 1 }).truncated).toBe(true);
 });
+
+test("masks a sensitive number in an object, and under any name in the reply", () => {
+  const account = { type: "account", confidential: [], sensitive: ["pay"] };
+  const view = { contracts: [{ ...contractWith([]), objects: { account } } as unknown as ContractJson] };
+  const writes = [{ object: "account/1", before: null, after: '{"city":"Bonn","pay":4711}' }];
+  const result = { writes, reply: '{"body":{"total":4711},"status":200}' };
+  const found = (unmask: boolean) => JSON.stringify(describe(result, { ...view, unmask })).match(/4711|Bonn/g);
+  expect([found(false), found(true)]).toEqual([["Bonn"], ["4711", "Bonn", "4711"]]);
+});
