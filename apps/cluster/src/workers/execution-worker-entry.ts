@@ -159,7 +159,10 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
   }
 }
 
-function failureOf(error: unknown, state: RunningExecution): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
+function failureOf(
+  error: unknown,
+  state: RunningExecution,
+): { readonly reason: "thrown" | "oversize"; readonly detail: string } {
   if (error instanceof InvariantViolated) return { reason: "oversize", detail: error.message };
   if (error instanceof ObjectExists)
     return { reason: "oversize", detail: duplicateReport(error.message + places.framesOf(error)) };

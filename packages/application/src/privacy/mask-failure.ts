@@ -7,13 +7,14 @@ import { fieldSchemas, typesOf } from "../contract/http-contract.ts";
 import { maskText } from "./mask-text.ts";
 import { MASK, maskedNames } from "./masked-fields.ts";
 
-/** Their details name fields and quote no values, and the manager parses them. */
+/** Their details name fields and quote no values, and other servers parse them. */
 const WITHOUT_VALUES: ReadonlySet<string> = new Set([
   "results-in",
   "only-changes",
   "unchanged",
   "reply-derived",
   "emits",
+  "invariant",
 ]);
 const SUMS = /^the sum over (\S+) objects must be -?\d+, not -?\d+$/;
 
