@@ -32,8 +32,8 @@ function idFieldOf({ operations }: ContractJson, type: string): string | undefin
 function addressOf(contract: ContractJson, operation: OperationContract): StoredAddress | undefined {
   const { account, access } = operation;
   const [purpose, stored] = [purposeOf(account), takesCode(account) && storedFieldOf(operation, account.to)];
-  const type = stored && contract.objects[stored.type];
-  if (!purpose || !stored || !type || !type.linked) return undefined;
+  const type = stored ? contract.objects[stored.type] : undefined;
+  if (!purpose || !stored || !type?.linked) return undefined;
   const isKeyedByUser = access.some(({ object }) => object === `${type.type}/{$user}`);
   const keyField = fieldNamesOf(type.schema).find((name) => isKeyedByUser && type.key === `{${name}}`);
   const idField = idFieldOf(contract, type.type) ?? keyField;
