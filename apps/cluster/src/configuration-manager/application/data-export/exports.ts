@@ -72,7 +72,8 @@ export class Exports {
   /** A field stays confidential if any deployed version declared it so. */
   #confidentialFields(type: string): string[] {
     const declared = this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.confidential ?? []);
-    return [...new Set(declared.map(({ field }) => field))];
+    const sensitive = this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.sensitive ?? []);
+    return [...new Set([...declared.map(({ field }) => field), ...sensitive])];
   }
 
   /** `after` is empty for a type's first page, and then the `next` of the page before. */
