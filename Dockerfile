@@ -14,7 +14,7 @@ RUN mkdir -p /etc/postgresql-common \
  && install -d -o redoubt -g redoubt /var/lib/redoubt
 
 # The optional dependencies are the npm builds of PostgreSQL. Applications import the package by its name.
-ADD redoubt-*.tgz /opt/
+ADD redoubt-0.2.0.tgz /opt/
 RUN mv /opt/package /opt/redoubt && cd /opt/redoubt \
  && npm pkg delete optionalDependencies \
  && npm install --omit=dev --ignore-scripts --no-audit --no-fund --cache /tmp/npm \

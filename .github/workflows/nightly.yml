@@ -15,11 +15,12 @@ jobs:
     outputs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
+          package-manager-cache: false
           node-version-file: .nvmrc
       - name: List the parts that npm test leaves out
         id: list
@@ -41,6 +42,7 @@ jobs:
           - part: kubernetes-upgrade
           # They need micromamba.
           - part: backup-s3
+          - part: chart
           - part: tracing
     uses: ./.github/workflows/suite.yml
     with:

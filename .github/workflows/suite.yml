@@ -20,16 +20,17 @@ jobs:
   run:
     name: ${{ inputs.parts || 'npm test' }}
     runs-on: ubuntu-24.04
-    # The longest parts may take an hour after the build.
-    timeout-minutes: 90
+    # More than the set-up and the longest part in tooling/test/parts.mjs, so that a part that hangs is reported by name.
+    timeout-minutes: 150
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
+          package-manager-cache: false
           node-version: ${{ inputs.node }}
       - name: Install the sandbox and promtool
         run: |

@@ -37,11 +37,12 @@ test("the manual's table ends with this format", () => {
   expect(formats.at(-1)).toBe(DATA_FORMAT);
 });
 
-test("the package, the starter and the chart name this version and format", () => {
+test("the package, the starter, the image and the chart name this version and format", () => {
   const read = (path: string): string => readFileSync(file(path), "utf8");
   const manifest = JSON.parse(read("package.json"));
   expect(manifest).toMatchObject({ version: PRODUCT_VERSION, redoubt: { dataFormat: DATA_FORMAT } });
   expect(read("apps/cli/starter/manifest.json")).toContain(`"redoubt": "${PRODUCT_VERSION}"`);
+  expect(read("Dockerfile")).toContain(`ADD redoubt-${PRODUCT_VERSION}.tgz `);
   expect(read("deploy/helm/Chart.yaml").split("\n")).toEqual(
     expect.arrayContaining([
       `version: ${PRODUCT_VERSION}`,
