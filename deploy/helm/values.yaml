@@ -98,8 +98,14 @@ storage:
 # `required` keeps the pods of one component on different nodes, and so needs as many nodes as the highest degree.
 antiAffinity: preferred
 
-# Each component also takes nodeSelector and tolerations. Raising `storage` grows its volumes; with `helm template`,
-# also set `initialStorage` to the size of the first installation.
+# Entries of env, volumes and volumeMounts for the managers and regulators, which are the pods that connect to the
+# outside: for example a proxy or a certificate authority. Put a backup key under components.manager instead.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Each component also takes nodeSelector, tolerations, extraEnv, extraVolumes and extraVolumeMounts. Raising `storage`
+# grows its volumes; with `helm template`, also set `initialStorage` to the size of the first installation.
 components:
   manager:
     storage: 2Gi

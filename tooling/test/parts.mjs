@@ -107,6 +107,7 @@ export const releaseParts = [
   { name: "package-git", minutes: 30, e2e: "package", env: { E2E_FROM_GIT: "yes" } },
   { name: "package-node-22", minutes: 12, e2e: "package", env: { E2E_NODE: "22" } },
   { name: "package-node-24", minutes: 12, e2e: "package", env: { E2E_NODE: "24" } },
+  { name: "chart", minutes: 20, e2e: "kubernetes/chart" },
   { name: "kubernetes", minutes: 60, e2e: "kubernetes/kubernetes" },
   { name: "kubernetes-upgrade", minutes: 60, e2e: "kubernetes/upgrade" },
   { name: "hosts-failover", minutes: 50, e2e: "hosts/failover", aliases: ["hosts"] },

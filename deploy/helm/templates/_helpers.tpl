@@ -159,3 +159,19 @@ remote:
 application: { configMap: { name: {{ quote . }}, optional: true } }
 {{- end }}
 {{- end -}}
+
+{{/* (list $ ROLE KEY): the items of extraEnv, extraVolumes or extraVolumeMounts. The top-level ones may hold secrets, so
+they never reach a pod that runs application code. */}}
+{{- define "redoubt.extra" -}}
+{{- $values := (first .).Values -}}
+{{- $role := index . 1 -}}
+{{- $key := last . -}}
+{{- $shared := ternary $values dict (has $role (list "manager" "regulator")) -}}
+{{- range $owner := list $shared (get $values.components $role) -}}
+{{- $items := index $owner $key | default list -}}
+{{- if not (kindIs "slice" $items) }}{{ fail (printf "%s: a list expected, as in a pod's spec" $key) }}{{ end -}}
+{{- range $items }}
+- {{ toJson . }}
+{{- end -}}
+{{- end -}}
+{{- end -}}

@@ -127,6 +127,7 @@ spec:
             - name: OTEL_EXPORTER_OTLP_HEADERS
               valueFrom: { secretKeyRef: { name: {{ quote $.Values.tracing.headersSecret }}, key: headers } }
             {{- end }}
+            {{- with include "redoubt.extra" (list $ $role "extraEnv") }}{{ trim . | nindent 12 }}{{ end }}
           startupProbe: { httpGet: { path: /healthz, port: 7499 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 90 }
           livenessProbe: { httpGet: { path: /healthz, port: 7499 }, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /readyz, port: 7499 }, periodSeconds: 3, timeoutSeconds: 5, failureThreshold: 3 }
@@ -150,6 +151,7 @@ spec:
             {{- range $name, $_ := $volumes }}
             - { name: {{ $name }}, mountPath: /etc/redoubt/{{ $name }}, readOnly: true }
             {{- end }}
+            {{- with include "redoubt.extra" (list $ $role "extraVolumeMounts") }}{{ trim . | nindent 12 }}{{ end }}
       volumes:
         - { name: tmp, emptyDir: {} }
         - name: join
@@ -163,6 +165,7 @@ spec:
         {{- range $name, $source := $volumes }}
         - {{ set $source "name" $name | toJson }}
         {{- end }}
+        {{- with include "redoubt.extra" (list $ $role "extraVolumes") }}{{ trim . | nindent 8 }}{{ end }}
   {{- if $hasClaim }}
   volumeClaimTemplates:
     - apiVersion: v1
