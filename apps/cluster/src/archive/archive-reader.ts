@@ -3,16 +3,14 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { ByteReader, collect } from "./byte-reader.ts";
+import { collect } from "./byte-reader.ts";
 import { type BackupKey, decrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
 import { ABOUT_FILE, type About, damagedFile, foreignFile, readAbout, SUMS_FILE } from "./format.ts";
-import { BLOCK_BYTES, decodeTarHeader, paddingOf } from "./tar.ts";
+import { InvalidTarError, type TarEntry, unpackTar } from "./tar.ts";
 
 /** Limit for the manifest and the checksums. */
 const TEXT_BYTES_MAX = 256 * 1024 * 1024;
-/** Two empty blocks end an archive; `tar` pads them to a record of 20. */
-const END_BYTES = { min: 2 * BLOCK_BYTES, max: 22 * BLOCK_BYTES };
 const PIECE_BYTES = 1024 * 1024;
 
 export interface ArchiveVisitor {
@@ -57,7 +55,7 @@ export async function readArchive(file: string, visitor: ArchiveVisitor, options
     () => undefined,
   );
   try {
-    return await visit(file, new ByteReader(plain), visitor);
+    return await visit(file, unpackTar(plain), visitor);
   } catch (error) {
     throw explained(file, error);
   } finally {
@@ -73,50 +71,41 @@ function explained(file: string, error: unknown): unknown {
   return error;
 }
 
-async function visit(file: string, reader: ByteReader, visitor: ArchiveVisitor): Promise<About> {
+async function visit(file: string, entries: AsyncIterable<TarEntry>, visitor: ArchiveVisitor): Promise<About> {
   const sums = new Map<string, string>();
   let about: About | undefined;
-  for (;;) {
-    const header = await reader.read(BLOCK_BYTES);
-    const entry = decodeTarHeader(header);
-    if (!about && entry?.name !== ABOUT_FILE) throw foreignFile(file);
-    if (!entry) throw damagedFile(file, noEntryBecause(header));
-    const { name, size } = entry;
-    const isText = name === ABOUT_FILE || name === SUMS_FILE;
+  async function take({ name, size, pieces }: TarEntry): Promise<void> {
+    if (!about && name !== ABOUT_FILE) throw foreignFile(file);
+    if (sums.has(SUMS_FILE)) throw damagedFile(file, `the archive does not end after ${SUMS_FILE}`);
     if (sums.has(name)) throw damagedFile(file, `${name} occurs twice`);
-    if (isText && size > TEXT_BYTES_MAX) throw damagedFile(file, `${name} is too large`);
+    if ([ABOUT_FILE, SUMS_FILE].includes(name) && size > TEXT_BYTES_MAX)
+      throw damagedFile(file, `${name} is too large`);
     const hash = createHash("sha256");
     let read = 0;
-    async function* pieces(): AsyncGenerator<Buffer, void> {
-      for await (const piece of reader.take(size)) {
+    async function* hashed(): AsyncGenerator<Buffer, void> {
+      for await (const piece of pieces) {
         read += piece.length;
         hash.update(piece);
         yield piece;
       }
-      if (read < size) throw damagedFile(file, "it is truncated");
     }
-    if (name === SUMS_FILE && about) {
-      compare(file, sums, (await collect(pieces())).toString());
-      await reader.read(paddingOf(size));
-      const end = await reader.read(END_BYTES.max + 1);
-      if (end.length < END_BYTES.min || end.length > END_BYTES.max || !isEmpty(end))
-        throw damagedFile(file, `the archive does not end after ${SUMS_FILE}`);
-      return about;
-    }
-    if (isText) {
-      about = readAbout(file, (await collect(pieces())).toString());
+    if (name === SUMS_FILE) compare(file, sums, (await collect(hashed())).toString());
+    else if (name === ABOUT_FILE) {
+      about = readAbout(file, (await collect(hashed())).toString());
       await visitor.about(about);
-    } else await visitor.file(name, pieces(), size);
-    await reader.read(paddingOf(size));
+    } else await visitor.file(name, hashed(), size);
+    if (read < size) throw new Error(`${name} was not read to its end`);
     sums.set(name, hash.digest("hex"));
   }
-}
-
-const isEmpty = (bytes: Buffer): boolean => bytes.every((byte) => byte === 0);
-
-function noEntryBecause(header: Buffer): string {
-  if (header.length < BLOCK_BYTES) return "it is truncated";
-  return isEmpty(header) ? `${SUMS_FILE} is missing` : "an entry has an invalid header";
+  try {
+    for await (const entry of entries) await take(entry);
+  } catch (error) {
+    if (!(error instanceof InvalidTarError)) throw error;
+    if (about) throw damagedFile(file, error.message);
+  }
+  if (!about) throw foreignFile(file);
+  if (!sums.has(SUMS_FILE)) throw damagedFile(file, `${SUMS_FILE} is missing`);
+  return about;
 }
 
 function compare(file: string, sums: ReadonlyMap<string, string>, text: string): void {

@@ -21,7 +21,7 @@ import { type BackupKey, encrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
 import { SUMS_FILE } from "./format.ts";
 import { gzip } from "./gzip.ts";
-import { BLOCK_BYTES, encodeTarHeader, paddingOf } from "./tar.ts";
+import { packTar, type TarEntry } from "./tar.ts";
 
 /** An entry of known size that is read lazily. */
 export interface ReadContent {
@@ -38,12 +38,9 @@ export interface WriteOptions {
   readonly check?: (draft: string) => Promise<unknown>;
 }
 
-async function* tarOf(contents: AsyncIterable<Content> | Iterable<Content>): AsyncGenerator<Uint8Array, void> {
+async function* entriesOf(contents: AsyncIterable<Content> | Iterable<Content>): AsyncGenerator<TarEntry, void> {
   const sums: string[] = [];
-  const now = Date.now();
-  async function* entry(content: Content): AsyncGenerator<Uint8Array, void> {
-    const size = "text" in content ? Buffer.byteLength(content.text) : content.size;
-    yield encodeTarHeader({ name: content.name, size }, now);
+  async function* piecesOf(content: Content, size: number): AsyncGenerator<Buffer, void> {
     const hash = createHash("sha256");
     let read = 0;
     const pieces = "text" in content ? [Buffer.from(content.text)] : size === 0 ? [] : content.read();
@@ -53,12 +50,14 @@ async function* tarOf(contents: AsyncIterable<Content> | Iterable<Content>): Asy
       yield piece;
     }
     if (read !== size) throw new Error(`${content.name} changed its size while it was read`);
-    yield Buffer.alloc(paddingOf(size));
     sums.push(`${hash.digest("hex")}  ${content.name}\n`);
   }
-  for await (const content of contents) yield* entry(content);
-  yield* entry({ name: SUMS_FILE, text: sums.join("") });
-  yield Buffer.alloc(2 * BLOCK_BYTES);
+  function entry(content: Content): TarEntry {
+    const size = "text" in content ? Buffer.byteLength(content.text) : content.size;
+    return { name: content.name, size, pieces: piecesOf(content, size) };
+  }
+  for await (const content of contents) yield entry(content);
+  yield entry({ name: SUMS_FILE, text: sums.join("") });
 }
 
 /** The bytes of an archive. */
@@ -67,7 +66,7 @@ export async function* archiveOf(
   key: BackupKey | undefined,
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
-  const packed = Readable.from(gzip(tarOf(contents)), { highWaterMark: 2 });
+  const packed = Readable.from(gzip(packTar(entriesOf(contents))), { highWaterMark: 2 });
   if (signal) addAbortSignal(signal, packed);
   try {
     yield* key ? encrypt(packed, key) : packed;

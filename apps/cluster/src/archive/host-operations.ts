@@ -7,7 +7,6 @@ import { PIECE_BYTES } from "../runtime/calls/file-operations.ts";
 import { defineOperation, type Operation } from "../runtime/calls/operation.ts";
 import { runRecordSchema } from "./backup-records.ts";
 import { isJournalFile } from "./held-journal.ts";
-import { ENTRY_BYTES_MAX } from "./tar.ts";
 
 /** On the manager's administration port. */
 export const BACKUP_CALLS_PATH = "/backup-calls";
@@ -48,9 +47,7 @@ export const resumeServers = define("resume", z.object({ id, round: count }), z.
 export const listJournal = define(
   "listJournal",
   z.object({ id, server, from: count }),
-  z
-    .array(z.object({ name: fileName, size: count.max(ENTRY_BYTES_MAX), firstRecord: count.nullable() }))
-    .max(FILES_PER_PAGE),
+  z.array(z.object({ name: fileName, size: count, firstRecord: count.nullable() })).max(FILES_PER_PAGE),
 );
 export const readJournal = define("readJournal", z.object({ id, server, name: fileName, offset: count }), piece);
 

@@ -1,61 +1,82 @@
 /**
- * Tar headers, so that `tar` can open an archive too. Only regular files are supported, and their names may contain only letters,
- * digits, ".", "-", "_" and "/". No part of a name starts with a dot, so an entry cannot point outside its folder.
+ * Tar streams of regular files. Their names may contain only letters, digits, ".", "-", "_" and "/". No part of a name starts with a
+ * dot, so an entry cannot point outside its folder.
  */
+import { pipeline } from "node:stream/promises";
+import { extract, pack } from "tar-stream";
 
-export const BLOCK_BYTES = 512;
+const BLOCK_BYTES = 512;
 const NAME_BYTES = 100;
-const PREFIX_BYTES = 155;
 const NAME = /^(?!\.)[A-Za-z0-9._-]+(\/(?!\.)[A-Za-z0-9._-]+)*$/;
-export const ENTRY_BYTES_MAX = 0o77777777777;
+/** Two empty blocks end an archive; `tar` pads them to a record of 20. */
+const END_BYTES = { min: 2 * BLOCK_BYTES, max: 22 * BLOCK_BYTES };
+const TRUNCATED = "it is truncated";
+const INVALID_HEADER = "an entry has an invalid header";
 
 export interface TarEntry {
   readonly name: string;
   readonly size: number;
+  readonly pieces: AsyncIterable<Buffer>;
 }
+
+/** The bytes could be read, but are not such an archive. */
+export class InvalidTarError extends Error {}
 
 export const fitsInArchive = (name: string): boolean => NAME.test(name) && name.length <= NAME_BYTES;
 
-/** The padding from the end of a file to the next block. */
-export const paddingOf = (size: number): number => (BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES;
+/** The library's streams work with Node's, but have types of their own. */
+const asWritable = (stream: unknown) => stream as NodeJS.WritableStream;
 
-function checksumOf(header: Buffer): number {
-  let sum = 0;
-  for (const [at, byte] of header.entries()) sum += at >= 148 && at < 156 ? 0x20 : byte;
-  return sum;
+/** An entry is requested only after the one before it has been read. */
+export async function* packTar(entries: AsyncIterable<TarEntry>): AsyncGenerator<Buffer, void> {
+  const archive = pack();
+  async function fill(): Promise<void> {
+    for await (const { name, size, pieces } of entries) {
+      if (!NAME.test(name)) throw new RangeError(`${JSON.stringify(name)} is not a valid name in an archive`);
+      await pipeline(pieces, asWritable(archive.entry({ name, size, mode: 0o600 })));
+    }
+    archive.finalize();
+  }
+  fill().catch((error: Error) => archive.destroy(error));
+  yield* archive as AsyncIterable<Buffer>;
 }
 
-/** Throws RangeError for a name or size that does not fit. */
-export function encodeTarHeader({ name, size }: TarEntry, modifiedAtMs: number): Buffer {
-  const slash = name.length > NAME_BYTES ? name.indexOf("/", name.length - NAME_BYTES - 1) : -1;
-  const prefix = name.slice(0, Math.max(slash, 0));
-  const rest = name.slice(slash + 1);
-  if (!NAME.test(name) || rest.length > NAME_BYTES || prefix.length > PREFIX_BYTES || !(size <= ENTRY_BYTES_MAX))
-    throw new RangeError(`${JSON.stringify(name)}, ${size} bytes, does not fit into a tar archive`);
-  const header = Buffer.alloc(BLOCK_BYTES);
-  const octal = (value: number, at: number, digits: number): void =>
-    void header.write(value.toString(8).padStart(digits, "0"), at, "latin1");
-  header.write(rest, 0, "latin1");
-  octal(0o600, 100, 7);
-  octal(0, 108, 7);
-  octal(0, 116, 7);
-  octal(size, 124, 11);
-  octal(Math.floor(modifiedAtMs / 1000), 136, 11);
-  header.write("0", 156, "latin1");
-  header.write("ustar\u000000", 257, "latin1");
-  header.write(prefix, 345, "latin1");
-  octal(checksumOf(header), 148, 6);
-  header.writeUInt8(0x20, 155);
-  return header;
-}
-
-/** Undefined unless it is a valid header of a regular file with an allowed name. */
-export function decodeTarHeader(header: Buffer): TarEntry | undefined {
-  const text = (at: number, length: number): string => header.toString("latin1", at, at + length).replace(/\0.*$/s, "");
-  const isWhole = header.length === BLOCK_BYTES && Number.parseInt(text(148, 8), 8) === checksumOf(header);
-  if (!isWhole || text(156, 1) !== "0") return undefined;
-  const prefix = text(345, PREFIX_BYTES);
-  const name = prefix === "" ? text(0, NAME_BYTES) : `${prefix}/${text(0, NAME_BYTES)}`;
-  const size = Number.parseInt(text(124, 12), 8);
-  return NAME.test(name) && size >= 0 ? { name, size } : undefined;
+/**
+ * Each entry must be read to its end before the next one is requested.
+ * @throws InvalidTarError, or the error of the source
+ */
+export async function* unpackTar(source: AsyncIterable<Buffer>): AsyncGenerator<TarEntry, void> {
+  const archive = extract();
+  let sourceError: unknown;
+  let [received, expectedAt] = [0, 0];
+  // A failed source ends like a truncated one, because the library does not always pass the cause on to an entry.
+  async function* input(): AsyncGenerator<Buffer, void> {
+    try {
+      for await (const piece of source) {
+        received += piece.length;
+        yield piece;
+      }
+    } catch (error) {
+      sourceError = error;
+    }
+  }
+  async function* explained<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item, void> {
+    try {
+      yield* items;
+    } catch {
+      throw sourceError ?? new InvalidTarError(received < expectedAt + END_BYTES.min ? TRUNCATED : INVALID_HEADER);
+    }
+  }
+  pipeline(input(), asWritable(archive)).catch(() => undefined);
+  for await (const entry of explained(archive)) {
+    const { name, size, type } = entry.header;
+    // The library skips empty blocks, at which `tar` stops, and extended headers, which no backup has.
+    if (type !== "file" || !NAME.test(name) || !Number.isSafeInteger(size) || entry.offset !== expectedAt)
+      throw new InvalidTarError(INVALID_HEADER);
+    expectedAt += (1 + Math.ceil(size / BLOCK_BYTES)) * BLOCK_BYTES;
+    yield { name, size, pieces: explained(entry as AsyncIterable<Buffer>) };
+  }
+  if (sourceError !== undefined) throw sourceError;
+  if (received < expectedAt + END_BYTES.min) throw new InvalidTarError(TRUNCATED);
+  if (received > expectedAt + END_BYTES.max) throw new InvalidTarError("it does not end after its last entry");
 }
