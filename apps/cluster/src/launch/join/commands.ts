@@ -13,6 +13,7 @@ import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
 import { lockFolder } from "../folder-lock.ts";
 import type { LaunchOptions } from "../options.ts";
+import { warnAboutNode } from "../readiness/node-support.ts";
 import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { checkFreeSpace, startFailureCause } from "../start-failure.ts";
 import { timeoutUsed, processorPressure } from "../timeouts.ts";
@@ -121,6 +122,7 @@ async function start(command: HostCommand, node: NodeFile, needsManager: boolean
     const joined = await awaitLinks(command, node, needsManager);
     if (joined.problem !== null) print(`warning: ${joined.problem}; the agent keeps trying`);
     if (!needsManager) await awaitFlags(data, print, interrupted);
+    warnAboutNode(print);
     return { joined };
   } catch (error) {
     const cause = interrupted.aborted || error instanceof UsageError ? undefined : startFailureCause(data, startedAt);

@@ -12,6 +12,7 @@ import { readNodeFile, writeNodeFile } from "../../runtime/configuration/node-fi
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { trustedPins } from "../../runtime/identity-files.ts";
 import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
+import { warnAboutNode } from "../readiness/node-support.ts";
 import { agentStarts, endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
 import { LogOutput } from "./log-output.ts";
 import { prepareFirstManager, prepareJoinedManager } from "./manager-folder.ts";
@@ -70,6 +71,7 @@ export async function runPod(print: Print, signal: AbortSignal): Promise<void> {
     chmodSync(data, 0o755);
     chmodSync(tmpdir(), 0o1777);
   }
+  warnAboutNode(print);
   const probes = new Probes(settings);
   await probes.listen();
   const logs = new LogOutput(dataLayout(data).logs, (lines) => process.stdout.write(lines));
