@@ -34,6 +34,7 @@ import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
 import { CrashLoopError } from "./launch/readiness/crash-watch.ts";
+import { warnAboutNode } from "./launch/readiness/node-support.ts";
 import { awaitTakeoverReadiness } from "./launch/readiness/takeover.ts";
 import { RunningCluster } from "./launch/running-cluster.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
@@ -52,7 +53,7 @@ import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
 interface Request extends BackupRequest {
-  readonly command: "up" | "join" | "status" | "down" | "backup" | "verify" | "restore" | "accept";
+  readonly command: "up" | "join" | "status" | "down" | "backup" | "list" | "verify" | "restore" | "accept";
   readonly options?: object;
   readonly debug?: boolean;
   readonly invocation?: Invocation;
@@ -131,6 +132,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     if (agent) await replaceRunning({ data, cluster, logLevel, print, interrupted });
     if (agent && !flags.isSettled) await awaitFlags(data, print, interrupted);
     const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
+    if (!cluster.development) warnAboutNode(print);
     warnAboutNpmBuild(data, cluster, print);
     await warnAboutLogins(data, cluster, print);
     await warnAboutSeparation(data, cluster, print);
@@ -197,7 +199,7 @@ async function down(request: Request): Promise<unknown> {
 
 /** Loaded on demand: `up` and `down` do not need this code. */
 const backupCommand =
-  (name: "backup" | "verify" | "restore" | "accept") => async (request: Request, interrupted: AbortSignal) =>
+  (name: "backup" | "list" | "verify" | "restore" | "accept") => async (request: Request, interrupted: AbortSignal) =>
     (await import("./backup/commands.ts"))[name](request, print, interrupted);
 
 const COMMANDS = {
@@ -207,6 +209,7 @@ const COMMANDS = {
   status,
   down,
   backup: backupCommand("backup"),
+  list: backupCommand("list"),
   verify: backupCommand("verify"),
   restore: backupCommand("restore"),
   accept: backupCommand("accept"),

@@ -26,6 +26,8 @@ const identity = (name: string, actions: string[]) => ({
 const IDENTITIES = {
   writer: identity("writer", ["Admin", "Read", "List", "Write"]),
   reader: identity("reader", ["Read", "List"]),
+  /** It may do only what a bucket's policy allows. */
+  limited: identity("limited", []),
 };
 
 export type Variables = Record<string, string>;
@@ -34,7 +36,7 @@ export interface S3Server {
   port(): number;
   /** What an operator exports. */
   variables(user?: keyof typeof IDENTITIES): Variables;
-  client(): ReturnType<typeof s3Client>;
+  client(user?: keyof typeof IDENTITIES): ReturnType<typeof s3Client>;
   keys(prefix: string): Promise<string[]>;
   unfinishedUploads(): Promise<string[]>;
 }
@@ -43,7 +45,7 @@ async function startSeaweed(folder: string, portBase: number): Promise<Running> 
   const weed = join(await installFromCondaForge(WORK_FOLDER, "seaweedfs=4.18"), "bin", "weed");
   writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities: Object.values(IDENTITIES) }));
   const flags = [`-dir=${folder}`, `-ip=${ADDRESS}`, `-ip.bind=${ADDRESS}`, "-master.telemetry=false"];
-  flags.push("-master.volumeSizeLimitMB=256", "-volume.max=32", "-volume.minFreeSpace=100MiB");
+  flags.push("-master.volumeSizeLimitMB=256", "-volume.max=64", "-volume.minFreeSpace=100MiB");
   flags.push("-s3", `-s3.config=${join(folder, "s3.json")}`, "-s3.port.iceberg=0");
   for (const part of ["filer", "s3"]) flags.push(`-${part}.localSocket=${join(folder, `${part}.sock`)}`);
   for (const [index, part] of ["s3", "master", "volume", "filer"].entries())
@@ -61,8 +63,8 @@ export function useS3Server(): S3Server {
     const endpoint = `http://${ADDRESS}:${port()}`;
     return { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey, AWS_ENDPOINT_URL: endpoint };
   };
-  const client: S3Server["client"] = () => {
-    const [{ accessKey: key, secretKey: secret }] = IDENTITIES.writer.credentials;
+  const client: S3Server["client"] = (user = "writer") => {
+    const [{ accessKey: key, secretKey: secret }] = IDENTITIES[user].credentials;
     return s3Client(`http://${ADDRESS}:${port()}`, key, secret);
   };
   beforeAll(async () => {

@@ -21,6 +21,15 @@ export function parseS3Url(text: string): { readonly bucket: string; readonly ke
   return bucket === undefined || /\/\.\.?(\/|$)/.test(path) ? undefined : { bucket, key: path.slice(1) };
 }
 
+/** Separates `?versionId=ID` from an object's URL. The ID is as the server lists it, without URL encoding. */
+export function splitS3Version(text: string): { readonly url: string; readonly versionId: string | undefined } {
+  const [, url = text, versionId] = /^(s3:\/\/[^/?]+\/[^?]+)\?versionId=([!-%'-~]{1,1024})$/.exec(text) ?? [];
+  return { url, versionId };
+}
+
+export const withS3Version = (url: string, versionId: string | undefined): string =>
+  versionId === undefined ? url : `${url}?versionId=${versionId}`;
+
 const word = (charactersMax: number) =>
   z
     .string("expected a value")
@@ -55,7 +64,7 @@ const VARIABLES: Readonly<Record<keyof S3Access, readonly string[]>> = {
 };
 
 export const S3_ACCESS_MISSING =
-  "an s3:// URL needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_ENDPOINT_URL unless the bucket is at Amazon (see docs/operate/backup.md#s3-compatible-storage)";
+  "an s3:// URL needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_ENDPOINT_URL unless the bucket is at Amazon (see docs/operate/buckets.md)";
 
 /**
  * @returns undefined if neither credentials nor an endpoint are set

@@ -58,7 +58,7 @@ function variableTables(files) {
     );
   return [
     withDefaults(USER_VARIABLES),
-    "Outbound HTTP, such as alerts and webhooks, also honours `HTTP_PROXY`, `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`. [Backups to S3](../operate/backup.md#s3-compatible-storage) read the usual `AWS_` variables.",
+    "Outbound HTTP, such as alerts and webhooks, also honours `HTTP_PROXY`, `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`. [Backups to S3](../operate/buckets.md) read the usual `AWS_` variables.",
     "### For tests",
     withDefaults(DEVELOPER_VARIABLES),
     "### Set by Redoubt",

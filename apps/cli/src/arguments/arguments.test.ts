@@ -69,6 +69,8 @@ test.each([
   ["backup schedule --every 1h --folder gs://bucket/x", "--folder: expected a local path or s3://BUCKET/PATH"],
   ["backup https://ann:hush@localhost/x", "file: expected a local path or s3://BUCKET/PATH"],
   ["restore s3://ann:hush@bucket/x", "file: expected s3://BUCKET/PATH"],
+  ["backup s3://bucket/x?versionId=1", "file: expected s3://BUCKET/PATH"],
+  ["restore s3://bucket/x?versionId=", "file: expected s3://BUCKET/PATH"],
   ["backup verify s3:/bucket/x", "file: expected s3://BUCKET/PATH"],
   ["backup x --key-file s3://bucket/key", "--key-file: expected a local path"],
   ["restore x --data s3://bucket/x", "--data: expected a local path"],

@@ -1,6 +1,6 @@
 /** Keeps URLs out of the values that name files and folders. As a path, `s3://bucket/x` would be a local folder named `s3:`. */
 import { resolve } from "node:path";
-import { isUrl, parseS3Url, S3_URL_EXPECTED } from "@redoubt/shared";
+import { isUrl, parseS3Url, S3_URL_EXPECTED, splitS3Version } from "@redoubt/shared";
 import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
 import { CommandFailure } from "../failure.ts";
 
@@ -21,6 +21,9 @@ export function localPath(text: string): string {
 /** The parser of the values that may also be in a bucket. */
 export const pathOrS3Url = (text: string): string => (isUrl(text) ? text : localPath(text));
 
+/** The same for a value that is only read, and so may end in `?versionId=ID`. */
+export const pathOrS3Version = (text: string): string => pathOrS3Url(text);
+
 function checkS3Url(field: string, text: string): void {
   if (!/^s3:\//i.test(text)) refuseUrl(field, text, "a local path or s3://BUCKET/PATH");
   else if (!parseS3Url(text)) throw new CommandFailure(`${field}: ${S3_URL_EXPECTED}`, 2);
@@ -28,9 +31,9 @@ function checkS3Url(field: string, text: string): void {
 
 function guard(field: string, value: Option | Argument): void {
   const parse = value.parseArg;
-  const check = parse === pathOrS3Url ? checkS3Url : refuseUrl;
+  const check = parse === pathOrS3Url || parse === pathOrS3Version ? checkS3Url : refuseUrl;
   value.argParser((text: string, previous: unknown) => {
-    check(field, text);
+    check(field, parse === pathOrS3Version ? splitS3Version(text).url : text);
     return parse ? parse(text, previous) : text;
   });
 }

@@ -59,6 +59,8 @@ const resultSchema = z.object({
   /** Time of the snapshot. */
   moment: z.iso.datetime().nullable(),
   bytes: z.number(),
+  /** Of an object in a bucket. It changes if somebody overwrites the object with as many bytes. */
+  etag: z.string().optional(),
   warnings: z.array(z.string()),
 });
 
@@ -113,7 +115,7 @@ const stateSchema = z.object({
   /** Newest first. */
   history: z.array(finishedSchema).default([]),
   /** The files that schedules have written, oldest first. No other file is ever pruned. */
-  scheduledFiles: z.array(z.object({ file: z.string(), bytes: z.number() })).default([]),
+  scheduledFiles: z.array(z.object({ file: z.string(), bytes: z.number(), etag: z.string().optional() })).default([]),
 });
 
 export type BackupSchedule = z.infer<typeof scheduleSchema>;

@@ -9,8 +9,13 @@ const ignore = (): void => undefined;
 
 /** @param names in the order of their upload */
 function newestOf(...names: string[]): Promise<unknown> {
-  const objects = names.map((name, modifiedAt) => ({ url: `s3://bucket/${name}`, bytes: 1, modifiedAt, etag: "" }));
-  const storage: Partial<ObjectStorage> = { find: async () => undefined, list: async () => objects };
+  const objects = names.map((name, at) => ({ url: `s3://bucket/${name}`, bytes: 1, modifiedAt: at * 1_000, etag: "" }));
+  const storage: Partial<ObjectStorage> = {
+    find: async () => undefined,
+    list: async () => objects,
+    versionsIn: async () => [],
+    versionsOf: async () => [],
+  };
   return openBackup(storage as ObjectStorage, "s3://bucket", ignore).then(({ file }) => file);
 }
 

@@ -20,7 +20,7 @@ import { checkPortBase } from "../launch/options.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { openBackup } from "./bucket.ts";
+import { listBackups, openBackup } from "./bucket.ts";
 import { handOver, spaceCheck, spansHosts } from "./hosts/snapshot-of-hosts.ts";
 import { keepers } from "./one-moment.ts";
 import { acceptDatabase } from "./parts/adopt-database.ts";
@@ -54,7 +54,7 @@ type Print = (line: string) => void;
 const keyOf = ({ keyFile }: BackupRequest): BackupKey | undefined =>
   keyFile === undefined ? undefined : readKeyFile(keyFile);
 
-const absolute = (file: string): string => (isUrl(file) ? file.replace(/\/$/, "") : resolve(file));
+const absolute = (file: string): string => (isUrl(file) ? file.replace(/^([^?]*)\/$/, "$1") : resolve(file));
 
 async function locate(
   { data, file = "" }: BackupRequest,
@@ -63,6 +63,11 @@ async function locate(
 ): Promise<{ readonly file: string; readonly source?: Source }> {
   if (!isUrl(file)) return { file: resolve(file) };
   return openBackup(openObjectStorage(accessFor(data), interrupted), absolute(file), print);
+}
+
+/** Of a folder in a bucket. It needs no cluster. */
+export async function list({ data, file = "" }: BackupRequest, print: Print, interrupted: AbortSignal) {
+  return { backups: await listBackups(openObjectStorage(accessFor(data), interrupted), absolute(file), print) };
 }
 
 function userName(): string {
@@ -129,7 +134,8 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     const saved = await (requested ? keepingReserve(spaceCheck(data, file), interrupted, take) : take(interrupted));
     const pruned = await prune(earlier, file, scheduled?.keep ?? 0, storage && bucketStore(storage));
     const warnings = [...saved.warnings, ...pruned.warnings];
-    await finish({ error: null, moment: saved.moment, bytes: saved.bytes, warnings }, pruned.forgotten);
+    const { moment, bytes, etag } = saved;
+    await finish({ error: null, moment, bytes, etag, warnings }, pruned.forgotten);
     return saved;
   } catch (thrown) {
     const error = interrupted.aborted ? interrupted.reason : fileError(thrown, "write", layout.run);

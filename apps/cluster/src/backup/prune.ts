@@ -11,7 +11,7 @@ export interface Pruned {
 }
 
 /**
- * Only files that a schedule of this cluster wrote into this folder are candidates, and only if their size is unchanged.
+ * Only files that a schedule of this cluster wrote into this folder are candidates, and only if they are unchanged.
  * @param earlier oldest first
  * @param keep includes the new file
  */
@@ -23,12 +23,14 @@ export async function prune(
 ): Promise<Pruned> {
   const pruned: Pruned = { forgotten: [], warnings: [] };
   let kept = 1;
-  for (const { file, bytes } of [...earlier].reverse()) {
+  for (const backup of [...earlier].reverse()) {
+    const { file } = backup;
     if (file === newFile || dirname(file) !== dirname(newFile)) continue;
     try {
-      const isOurs = await store.holds(file, bytes);
+      const isOurs = await store.holds(backup);
       if (isOurs && ++kept <= keep) continue;
-      if (isOurs) await store.remove(file);
+      const warning = isOurs && (await store.remove(backup));
+      if (warning) pruned.warnings.push(warning);
       pruned.forgotten.push(file);
     } catch (error) {
       pruned.warnings.push(`an old backup was not deleted: ${messageOf(fileError(error, "write", file))}`);

@@ -22,6 +22,8 @@ import { listProblems, type Reading, rebuiltAfterRestore, verifyBackup } from ".
 export interface Backup {
   readonly file: string;
   readonly bytes: number;
+  /** Of an object in a bucket. */
+  readonly etag?: string;
   readonly cluster: string;
   /** Everything acknowledged before this time is in the backup. */
   readonly moment: string;
@@ -69,19 +71,25 @@ export async function takeBackup(
         externalAccess: Object.values(externalDatabases(data)).map((url) => accessDigest(cluster, url)),
       }),
     };
-    const bytes = await save(order, contents(about, rowBytes, snapshot, progress), { key, progress, interrupted });
+    const saved = await save(order, contents(about, rowBytes, snapshot, progress), { key, progress, interrupted });
     warnings.push(...databases.warnings, ...(placeWarning === undefined ? [] : [placeWarning]));
-    return { file, bytes, cluster, moment, stillMs, isEncrypted: key !== undefined, warnings };
+    return { file, ...saved, cluster, moment, stillMs, isEncrypted: key !== undefined, warnings };
   } finally {
     for (const cleanUp of cleanUps.reverse()) await cleanUp();
   }
 }
 
-/** @returns the size of the verified backup */
-function save({ file, storage }: BackupOrder, entries: AsyncIterable<Content>, reading: Reading): Promise<number> {
+/** Writes and verifies the backup. */
+async function save(
+  { file, storage }: BackupOrder,
+  entries: AsyncIterable<Content>,
+  reading: Reading,
+): Promise<Pick<Backup, "bytes" | "etag">> {
   const { key, progress, interrupted } = reading;
   if (!storage)
-    return writeArchive(file, entries, interrupted, { key, check: (draft) => verifyBackup(draft, reading) });
+    return {
+      bytes: await writeArchive(file, entries, interrupted, { key, check: (draft) => verifyBackup(draft, reading) }),
+    };
   // It runs during the upload, whose progress is the one to show.
   const check = (copy: AsyncIterable<Buffer>) =>
     withProgress(

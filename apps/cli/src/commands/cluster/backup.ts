@@ -1,8 +1,16 @@
 /** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
-import { formatDuration, isUrl, type S3Access, shellWord, timeLeftClause } from "@redoubt/shared";
+import {
+  formatDuration,
+  isUrl,
+  parseS3Url,
+  S3_URL_EXPECTED,
+  type S3Access,
+  shellWord,
+  timeLeftClause,
+} from "@redoubt/shared";
 import { Argument, type Command, InvalidArgumentError, Option } from "commander";
 import { type Administration, apiOf } from "../../administration.ts";
-import { localPath, pathOrS3Url } from "../../arguments/paths.ts";
+import { localPath, pathOrS3Url, pathOrS3Version } from "../../arguments/paths.ts";
 import { readLastingS3Access } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printAdvice, printJson, printTable } from "../../output.ts";
@@ -17,7 +25,8 @@ import {
 import { launch, whenInterrupted } from "./up.ts";
 
 const KEEP_DEFAULT = 7;
-const BACKUP_TO_READ = "the backup: a path, its s3:// URL, or that of a folder for its newest backup";
+const BACKUP_TO_READ =
+  "the backup: a path, its s3:// URL with an optional ?versionId=ID, or that of a folder for its newest backup";
 const PARTS = ["manager", "auth", "keys"];
 const AFTER_PARTS = "A running cluster recovers within seconds; start a stopped one with redoubt up.";
 
@@ -41,6 +50,10 @@ interface Verified extends Saved {
   readonly journals: readonly string[];
   readonly databases: readonly string[];
   readonly rows: number;
+}
+
+interface BucketListing {
+  readonly backups: readonly { file: string; uploadedAt: string; bytes: number; state: string }[];
 }
 
 interface FileOptions extends CommonOptions {
@@ -104,7 +117,7 @@ export function registerBackup(program: Command): void {
       ),
   ).action((file: string, options: FileOptions) => run("backup", file, options, describeSaved));
   subcommand(backup, "verify", "check that a backup is undamaged and complete; exit 1 if it is not")
-    .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
+    .argument("<file>", BACKUP_TO_READ, pathOrS3Version)
     .option("--key-file <file>", "the key of an encrypted backup", localPath)
     .action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
   registerSchedule(backup);
@@ -112,7 +125,7 @@ export function registerBackup(program: Command): void {
   withCommonOptions(
     withDatabases(program.command("restore"))
       .description("restore a backup into a new or empty data folder")
-      .argument("<file>", BACKUP_TO_READ, pathOrS3Url)
+      .argument("<file>", BACKUP_TO_READ, pathOrS3Version)
       .option("--key-file <file>", "the key of an encrypted backup", localPath)
       .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0))
       .addOption(
@@ -174,9 +187,28 @@ function registerSchedule(backup: Command): void {
       const schedule = options.off ? null : scheduleOf(options);
       show(await apiOf(options.data).backups.setSchedule.mutate(schedule), options);
     });
-  subcommand(backup, "list", "show the schedule and the most recent backups").action(async (options: CommonOptions) =>
-    show(await apiOf(options.data).backups.show.query(), options),
-  );
+  subcommand(backup, "list", "show the schedule and the most recent backups, or what a bucket holds")
+    .argument("[bucket]", "s3://BUCKET/PATH: list this folder with its deleted backups; needs no cluster")
+    .action(async (bucket: string | undefined, options: CommonOptions) =>
+      bucket === undefined
+        ? show(await apiOf(options.data).backups.show.query(), options)
+        : listBucket(bucket, options),
+    );
+}
+
+async function listBucket(
+  folder: string,
+  { data, json, url }: CommonOptions & { readonly url?: string },
+): Promise<void> {
+  if (!parseS3Url(folder)) throw new CommandFailure(`bucket: ${S3_URL_EXPECTED}`, 2);
+  if (url !== undefined) throw new CommandFailure("--url: a bucket is listed from this machine, so omit it", 2);
+  const listing = (await launch({ command: "list", data, file: folder }, whenInterrupted())) as BucketListing;
+  if (json) printJson(listing);
+  else if (listing.backups.length === 0) print(`no backups were found in ${folder}`);
+  // Not a table, whose cells may be wrapped: each name must be copied whole.
+  else
+    for (const { uploadedAt, bytes, state, file } of listing.backups)
+      print(`${uploadedAt}  ${megabytes(bytes).padStart(11)}  ${state.padEnd(11)}  ${shellWord(file)}`);
 }
 
 function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NewSchedule {

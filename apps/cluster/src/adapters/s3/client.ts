@@ -1,15 +1,15 @@
 /** {@link ObjectStorage} over the AWS SDK. Everything is configured explicitly, so the SDK never looks for credentials by itself. */
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
-import { paginateListObjectsV2, S3, type _Object as Listed } from "@aws-sdk/client-s3";
+import { paginateListObjectsV2, S3, type _Object as Listed, type ObjectVersion } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
-import { parseS3Url, S3_URL_EXPECTED } from "@redoubt/shared";
+import { parseS3Url, S3_URL_EXPECTED, withS3Version } from "@redoubt/shared";
 import type { ObjectStorage, StorageOptions, StoredObject } from "./index.ts";
 import { S3_PART_BYTES, transportOf } from "./transport.ts";
 
 /** Attempts of each S3 request. @limit Backups */
 const S3_ATTEMPTS_MAX = 4;
-/** Pages of 1 000 objects that are listed to find the newest backup in a folder. @limit Backups */
+/** Pages of 1 000 objects or versions that are listed to find the newest backup in a folder. @limit Backups */
 const S3_PAGES_MAX = 100;
 const PARTS_AT_ONCE = 3;
 const CAUSE_CHARACTERS_MAX = 300;
@@ -17,6 +17,7 @@ const CAUSE_CHARACTERS_MAX = 300;
 const CAUSES: Readonly<Record<string, string>> = {
   NoSuchBucket: "the bucket does not exist",
   NoSuchKey: "it does not exist",
+  NoSuchVersion: "the version does not exist",
   InvalidAccessKeyId: "the server does not know the access key (AWS_ACCESS_KEY_ID)",
   SignatureDoesNotMatch: "the secret is wrong (AWS_SECRET_ACCESS_KEY)",
   AccessDenied: "access denied",
@@ -24,9 +25,11 @@ const CAUSES: Readonly<Record<string, string>> = {
   PreconditionFailed: "it was replaced while it was read",
 };
 
+type SdkError = Error & { $metadata?: { httpStatusCode?: number } };
+
 function causeOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(causeOf).join("; ");
-  const { name, message, $metadata } = error as Error & { $metadata?: { httpStatusCode?: number } };
+  const { name, message, $metadata } = error as SdkError;
   const status = $metadata?.httpStatusCode === undefined ? "" : `HTTP ${$metadata.httpStatusCode}: `;
   // The text comes from the server.
   const [line = ""] = String(message).split(/\p{Cc}/u);
@@ -105,12 +108,51 @@ class S3Storage implements ObjectStorage {
     return pages.flat();
   }
 
+  versionsIn(folder: string): Promise<StoredObject[]> {
+    const { Bucket, Key } = placeOf(folder);
+    return this.#versions(Bucket, Key && `${Key}/`).catch(this.#failure("list the versions in", folder));
+  }
+
+  async versionsOf(url: string): Promise<StoredObject[]> {
+    const { Bucket, Key } = placeOf(url);
+    const versions = await this.#versions(Bucket, Key).catch(this.#failure("list the versions of", url));
+    return versions.filter((version) => version.url === url);
+  }
+
+  /** The SDK has no paginator for this listing. */
+  async #versions(Bucket: string, Prefix: string): Promise<StoredObject[]> {
+    const pages: ObjectVersion[][] = [];
+    // SeaweedFS calls an object from before versioning the latest even after it was deleted or overwritten.
+    const deleted = new Set<string | undefined>();
+    for (let from = {}; ; ) {
+      const page = await this.#client.listObjectVersions({ Bucket, Prefix, Delimiter: "/", ...from });
+      if (pages.push(page.Versions ?? []) > S3_PAGES_MAX) throw new Error("there are too many; name one of them");
+      for (const { Key, IsLatest } of page.DeleteMarkers ?? []) if (IsLatest) deleted.add(Key);
+      if (!page.IsTruncated) break;
+      from = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
+    }
+    return pages.flat().map((listed, at, all) => ({
+      ...objectOf(Bucket, listed),
+      versionId: listed.VersionId ?? "null",
+      ...((!listed.IsLatest || deleted.has(listed.Key)) && { hidden: "deleted" }),
+      ...(all[at - 1]?.Key === listed.Key && { hidden: "overwritten" }),
+    }));
+  }
+
+  async version(url: string, versionId: string): Promise<StoredObject> {
+    const request = this.#client.getObject({ ...placeOf(url), VersionId: versionId, Range: "bytes=0-0" });
+    const found = await request.catch(this.#failure("read", withS3Version(url, versionId)));
+    const bytes = Number(found.ContentRange?.split("/")[1] ?? found.ContentLength);
+    return { url, bytes, modifiedAt: found.LastModified?.getTime() ?? 0, etag: found.ETag ?? "", versionId };
+  }
+
   /** In ranges, so that no connection idles while the reader is busy. */
-  async *read({ url, bytes, etag }: StoredObject): AsyncGenerator<Buffer, void> {
+  async *read({ url, bytes, etag, versionId }: StoredObject): AsyncGenerator<Buffer, void> {
+    const same = versionId === undefined ? etag && { IfMatch: etag } : { VersionId: versionId };
     for (let from = 0; from < bytes; from += S3_PART_BYTES) {
       const Range = `bytes=${from}-${Math.min(bytes, from + S3_PART_BYTES) - 1}`;
-      const request = this.#client.getObject({ ...placeOf(url), Range, ...(etag && { IfMatch: etag }) });
-      yield* (await request.catch(this.#failure("read", url))).Body as Readable;
+      const request = this.#client.getObject({ ...placeOf(url), Range, ...same });
+      yield* (await request.catch(this.#failure("read", withS3Version(url, versionId)))).Body as Readable;
     }
   }
 
@@ -143,15 +185,23 @@ class S3Storage implements ObjectStorage {
       .catch(this.#failure("abort uploads to", url));
   }
 
-  async remove(url: string): Promise<void> {
-    await this.#client.deleteObject(placeOf(url)).catch(this.#failure("delete", url));
+  async remove(url: string): Promise<string | undefined> {
+    const answer = await this.#client.deleteObject(placeOf(url)).catch(this.#failure("delete", url));
+    return answer.DeleteMarker ? (answer.VersionId ?? "null") : undefined;
+  }
+
+  async removeVersion(url: string, VersionId: string): Promise<void> {
+    await this.#client
+      .deleteObject({ ...placeOf(url), VersionId })
+      .catch(this.#failure("delete", withS3Version(url, VersionId)));
   }
 
   #failure(action: string, url: string): (error: unknown) => never {
     const { access, signal } = this.#options;
     return (error) => {
       const server = access.endpoint ?? `Amazon S3 in ${access.region}`;
-      throw new Error(`cannot ${action} ${url} at ${server}: ${causeOf(signal.reason ?? error)}`);
+      const message = `cannot ${action} ${url} at ${server}: ${causeOf(signal.reason ?? error)}`;
+      throw Object.assign(new Error(message), { status: (error as SdkError).$metadata?.httpStatusCode });
     };
   }
 }

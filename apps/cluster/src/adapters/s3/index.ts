@@ -11,20 +11,36 @@ export interface StoredObject {
   /** Milliseconds since 1970. */
   readonly modifiedAt: number;
   readonly etag: string;
+  /** Absent for the current object, which takes fewer permissions to read. */
+  readonly versionId?: string;
+  /** Why a listed version is not the current object. */
+  readonly hidden?: "deleted" | "overwritten";
 }
+
+/** The HTTP status behind an error of {@link ObjectStorage}, if the server answered. */
+export const statusOf = (error: unknown): number | undefined => (error as { status?: number }).status;
 
 /** Every error names the URL and the cause. */
 export interface ObjectStorage {
   find(url: string): Promise<StoredObject | undefined>;
   /** The objects directly in a folder. */
   list(folder: string): Promise<StoredObject[]>;
+  /** The versions of the objects directly in a folder, each object's newest first, without delete markers. */
+  versionsIn(folder: string): Promise<StoredObject[]>;
+  /** The same for one object. */
+  versionsOf(url: string): Promise<StoredObject[]>;
+  /** Needs no listing, which an intruder can flood. */
+  version(url: string, versionId: string): Promise<StoredObject>;
   /** Fails if the object is replaced meanwhile. */
   read(object: StoredObject): AsyncIterable<Buffer>;
   /** The object appears only after `pieces` has ended without an error. */
   upload(url: string, pieces: AsyncIterable<Uint8Array>): Promise<void>;
   /** Starts an upload and aborts it, which creates no object. */
   checkWritable(url: string): Promise<void>;
-  remove(url: string): Promise<void>;
+  /** @returns the version ID of the delete marker, if the bucket only hides the object behind one */
+  remove(url: string): Promise<string | undefined>;
+  /** Deletes a version or a delete marker permanently. */
+  removeVersion(url: string, versionId: string): Promise<void>;
 }
 
 export interface StorageOptions {

@@ -321,7 +321,7 @@ export class Backups {
     if (!run.isScheduled) return;
     if (run.error === null) {
       const others = state.scheduledFiles.filter(({ file }) => file !== run.file && !record.forgotten?.includes(file));
-      state.scheduledFiles = [...others, { file: run.file, bytes: run.bytes }];
+      state.scheduledFiles = [...others, { file: run.file, bytes: run.bytes, etag: run.etag }];
     }
     const startedAt = Date.parse(run.startedAt);
     // It began under an earlier schedule, unless the clock has been set back since.

@@ -11,12 +11,13 @@ const BUCKET_PERIOD_MS = 60_000;
 const BUCKET_ANSWER_MS = 20_000;
 
 /** Undefined if this manager cannot tell: the file is on another host or S3 server, or its storage does not answer. */
-export async function isPresent(data: string, { file, bytes, site }: FinishedRun): Promise<boolean | undefined> {
+export async function isPresent(data: string, run: FinishedRun): Promise<boolean | undefined> {
+  const { file, site } = run;
   try {
-    if (!isUrl(file)) return site && site !== siteOf(data) ? undefined : await localStore.holds(file, bytes);
+    if (!isUrl(file)) return site && site !== siteOf(data) ? undefined : await localStore.holds(run);
     const access = storedAccess(data);
     if (access === undefined || site !== siteOf(data, access)) return undefined;
-    return await bucketStore(openObjectStorage(access, AbortSignal.timeout(BUCKET_ANSWER_MS))).holds(file, bytes);
+    return await bucketStore(openObjectStorage(access, AbortSignal.timeout(BUCKET_ANSWER_MS))).holds(run);
   } catch {
     return undefined;
   }

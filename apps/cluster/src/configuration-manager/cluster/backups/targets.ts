@@ -30,6 +30,8 @@ async function probeBucket(folder: string, s3: S3Access | undefined): Promise<vo
   const storage = openObjectStorage(s3, AbortSignal.timeout(PROBE_MS));
   try {
     await storage.list(folder);
+    // A policy may allow the listing of the folder, but not that of a name in it, which each backup needs.
+    await storage.find(`${folder}/write-check`);
     await storage.checkWritable(`${folder}/write-check`);
   } catch (error) {
     throw new RefusedError(messageOf(error));
