@@ -92,7 +92,13 @@ export const releaseParts = [
   { name: "upgrade", minutes: 40, e2e: "upgrade" },
   { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
   { name: "upgrade-ff5652bd", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
-  { name: "upgrade-740c09da", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "740c09da" } },
+  {
+    name: "upgrade-0.2.0",
+    minutes: 40,
+    e2e: "upgrade",
+    env: { E2E_RELEASE: "740c09da" },
+    aliases: ["upgrade-740c09da"],
+  },
   { name: "repair-ff5652bd", minutes: 60, e2e: "repair/bank", env: { E2E_RELEASE: "ff5652bd" } },
   ...[1, 2, 3, 4, 5].map((shard) => ({
     name: `lifecycle-pairs-${shard}`,

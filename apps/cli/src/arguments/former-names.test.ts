@@ -1,4 +1,4 @@
-/** released-commands.txt has every command and flag of release 740c09da, with what that release did for it. */
+/** released-commands.txt has every command and flag of release 0.2.0, with what that release did for it. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";

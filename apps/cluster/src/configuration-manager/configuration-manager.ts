@@ -170,7 +170,7 @@ interface Standby extends BaseParts<"server" | "cluster" | "database"> {
 async function standBy<Result>(standby: Standby, wait: () => Promise<Result>): Promise<Result> {
   const { server, cluster, database, counters = () => ({}) } = standby;
   const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: counters(), processes: [] }));
-  server.log.info("waiting as a backup");
+  server.log.info("waiting as a standby");
   const takeover = new AbortController();
   void warmUp(database, server.environment.data, cluster, takeover.signal);
   const result = await wait();

@@ -61,3 +61,6 @@ export function toLocalInput(atMs: number): string {
   const offsetMs = new Date(atMs).getTimezoneOffset() * 60_000;
   return new Date(atMs - offsetMs).toISOString().slice(0, 16);
 }
+
+/** The API calls a standby server `backup`, which on these pages means an archive. */
+export const formatRole = (role: string): string => (role === "backup" ? "standby" : role);

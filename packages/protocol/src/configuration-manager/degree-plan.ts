@@ -134,10 +134,10 @@ function durabilityOf({ component, target, wanted }: DegreeQuestion): PlannedVer
     return {
       ok: true,
       sentence:
-        "A backup copies the primary's logs before it counts. A primary that is removed hands over to a backup first.",
+        "A standby copies the primary's logs before it counts. A primary that is removed hands over to a standby first.",
     };
   if (component === "configuration-manager")
-    return { ok: true, sentence: "All managers share one database; a backup takes over when the primary stops." };
+    return { ok: true, sentence: "All managers share one database; a standby takes over when the primary stops." };
   if (!keepsState(component))
     return { ok: true, sentence: "These servers keep no state: nothing has to be copied and nothing can be lost." };
   const sentence =

@@ -6,7 +6,7 @@ import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
 import type { NodeDetail } from "@/live/types";
-import { formatBytes, plural, titleOf } from "@/text/format";
+import { formatBytes, formatRole, plural, titleOf } from "@/text/format";
 import { inert } from "@/text/inert";
 import { type Fact, Facts } from "@/ui/facts";
 import { CommandLine } from "@/ui/hash";
@@ -79,7 +79,7 @@ function ServerStatus({ node, server }: { node: NodeDetail; server: NodeDetail["
     ],
     ["Since", <Time key="since" iso={server.since} />],
     ["Component", [component, ...(hosts ?? [])].map(titleOf).join(", ")],
-    ["Role", server.role],
+    ["Role", formatRole(server.role)],
     [
       "Node",
       <NameLink key="node" href={`/nodes/${node.name}`}>

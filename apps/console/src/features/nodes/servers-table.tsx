@@ -1,6 +1,6 @@
 "use client";
 import type { NodeDetail } from "@/live/types";
-import { titleOf } from "@/text/format";
+import { formatRole, titleOf } from "@/text/format";
 import { NameLink } from "@/ui/link";
 import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
@@ -43,7 +43,7 @@ export function ServersTable({ nodes, stale, ofOneNode = false }: ServersTablePr
               <Status tone={stale ? "idle" : serverStateTones[server.state]}>{stale ? "stale" : server.state}</Status>
               <Why cause={server.cause ?? (server.unready && `not ready to take over: ${server.unready}`)} />
             </Cell>
-            <Cell className="whitespace-nowrap">{server.role}</Cell>
+            <Cell className="whitespace-nowrap">{formatRole(server.role)}</Cell>
             {!ofOneNode && (
               <Cell data-label="on" className="whitespace-nowrap">
                 <NameLink href={`/nodes/${server.node}`}>{server.node}</NameLink>

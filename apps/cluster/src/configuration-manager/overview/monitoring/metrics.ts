@@ -71,7 +71,7 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
     ofServers((view) => processUse(view)?.anonymousBytes),
   );
   metrics.gauge(
-    { ...server, name: "redoubt_backup_lag_records", help: "Records of the regulator's logs that its backup lacks" },
+    { ...server, name: "redoubt_backup_lag_records", help: "Records of the regulator's logs that its standby lacks" },
     ofServers((view) => (view.component === "traffic-regulator" ? regulator.lagOf(view.server) : undefined)),
   );
   const component = { labelNames: ["component"] };

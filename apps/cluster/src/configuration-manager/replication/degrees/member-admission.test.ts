@@ -145,7 +145,7 @@ it("a primary regulator that is removed stops last, and only once a backup that 
   known.regulator.name = "traffic-regulator-2";
   known.admission.release(leaving);
   await poll();
-  expect(await poll()).toBe("traffic-regulator-2 hands over to a backup");
+  expect(await poll()).toBe("traffic-regulator-2 hands over to a standby");
   expect([...known.stopped]).toEqual(["traffic-regulator-3"]);
   known.lags.set("traffic-regulator-1", 0);
   await poll();

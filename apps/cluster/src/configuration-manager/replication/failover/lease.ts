@@ -90,7 +90,7 @@ export class ManagerLease {
       this.#extend(sentAt);
       if (renewal.backupReadyAgoMs < TIMES.preferenceMs && !reachesMajority()) {
         await this.release();
-        onLost("this host is cut off from most hosts, and a backup manager reaches them");
+        onLost("this host is cut off from most hosts, and a standby manager reaches them");
       } else if (++this.#renewed % PRUNE_EVERY_RENEWALS === 0) await store.prune();
     } catch (error) {
       this.#lastError = error instanceof Error ? error.message : String(error);

@@ -205,7 +205,7 @@ export class Candidate {
   }
 
   #exit(reason: string): never {
-    this.#parts.server.log.error({ reason }, "no longer the active manager; restarting as a backup");
+    this.#parts.server.log.error({ reason }, "no longer the active manager; restarting as a standby");
     process.exit(LEASE_LOST);
   }
 }

@@ -206,7 +206,7 @@ export class MoveRun {
       const { name: primary } = regulator;
       const hasSuccessor =
         primary !== server && ready.includes(primary) && registry.server(primary)?.health?.role === "primary";
-      if (hasBackup && !hasSuccessor) return `A backup is taking over from ${server}.`;
+      if (hasBackup && !hasSuccessor) return `A standby is taking over from ${server}.`;
     }
     move.state = "starting";
     move.formerJournal = groups?.find(({ journals }) => journals?.[server] !== undefined)?.journals?.[server];

@@ -7,7 +7,7 @@
 import type { FeedComponent, TrafficCounters, TrafficEnd } from "@redoubt/shared";
 import { Users } from "lucide-react";
 import type { ReactNode } from "react";
-import { formatCount, formatDuration, plural } from "@/text/format";
+import { formatCount, formatDuration, formatRole, plural } from "@/text/format";
 import { type Degree, groupTitles } from "../tolerance";
 import { Edge } from "./edge";
 import { Farm, type FarmServer } from "./farm";
@@ -35,7 +35,7 @@ function serversOf(nodes: readonly TopologyNode[], component: FeedComponent): Fa
       .map((server) => ({
         ...server,
         node: node.name,
-        role: server.component === component ? server.role : "collocated",
+        role: server.component === component ? formatRole(server.role) : "collocated",
       })),
   );
   return found.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
