@@ -30,13 +30,11 @@ async function contentsOf(storage: ObjectStorage, folder: string, print: Print):
     if (statusOf(error) !== 501) print(`warning: deleted backups cannot be found: ${messageOf(error)}`);
     return [];
   });
-  return [...current, ...versions.filter(({ hidden }) => hidden)]
+  // The versions take precedence, because SeaweedFS still lists a deleted object from before versioning as current.
+  return (versions.length > 0 ? versions : current)
     .filter(({ url }) => parseS3Url(url) && !url.endsWith("/"))
-    .sort((left, right) => secondOf(right) - secondOf(left) || right.url.localeCompare(left.url, "en"));
+    .sort((left, right) => right.modifiedAt - left.modifiedAt || right.url.localeCompare(left.url, "en"));
 }
-
-/** A server's two listings may differ in their precision. */
-const secondOf = ({ modifiedAt }: StoredObject): number => Math.floor(modifiedAt / 1_000);
 
 export async function listBackups(storage: ObjectStorage, folder: string, print: Print): Promise<ListedBackup[]> {
   return (await contentsOf(storage, folder, print)).map((object) => ({
@@ -106,6 +104,8 @@ export async function openBackup(
     print(
       `warning: ${object.url} was ${object.hidden}, so the version that the bucket has kept is used (see docs/operate/buckets.md#after-an-intrusion)`,
     );
-  const source = { bytes: object.bytes, read: () => storage.read(object) };
-  return { file: withS3Version(object.url, object.versionId), source };
+  // Reading by version takes a further permission, which the current object must not need.
+  const wanted = { ...object, versionId: object.hidden ? object.versionId : versionId };
+  const source = { bytes: wanted.bytes, read: () => storage.read(wanted) };
+  return { file: withS3Version(wanted.url, wanted.versionId), source };
 }

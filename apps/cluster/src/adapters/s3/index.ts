@@ -11,8 +11,8 @@ export interface StoredObject {
   /** Milliseconds since 1970. */
   readonly modifiedAt: number;
   readonly etag: string;
-  /** Absent for the current object, which takes fewer permissions to read. */
-  readonly versionId?: string;
+  /** Without it, the current object is meant. */
+  readonly versionId?: string | undefined;
   /** Why a listed version is not the current object. */
   readonly hidden?: "deleted" | "overwritten";
 }

@@ -89,7 +89,7 @@ export class MemberAdmission {
       this.#stopped.add(next);
       membership.end(next, "stopped", "a degree change");
     }
-    return `${primary} hands over to a backup`;
+    return `${primary} hands over to a standby`;
   }
 
   /** A backup without the logs would be slow to take over. */
