@@ -108,7 +108,9 @@ const deployed = check(
 );
 
 check("that repair cannot be undone any more", [deployed], async () => {
-  expect(await cluster.refusal("repair", "undo", "1")).toMatch(/invariant "(no-double-booking|up-to-8-hours)"/);
+  const { code, value } = await cluster.attempt("repair", "undo", "1");
+  expect([code, value.state]).toEqual([1, "failed"]);
+  expect(value.notice).toMatch(/invariant "(no-double-booking|up-to-8-hours)"/);
 });
 
 check(
