@@ -77,6 +77,7 @@ export const fullParts = [
   { name: "signatures", minutes: 12, e2e: "screening/signatures" },
   { name: "durable-parts", minutes: 60, e2e: "storage/durable-parts" },
   { name: "external-databases", minutes: 10, e2e: "storage/external-databases" },
+  { name: "files", minutes: 10, e2e: "files" },
   { name: "import-export", minutes: 40, e2e: "storage/import-export" },
   { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },

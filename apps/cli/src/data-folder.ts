@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
+import { decodeTextFile } from "@redoubt/shared";
 import { z } from "zod";
 import { CommandFailure } from "./failure.ts";
 
@@ -57,7 +58,7 @@ function absence(data: string, folder: string): string {
 /** Reads a file in the data folder; undefined if it does not exist. An unreadable file is reported as an error. */
 function readOwn(data: string, file: string): string | undefined {
   try {
-    return readFileSync(join(data, file), "utf8");
+    return decodeTextFile(readFileSync(join(data, file)));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { decodeTextFile } from "./text-file.ts";
+import { decodeTextFile, parseJsonFile } from "./text-file.ts";
 
 const TEXT = '{"name":"Zoë"}\r\n';
 
@@ -10,4 +10,9 @@ test.each([
   ["UTF-16BE", Buffer.from(`\ufeff${TEXT}`, "utf16le").swap16()],
 ])("a file in %s is decoded", (_name, bytes) => {
   expect(decodeTextFile(bytes)).toBe(TEXT);
+  expect(parseJsonFile(bytes)).toEqual({ name: "Zoë" });
+});
+
+test("JSON that an editor has saved as Windows-1252 is refused", () => {
+  expect(() => parseJsonFile(Buffer.from(TEXT, "latin1"))).toThrow("save it as UTF-8");
 });

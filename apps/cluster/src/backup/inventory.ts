@@ -3,6 +3,7 @@
  * many durable records each has reported, and which application versions were deployed. The file is part of every
  * backup.
  */
+import { parseJsonFile } from "@redoubt/shared";
 import { z } from "zod";
 import { journalReportsSchema } from "../configuration-manager/storage/memory.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
@@ -49,7 +50,7 @@ export function readInventory(read: (name: string) => Buffer | undefined): Inven
   const parse = <Value>(name: string, schema: z.ZodType<Value>, bytes = read(name)): Value => {
     if (bytes === undefined) throw new RefusedError(`${name} is missing`);
     try {
-      return schema.parse(JSON.parse(bytes.toString()));
+      return schema.parse(parseJsonFile(bytes));
     } catch {
       throw new RefusedError(`${name} is invalid`);
     }

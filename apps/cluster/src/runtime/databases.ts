@@ -1,6 +1,7 @@
 /** A cluster's databases: their names, contents and locations. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseJsonFile } from "@redoubt/shared";
 import type { SchemaName } from "@redoubt/database/migrate";
 import type { ClusterFile } from "./configuration/cluster-file.ts";
 import { dataLayout } from "./data-layout.ts";
@@ -47,7 +48,7 @@ export type ExternalDatabases = Readonly<Record<string, string>>;
 
 export function externalDatabases(data: string): ExternalDatabases {
   const file = dataLayout(data).databases;
-  return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ExternalDatabases) : {};
+  return existsSync(file) ? (parseJsonFile(readFileSync(file)) as ExternalDatabases) : {};
 }
 
 /** The URL of a running cluster's database; undefined until it has been created. */

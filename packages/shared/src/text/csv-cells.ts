@@ -14,3 +14,32 @@ export const escapeCell = (text: string): string => (NEEDS_ESCAPE.test(text) ? `
 
 export const unescapeCell = (cell: string): string =>
   cell.startsWith("'") && NEEDS_ESCAPE.test(cell) ? cell.slice(1) : cell;
+
+/** As databases write them, and spreadsheets in English, German, French, Spanish, Portuguese, Italian and Dutch. */
+export const BOOLEAN_CELLS: ReadonlyMap<string, boolean> = new Map([
+  ..."true t yes 1 wahr vrai verdadero verdadeiro vero waar".split(" ").map((word) => [word, true] as const),
+  ..."false f no 0 falsch faux falso onwaar".split(" ").map((word) => [word, false] as const),
+]);
+
+/** How a spreadsheet saves a number of twelve digits or more, of which it keeps six. */
+export const SHORTENED_NUMBER = /^-?\d(?:[.,]\d{1,5})?E\+(?:1[1-9]|[2-9]\d)$/;
+
+/** Text that does not begin with a letter, ends in a space, or may be a date or an amount, such as `Mar 1`. */
+const CONVERTIBLE = /^(?!\p{L})|\s$|^\p{L}{3,10}[\s$./-]*\d[\d\s,./:-]*$/u;
+
+/**
+ * A column is protected if its name begins with an apostrophe. So does each of its cells that a spreadsheet might
+ * change, and a reader removes one apostrophe. Unlike quotes, apostrophes survive when the file is saved again.
+ */
+export const protectCell = (text: string): string =>
+  CONVERTIBLE.test(text) || BOOLEAN_CELLS.has(text.toLowerCase()) ? `'${text}` : text;
+
+export const unprotectCell = (cell: string): string => cell.replace(/^'/, "");
+
+export type DecimalMark = "point" | "comma";
+
+/** Three decimals get a fourth, so that the mark cannot be taken for a thousands separator. */
+export const numberCell = (value: number, decimal: DecimalMark): string =>
+  String(value)
+    .replace(/^-?[1-9]\d{0,2}\.\d{3}$/, "$&0")
+    .replace(".", decimal === "comma" ? "," : ".");

@@ -35,7 +35,8 @@ test("a folder in which the package was installed keeps what npm wrote there", (
   const present = {
     type: "commonjs",
     author: "ada",
-    scripts: { test: "exit 1", lint: "x" },
+    version: "3.0.0",
+    scripts: { test: "exit 1", lint: "x", start: "mine" },
     dependencies: { pg: "8" },
   };
   writeFileSync(join(target, "package.json"), JSON.stringify(present));
@@ -44,7 +45,8 @@ test("a folder in which the package was installed keeps what npm wrote there", (
     name: "shop",
     type: "module",
     author: "ada",
-    scripts: { test: "vitest run", lint: "x" },
+    version: "3.0.0",
+    scripts: { test: "vitest run", lint: "x", start: "mine" },
     dependencies: { pg: "8", redoubt: expect.stringMatching(/^file:/) },
   });
 });

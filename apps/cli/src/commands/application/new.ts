@@ -5,7 +5,7 @@ import { decodeTextFile, shellWord } from "@redoubt/shared";
 import type { Command } from "commander";
 import { CommandFailure } from "../../failure.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
-import { print, printJson } from "../../output.ts";
+import { note, print, printJson } from "../../output.ts";
 
 const starter = join(INSTALLATION_ROOT, "apps", "cli", "starter");
 
@@ -13,6 +13,7 @@ const starter = join(INSTALLATION_ROOT, "apps", "cli", "starter");
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
 interface Manifest {
+  readonly type?: string;
   readonly scripts?: Readonly<Record<string, string>>;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
@@ -70,15 +71,25 @@ const source = (text: string, name: string): string =>
     .replaceAll("@redoubt/", "redoubt/")
     .replaceAll("starter", name);
 
-/** Keeps the other fields of the folder's existing manifest. */
+/** Keeps what the folder's existing manifest has, and reports the entries that the starter must replace. */
 function manifest(text: string, name: string, target: string): string {
   const made = JSON.parse(text) as Manifest;
   const file = join(target, "package.json");
   const kept = existsSync(file) ? (JSON.parse(decodeTextFile(readFileSync(file))) as Manifest) : {};
   const dependencies = { ...kept.dependencies, ...made.dependencies, redoubt: installedFrom(target) };
   const devDependencies = { ...kept.devDependencies, ...made.devDependencies };
-  const scripts = { ...kept.scripts, ...made.scripts };
-  return `${JSON.stringify({ ...kept, ...made, name, scripts, dependencies, devDependencies }, null, 2)}\n`;
+  // The test script of `npm init` only fails.
+  const own = Object.entries(kept.scripts ?? {}).filter(
+    ([key, line]) => key !== "test" || !/(^|&& )exit 1$/.test(line),
+  );
+  const scripts = { ...made.scripts, ...Object.fromEntries(own) };
+  for (const [key, line] of Object.entries(made.scripts ?? {}))
+    if (scripts[key] !== line) note(`package.json keeps its script ${key}; the starter's is: ${line}`);
+  const needed: Record<string, string> = { type: "module", ...dependencies, ...devDependencies };
+  for (const [key, value] of Object.entries({ type: kept.type, ...kept.dependencies, ...kept.devDependencies }))
+    if (value !== undefined && value !== needed[key])
+      note(`package.json: ${key} was ${value}, and is now ${needed[key]}`);
+  return `${JSON.stringify({ ...made, name, ...kept, type: "module", scripts, dependencies, devDependencies }, null, 2)}\n`;
 }
 
 /**

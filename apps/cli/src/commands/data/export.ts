@@ -11,6 +11,8 @@ import { type CommonOptions, subcommand } from "../shared-options.ts";
 interface ExportOptions extends CommonOptions {
   readonly type?: string[];
   readonly format?: "jsonl" | "csv";
+  readonly bom: boolean;
+  readonly spreadsheet?: "point" | "comma";
   readonly unmask: boolean;
   readonly reason?: string;
 }
@@ -24,6 +26,13 @@ export function registerExport(data: Command): void {
         "jsonl",
         "csv",
       ]),
+    )
+    .option("--bom", "begin CSV with a byte-order mark, without which Excel misreads non-ASCII text", false)
+    .addOption(
+      new Option(
+        "--spreadsheet <mark>",
+        "write CSV that keeps its values when a spreadsheet with this decimal mark saves it; implies --bom",
+      ).choices(["point", "comma"]),
     )
     .option("--unmask", "include confidential fields; needs --reason", false)
     .option("--reason <text>", "reason to record in the audit log")
@@ -65,20 +74,25 @@ function partialFolderOf(target: string): string {
 }
 
 async function exportTo(data: Administration["data"], target: string, folder: string, options: ExportOptions) {
-  const { type: asked, unmask: confidential, reason } = options;
+  const { type: asked, unmask: confidential, reason, spreadsheet } = options;
   const isCsvName = /\.csv$/i.test(target);
   const format = options.format ?? (isCsvName ? "csv" : "jsonl");
-  const { id, cursor, types, omitted } = await data.export.mutate({ types: asked, format, confidential, reason });
+  const start = options.bom || spreadsheet ? "\ufeff" : "";
+  if (start !== "" && format !== "csv")
+    throw new CommandFailure(`${spreadsheet ? "--spreadsheet" : "--bom"} is only for CSV; give --format csv`, 2);
+  const started = await data.export.mutate({ types: asked, format, confidential, reason, spreadsheet });
+  const { id, cursor, types, omitted } = started;
   const isFolder = format === "csv" && types.length > 1;
   const objects: Record<string, number> = {};
   try {
+    if (started.spreadsheet !== spreadsheet) throw new CommandFailure("--spreadsheet needs an upgraded manager");
     if (isFolder && isCsvName)
       throw new CommandFailure(
         `a CSV file holds one type: give --type with one of ${types.join(", ")}, or a folder`,
         2,
       );
     for (const type of types)
-      objects[type] = await append(data, id, type, join(folder, isFolder ? `${type}.csv` : "rows"));
+      objects[type] = await append(data, id, type, join(folder, isFolder ? `${type}.csv` : "rows"), start);
     refuseExisting(target);
     renameSync(isFolder ? folder : join(folder, "rows"), target);
   } finally {
@@ -89,7 +103,13 @@ async function exportTo(data: Administration["data"], target: string, folder: st
 }
 
 /** Returns the number of objects. */
-async function append(data: Administration["data"], id: string, type: string, path: string): Promise<number> {
+async function append(
+  data: Administration["data"],
+  id: string,
+  type: string,
+  path: string,
+  start: string,
+): Promise<number> {
   const file = await open(path, "a", 0o600);
   try {
     let count = 0;
@@ -99,7 +119,7 @@ async function append(data: Administration["data"], id: string, type: string, pa
         type,
         after,
       });
-      await file.appendFile(page.text);
+      await file.appendFile(after === "" ? start + page.text : page.text);
       count += page.objects;
       after = page.next;
     }

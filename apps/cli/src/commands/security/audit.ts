@@ -77,12 +77,16 @@ export function registerAudit(program: Command): void {
     );
   });
   withFilters(
-    audit.command("export").description("export matching entries as CSV (or JSON with --json), newest first"),
-  ).action(async (options: FilterOptions) => {
+    audit
+      .command("export")
+      .description("export matching entries as CSV (or JSON with --json), newest first")
+      .option("--bom", "begin CSV with a byte-order mark, without which Excel misreads non-ASCII text", false),
+  ).action(async (options: FilterOptions & { bom: boolean }) => {
+    if (options.bom && options.json) throw new CommandFailure("--bom is only for CSV; leave out --json", 2);
     const format = options.json ? "json" : "csv";
     const { entries, isWhole, text } = await apiOf(options.data).audit.export.mutate({ format, ...filterOf(options) });
     if (options.json) printJson(JSON.parse(text));
-    else process.stdout.write(text);
+    else process.stdout.write(options.bom ? `\ufeff${text}` : text);
     if (!isWhole)
       note(
         `only the newest ${entries} entries were exported; for older ones, set --until to the time of the last entry`,

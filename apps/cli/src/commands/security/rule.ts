@@ -1,6 +1,6 @@
 /** `redoubt rule`: screening rules, their backtests and history, and import and export. */
 import { readFileSync } from "node:fs";
-import { decodeTextFile, type RuleAction, type RuleMode } from "@redoubt/shared";
+import { parseJsonFile, type RuleAction, type RuleMode } from "@redoubt/shared";
 import { type Command, Option } from "commander";
 import { type Administration, administer, apiOf } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -214,7 +214,7 @@ type RuleFile = Parameters<Administration["rules"]["import"]["mutate"]>[0]["file
 function readRuleFile(path: string): RuleFile {
   let content: unknown;
   try {
-    content = JSON.parse(decodeTextFile(readFileSync(path === "-" ? 0 : path)));
+    content = parseJsonFile(readFileSync(path === "-" ? 0 : path));
   } catch (error) {
     throw new CommandFailure(`cannot read ${path} as JSON: ${(error as Error).message}`, 2);
   }

@@ -4,7 +4,7 @@
  */
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { existsSync, readFileSync } from "node:fs";
-import { SERVER_COMPONENTS } from "@redoubt/shared";
+import { parseJsonFile, SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
 import { helmReleaseSchema } from "./helm-release.ts";
@@ -68,7 +68,7 @@ export function readClusterFile(data: string): ClusterFile | undefined {
   const file = dataLayout(data).clusterFile;
   if (!existsSync(file)) return undefined;
   try {
-    return clusterFileSchema.parse(JSON.parse(readFileSync(file, "utf8")));
+    return clusterFileSchema.parse(parseJsonFile(readFileSync(file)));
   } catch (error) {
     throw new Error(`${file} is not a valid cluster configuration: ${error instanceof Error ? error.message : error}`);
   }

@@ -1,7 +1,7 @@
 /** DATA/node.json: what a joined host knows about itself and its cluster. Only joined folders have it. */
 import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { existsSync, readFileSync } from "node:fs";
-import { SERVER_COMPONENTS } from "@redoubt/shared";
+import { parseJsonFile, SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
 
@@ -29,7 +29,7 @@ export function readNodeFile(data: string): NodeFile | undefined {
   const file = dataLayout(data).nodeFile;
   if (!existsSync(file)) return undefined;
   try {
-    return nodeFileSchema.parse(JSON.parse(readFileSync(file, "utf8")));
+    return nodeFileSchema.parse(parseJsonFile(readFileSync(file)));
   } catch (error) {
     throw new Error(`${file} is not a valid node configuration: ${error instanceof Error ? error.message : error}`);
   }

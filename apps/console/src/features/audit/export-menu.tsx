@@ -10,7 +10,8 @@ import { type AuditFilters, filterInput } from "./filters";
 const types = { csv: "text/csv;charset=utf-8", json: "application/json" } as const;
 
 function save(text: string, format: keyof typeof types): void {
-  const url = URL.createObjectURL(new Blob([text], { type: types[format] }));
+  // Without a byte-order mark, Excel misreads non-ASCII text.
+  const url = URL.createObjectURL(new Blob([format === "csv" ? "\ufeff" : "", text], { type: types[format] }));
   const link = document.createElement("a");
   link.href = url;
   link.download = `audit-${new Date().toISOString().slice(0, 10)}.${format}`;

@@ -1,5 +1,6 @@
 "use client";
 /** Imports an exported file of rules: first as a dry run, whose result is the preview. */
+import { parseJsonFile } from "@redoubt/shared";
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";
@@ -32,7 +33,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
     if (!chosen) return;
     try {
       // The manager validates the content.
-      const file = JSON.parse(await chosen.text());
+      const file = parseJsonFile(new Uint8Array(await chosen.arrayBuffer())) as NonNullable<typeof order>["file"];
       if (new Blob([JSON.stringify(file)]).size > bytesMax)
         setProblem(`Expected at most ${bytesMax / 1024} KiB of rules.`);
       else preview.mutate({ file, prune, dryRun: true });

@@ -17,7 +17,14 @@ export function registerImport(data: Command): void {
       "the input's array of rows, or none for one request per row (default: its only array of objects)",
     )
     .option("--set <field=value...>", "fields of the input that are the same for all rows")
-    .addOption(choice("--format <format>", "file format (default: by the file's name)", ["jsonl", "csv"]))
+    .addOption(
+      choice(
+        "--format <format>",
+        "file format; postgres is the text format of COPY (default: by the file's name and content)",
+        ["jsonl", "csv", "postgres"],
+      ),
+    )
+    .option("--columns <names>", "the columns of a file without a header row, separated by commas")
     .option("--encoding <name>", "encoding of a file without a byte-order mark, such as windows-1252 (default: UTF-8)")
     .addOption(choice("--decimal <mark>", "decimal mark (default: as the column shows)", ["point", "comma"]))
     .addOption(
@@ -26,6 +33,11 @@ export function registerImport(data: Command): void {
         "mdy",
       ]),
     )
+    .option("--time-zone <zone>", "zone of times that have none, such as UTC or Europe/Berlin")
+    .addOption(
+      choice("--text <mode>", "keep text as it is, or remove the spaces around unquoted cells", ["exact", "trimmed"]),
+    )
+    .option("--null <text>", "the unquoted cell that stands for null, such as NULL")
     .option("--key-file <file>", "file that contains the client key (default: the key of the client default)")
     .option("--client-url <url>", "http:// address of the client API (default: this machine's)")
     .option("--dry-run", "check the rows and print the inputs, but send nothing", false)

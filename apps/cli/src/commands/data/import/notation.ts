@@ -1,22 +1,45 @@
 /** How a file spells numbers and dates, and the reading of those spellings. What is ambiguous is an error. Pure. */
+import { type DecimalMark, SHORTENED_NUMBER } from "@redoubt/shared";
 
 /** The reason for rejecting one row. */
 export class RowProblem extends Error {}
 
-export interface Notation {
-  readonly decimal?: "point" | "comma" | undefined;
+export interface Cell {
+  readonly text: string;
+  readonly isQuoted: boolean;
+}
+
+/** What the user can specify. */
+export interface NotationOptions {
+  readonly decimal?: DecimalMark | undefined;
   readonly dateOrder?: "dmy" | "mdy" | undefined;
+  readonly timeZone?: string | undefined;
+  readonly text?: "exact" | "trimmed" | undefined;
+  /** The unquoted cell that stands for null. */
+  readonly null?: string | undefined;
+}
+
+export interface Notation extends NotationOptions {
   /** The one currency sign that the column's numbers have. */
   readonly currency?: string | undefined;
+  /** Redoubt wrote the file, and a person may have edited some of its cells in another notation. */
+  readonly isOwn?: boolean;
   /** The file is an export, whose text is taken exactly. */
-  readonly isExport: boolean;
-  readonly delimiter: string;
+  readonly isExport?: boolean;
+  /** See `protectCell`. */
+  readonly isProtected?: boolean;
+  /** 1.234 is a fraction unless the column shows otherwise, as where commas separate the cells. */
+  readonly isPointUsual?: boolean;
+  /** `decimal` may not hold for every cell, so it cannot make thousands of 1.234 or 1,234. */
+  readonly mayBeMixed?: boolean;
 }
+
+export const SHORTENED = "has probably lost digits in a spreadsheet; write it in full";
 
 const PLAIN_NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 const GROUPED = {
-  point: /^[+-]?[1-9]\d{0,2}([,'\s]\d{3})+(\.\d*)?$/,
-  comma: /^[+-]?[1-9]\d{0,2}([.'\s]\d{3})+(,\d*)?$/,
+  point: /^[+-]?[1-9]\d{0,2}([,'’\s]\d{3})+(\.\d*)?$/,
+  comma: /^[+-]?[1-9]\d{0,2}([.'’\s]\d{3})+(,\d*)?$/,
 };
 const CURRENCY = /\s?(\p{Sc})\s?/u;
 
@@ -32,7 +55,9 @@ function signed(text: string, currency: string | undefined): string {
 }
 
 function withDecimal(text: string, decimal: "point" | "comma"): string | undefined {
-  const ungrouped = GROUPED[decimal].test(text) ? text.replace(decimal === "point" ? /[,'\s]/g : /[.'\s]/g, "") : text;
+  const ungrouped = GROUPED[decimal].test(text)
+    ? text.replace(decimal === "point" ? /[,'’\s]/g : /[.'’\s]/g, "")
+    : text;
   if (decimal === "comma" && ungrouped.includes(".")) return undefined;
   const plain = decimal === "comma" ? ungrouped.replace(",", ".") : ungrouped;
   return PLAIN_NUMBER.test(plain) ? plain : undefined;
@@ -46,16 +71,24 @@ export function decimalOf(text: string): Notation["decimal"] {
   return point === undefined ? "comma" : "point";
 }
 
+/** Whether its one separator may mark decimals or thousands. */
+export const isAmbiguousNumber = (text: string): boolean =>
+  /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(signed(text.trim(), currencyOf(text)));
+
 export function numberOf(cell: string, isInteger: boolean, notation: Notation): number {
-  const { decimal, delimiter, isExport } = notation;
   const text = signed(cell, notation.currency);
+  if (SHORTENED_NUMBER.test(text) && (notation.isOwn || /\d{4}E/.test(text))) throw new RowProblem(SHORTENED);
+  const decimal = notation.decimal ?? (notation.isOwn ? decimalOf(text) : undefined);
   const plain = withDecimal(text, decimal ?? "point");
-  const other = decimal || isExport ? plain : withDecimal(text, "comma");
-  // Where commas separate the cells, 1.234 is a fraction.
-  const isUsual = !isInteger && delimiter === "," && PLAIN_NUMBER.test(text);
+  const other = decimal ? plain : withDecimal(text, "comma");
+  const isUsual = !isInteger && notation.isPointUsual && PLAIN_NUMBER.test(text);
   if (other !== undefined && other !== plain && !isUsual)
     throw new RowProblem("is ambiguous; give --decimal point or --decimal comma");
   if (plain === undefined) throw new RowProblem(`is not a number${decimal ? ` with a decimal ${decimal}` : ""}`);
+  if (notation.mayBeMixed && !isInteger && !plain.includes(".") && isAmbiguousNumber(text))
+    throw new RowProblem(
+      `is ambiguous in an edited file; write ${plain}, or give --decimal ${decimal === "comma" ? "point" : "comma"} for a fraction`,
+    );
   return exactNumber(plain);
 }
 
@@ -64,6 +97,10 @@ const significantOf = (text: string): string => text.replace(/e.*|\D/gi, "").rep
 export function exactNumber(text: string): number {
   const value = Number(text);
   if (Number.isFinite(value) && significantOf(text) === significantOf(String(value))) return value;
+  // SQLite prints the binary fraction 0.1 as 0.10000000000000000555, of which the last digits are not reliable.
+  const [written = "", binary = ""] = [text, value.toPrecision(20)].map(significantOf);
+  const difference = Number(BigInt(written.slice(0, 20).padEnd(20, "0")) - BigInt(binary.padEnd(20, "0")));
+  if (value % 1 !== 0 && binary.length > 17 && written.length <= 20 && Math.abs(difference) < 100) return value;
   throw new RowProblem(`would be rounded to ${value}`);
 }
 
@@ -84,7 +121,7 @@ export function dateOrderOf(text: string): Notation["dateOrder"] {
 const iso = (year: string, month: string, day: string): string =>
   `${year}-${month.padStart(2, "0")}-${day.padStart(2, "0")}`;
 
-export function dateOf(text: string, { dateOrder }: Notation): string {
+export function dateOf(text: string, { dateOrder }: NotationOptions): string {
   for (const pattern of NAMED_DATES) {
     const { day = "", name, year = "" } = pattern.exec(text)?.groups ?? {};
     const month = name === undefined ? 0 : 1 + MONTHS.findIndex((each) => each.startsWith(name.toLowerCase()));

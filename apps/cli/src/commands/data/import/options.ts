@@ -5,7 +5,6 @@ export interface ImportOptions extends CommonOptions, SourceOptions {
   readonly operation: string;
   readonly rows?: string;
   readonly set?: string[];
-  readonly format?: "jsonl" | "csv";
   readonly keyFile?: string;
   readonly clientUrl?: string;
   readonly dryRun: boolean;

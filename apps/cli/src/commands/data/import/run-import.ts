@@ -1,19 +1,8 @@
 /** Runs `redoubt data import`: connects the file, the cluster, the saved progress and the file of rejected rows. */
-import { createHash, randomUUID } from "node:crypto";
-import {
-  appendFileSync,
-  createReadStream,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
+import { createHash } from "node:crypto";
+import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ContractJson } from "@redoubt/application";
 import { createClient, type Outcome } from "@redoubt/client";
@@ -24,10 +13,14 @@ import { CommandFailure } from "../../../failure.ts";
 import { note, printJson, printResult } from "../../../output.ts";
 import { currentConnection } from "../../../remote/options.ts";
 import { bundle, lineOf } from "../../application/app-bundle.ts";
-import { type Progress, type Rejection, sendRows, type Verdict } from "./batches.ts";
+import { type Rejection, sendRows, type Verdict } from "./batches.ts";
+import { openCsv } from "./csv.ts";
+import { openJsonLines } from "./json-lines.ts";
 import type { ImportOptions } from "./options.ts";
-import { openCsv, openJsonLines, type Source } from "./source.ts";
+import { ProgressFiles } from "./progress-files.ts";
+import type { Source } from "./source.ts";
 import { Target } from "./target.ts";
+import { zoneFormat } from "./times.ts";
 
 const RETRY_FOR_MS = 120_000;
 const PROGRESS_MS = 2_000;
@@ -35,11 +28,12 @@ const REASONS_SHOWN = 10;
 /** The pause after a batch, as a share of its duration, leaves the cluster to other requests. */
 const PAUSE_SHARE = 0.5;
 
-interface Saved extends Progress {
-  readonly id: string;
-  /** Of the file, the options and the client key. */
-  readonly fingerprint: string;
-  rejectedBytes: number;
+function checkTimeZone(zone: string): void {
+  try {
+    zoneFormat(zone);
+  } catch {
+    throw new CommandFailure("--time-zone: expected a name such as UTC or Europe/Berlin", 2);
+  }
 }
 
 async function contractOf({ app, data }: ImportOptions): Promise<ContractJson> {
@@ -57,20 +51,30 @@ async function contractOf({ app, data }: ImportOptions): Promise<ContractJson> {
 export async function runImport(file: string, options: ImportOptions): Promise<void> {
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) throw new CommandFailure(`${file} is not a file`, 2);
   if (options.app !== undefined && !options.dryRun) throw new CommandFailure("--app needs --dry-run", 2);
+  if (options.timeZone !== undefined) checkTimeZone(options.timeZone);
   const target = new Target(await contractOf(options), options.operation, options.rows, options.set ?? []);
   const format = options.format ?? (/\.(jsonl|ndjson|json)$/i.test(file) ? "jsonl" : "csv");
-  const source = format === "csv" ? await openCsv(file, target, options) : openJsonLines(file, target, options);
+  const source = format !== "jsonl" ? await openCsv(file, target, options) : openJsonLines(file, target, options);
   // A file that cannot be read to its end is refused before anything is sent.
   let total = 0;
   for await (const _ of source.rows()) total++;
-  const { rejected, rejectedFile } = await (options.dryRun
+  const { rejected, rejectedFiles } = await (options.dryRun
     ? preview(source, target)
     : send(file, source, target, total, options));
   for (const text of source.notes) note(text);
   const accepted = total - rejected;
-  const where = rejectedFile === null ? "" : `; correct and import ${rejectedFile}`;
+  const rejectedFile = rejectedFiles[0] ?? null;
+  const where = rejectedFile === null ? "" : `; correct and import ${rejectedFiles.join(" and ")}`;
   const text = `${accepted} rows ${options.dryRun ? "are valid" : "imported"}, ${rejected} rejected${where}`;
-  const result = { rows: total, accepted, rejected, rejectedFile, dryRun: options.dryRun, notes: [...source.notes] };
+  const result = {
+    rows: total,
+    accepted,
+    rejected,
+    rejectedFile,
+    rejectedFiles,
+    dryRun: options.dryRun,
+    notes: [...source.notes],
+  };
   printResult(options.json, result, text);
   if (rejected > 0) throw new CommandFailure("");
 }
@@ -88,7 +92,7 @@ async function preview(source: Source, target: Target) {
       for (const each of rejected) note(reasonOf(each));
     },
   });
-  return { rejected: progress.rejected, rejectedFile: null };
+  return { rejected: progress.rejected, rejectedFiles: [] };
 }
 
 async function send(file: string, source: Source, target: Target, total: number, options: ImportOptions) {
@@ -97,14 +101,8 @@ async function send(file: string, source: Source, target: Target, total: number,
     throw new CommandFailure("a remote cluster needs --client-url and --key-file", 2);
   const key = readSecret("--key-file", keyFile) ?? (await defaultClientKey(data));
   const url = clientUrl ?? (await apiOf(data).cluster.settings.query()).clientUrl;
-  const stateFile = `${file}.progress`;
-  const rejectedFile = `${file.slice(0, file.length - extname(file).length)}.rejected${extname(file)}`;
-  const saved = resume(stateFile, rejectedFile, await fingerprintOf(file, key, options));
-  const write = (): void => {
-    writeFileSync(`${stateFile}.tmp`, JSON.stringify(saved), { mode: 0o600, flush: true });
-    renameSync(`${stateFile}.tmp`, stateFile);
-  };
-  write();
+  const files = await ProgressFiles.open(file, await fingerprintOf(file, key, options), source.rejectedHeader, note);
+  const { saved } = files;
   const client = createClient({ url, key, attemptLimitMs: 15_000 });
   let shownAt = performance.now();
   try {
@@ -116,15 +114,9 @@ async function send(file: string, source: Source, target: Target, total: number,
         return verdictOf(outcome);
       },
       save(_, rejected) {
-        if (rejected.length > 0) {
-          const lines = rejected.map((each) => each.source.rejected(reasonOf(each))).join("");
-          const text = (saved.rejectedBytes === 0 ? source.rejectedHeader : "") + lines;
-          appendFileSync(rejectedFile, text, { mode: 0o600, flush: true });
-          saved.rejectedBytes += Buffer.byteLength(text);
-          if (saved.rejected - rejected.length < REASONS_SHOWN)
-            for (const each of rejected.slice(0, REASONS_SHOWN)) note(reasonOf(each));
-        }
-        write();
+        files.save(rejected.map((each) => each.source.rejected(reasonOf(each))).join(""));
+        if (saved.rejected - rejected.length < REASONS_SHOWN)
+          for (const each of rejected.slice(0, REASONS_SHOWN)) note(reasonOf(each));
         if (performance.now() - shownAt < PROGRESS_MS) return;
         shownAt = performance.now();
         note(`${saved.done} of ${total} rows, ${saved.rejected} rejected`);
@@ -136,7 +128,7 @@ async function send(file: string, source: Source, target: Target, total: number,
   } finally {
     client.close();
   }
-  return { rejected: saved.rejected, rejectedFile: saved.rejected > 0 ? rejectedFile : null };
+  return { rejected: saved.rejected, rejectedFiles: files.rejectedFiles };
 }
 
 async function fingerprintOf(file: string, key: string, options: ImportOptions): Promise<string> {
@@ -144,27 +136,11 @@ async function fingerprintOf(file: string, key: string, options: ImportOptions):
   const hash = createHash("sha256").update(
     JSON.stringify([key, operation, rows, set, format, encoding, decimal, dateOrder]),
   );
+  // Without these, the fingerprint is the one that release 0.2.0 saved.
+  const further = [options.columns, options.timeZone, options.text, options.null];
+  if (further.some((each) => each !== undefined)) hash.update(JSON.stringify(further));
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
   return hash.digest("hex");
-}
-
-function resume(stateFile: string, rejectedFile: string, fingerprint: string): Saved {
-  const saved = existsSync(stateFile) ? (JSON.parse(readFileSync(stateFile, "utf8")) as Saved) : undefined;
-  if (!saved) {
-    if (existsSync(rejectedFile)) throw new CommandFailure(`${rejectedFile} already exists; move it away`, 2);
-    return { id: randomUUID(), fingerprint, done: 0, rejected: 0, size: 1, closed: 0, rejectedBytes: 0 };
-  }
-  if (saved.fingerprint !== fingerprint)
-    throw new CommandFailure(
-      `an earlier import got through ${saved.done} rows with other content, options or key; to send every row again, delete ${stateFile}`,
-      2,
-    );
-  note(`continuing after ${saved.done} rows, as ${stateFile} records`);
-  // Rows that were appended after the last save are rejected again.
-  const size = statSync(rejectedFile, { throwIfNoEntry: false })?.size ?? 0;
-  if (size > saved.rejectedBytes) truncateSync(rejectedFile, saved.rejectedBytes);
-  else saved.rejectedBytes = size;
-  return saved;
 }
 
 /** Anything but a refusal stops the import, because repeated failures would get its client blocked. */

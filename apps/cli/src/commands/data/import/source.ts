@@ -1,20 +1,13 @@
-/** Reads the rows of a CSV or JSON Lines file as a stream, and writes rejected ones in a form that it can read again. */
+/** What the readers of all formats have in common. They stream rows, and write rejected ones so that they read the same. */
 import { createReadStream } from "node:fs";
-import { pipeline, Readable } from "node:stream";
-import { parse } from "csv-parse";
-import { parse as parseAll } from "csv-parse/sync";
 import { CommandFailure } from "../../../failure.ts";
-import { cellReader, type Field, parseExactly } from "./cells.ts";
-import { type Notation, RowProblem } from "./notation.ts";
-import { type Cells, ColumnSurvey, isTotalRow } from "./survey.ts";
-import type { Target, Values } from "./target.ts";
+import type { NotationOptions } from "./notation.ts";
+import type { Values } from "./target.ts";
 
 /** One row of a file that is imported. @limit Sizes */
-const ROW_CHARACTERS_MAX = 1024 * 1024;
-const HEADER_ROWS_MAX = 30;
-const ERROR_COLUMN = "$error";
-const OBJECT_COLUMN = "$object";
-const FENCE = "```";
+export const ROW_CHARACTERS_MAX = 1024 * 1024;
+export const ERROR_COLUMN = "$error";
+export const OBJECT_COLUMN = "$object";
 
 export interface SourceRow {
   readonly line: number;
@@ -27,16 +20,26 @@ export interface SourceRow {
 export interface Source {
   readonly rows: () => AsyncGenerator<SourceRow, void>;
   readonly rejectedHeader: string;
-  /** What was ignored in the rows read so far. */
+  /** What was ignored or changed in the rows read so far. */
   readonly notes: Set<string>;
 }
 
-export interface SourceOptions extends Pick<Notation, "decimal" | "dateOrder"> {
+export interface SourceOptions extends NotationOptions {
+  readonly format?: "jsonl" | "csv" | "postgres" | undefined;
   readonly encoding?: string | undefined;
+  /** The names for a file without a header row, separated by commas. */
+  readonly columns?: string | undefined;
 }
 
+/** Columns match fields by this form of their names. */
+export const plainName = (name: string): string =>
+  name
+    .normalize()
+    .toLowerCase()
+    .replace(/[\s_-]/g, "");
+
 /** A byte-order mark wins over `encoding`. */
-async function* textOf(file: string, encoding = "utf-8"): AsyncGenerator<string, void> {
+export async function* textOf(file: string, encoding = "utf-8"): AsyncGenerator<string, void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   try {
     for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>) {
@@ -54,170 +57,17 @@ async function* textOf(file: string, encoding = "utf-8"): AsyncGenerator<string,
   }
 }
 
-const DIALECT = { record_delimiter: ["\r\n", "\n", "\r"], trim: true, relax_quotes: true, relax_column_count: true };
-const plainName = (name: string): string =>
-  name
-    .normalize()
-    .toLowerCase()
-    .replace(/[\s_-]/g, "");
-const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`;
-
-/** The row and delimiter that name the most fields. */
-function headerOf(start: string, { fields }: Target): { delimiter: string; index: number; names: string[] } {
-  const known = new Set(fields.map(({ name }) => plainName(name)));
-  let best = { delimiter: ",", index: 0, names: [] as string[], matches: 0 };
-  for (const delimiter of [",", ";", "\t", "|"]) {
-    const records = parseAll(start, { ...DIALECT, delimiter, to: HEADER_ROWS_MAX, skip_records_with_error: true });
-    for (const [index, names] of records.entries()) {
-      const matches = new Set(names.map(plainName).filter((name) => known.has(name))).size;
-      if (matches > best.matches) best = { delimiter, index, names, matches };
-    }
+/** The lines that are not empty, without their ends. */
+export async function* linesOf(file: string, encoding?: string): AsyncGenerator<{ line: number; text: string }, void> {
+  let [rest, line] = ["", 0];
+  for await (const chunk of textOf(file, encoding)) {
+    // A CR at the end of a chunk may be half of a CRLF.
+    const lines = (rest + chunk).split(/\r?\n|\r(?!$)/);
+    rest = lines.pop() ?? "";
+    for (const text of lines) if (++line && text !== "") yield { line, text };
+    if (rest.length > ROW_CHARACTERS_MAX)
+      throw new CommandFailure(`line ${line + 1} has more than ${ROW_CHARACTERS_MAX} characters`, 2);
   }
-  if (best.matches > 0) return best;
-  throw new CommandFailure(
-    `the file has no header row; expected columns: ${fields.map(({ name }) => name).join(", ")}`,
-    2,
-  );
-}
-
-function columnsOf(names: readonly string[], { fields }: Target): { field: Field; at: number }[] {
-  return fields.flatMap((field) => {
-    const exact = names.flatMap((name, at) => (name === field.name ? at : []));
-    const isAlike = (name: string): boolean =>
-      plainName(name) === plainName(field.name) && !fields.some((other) => other.name === name);
-    const [at, another] = [...exact, ...names.flatMap((name, index) => (isAlike(name) ? index : []))];
-    if (another !== undefined) throw new CommandFailure(`the file has two columns for ${field.name}`, 2);
-    if (at === undefined && field.isRequired)
-      throw new CommandFailure(
-        `the file has no column ${field.name}${field.isInRow ? "" : `; add it, or give --set ${field.name}=VALUE`}`,
-        2,
-      );
-    return at === undefined ? [] : { field, at };
-  });
-}
-
-interface CsvRecord {
-  readonly line: number;
-  readonly cells: Cells;
-  readonly text: string;
-}
-
-/** The rows below the header that are not empty. */
-async function* recordsOf(
-  file: string,
-  { encoding }: SourceOptions,
-  { delimiter, index }: ReturnType<typeof headerOf>,
-): AsyncGenerator<CsvRecord, void> {
-  const cast = (cell: string, { quoting }: { quoting: boolean }) => (cell === "" && !quoting ? null : cell);
-  const parser = parse({ ...DIALECT, delimiter, raw: true, cast, max_record_size: ROW_CHARACTERS_MAX });
-  // An error reaches the loop, because it destroys the parser.
-  pipeline(Readable.from(textOf(file, encoding)), parser, () => undefined);
-  let [count, next] = [0, 1];
-  for await (const { record, raw } of parser as AsyncIterable<{ record: Cells; raw: string }>) {
-    const text = raw.replace(/^[\r\n]+|[\r\n]+$/g, "");
-    const line = next;
-    next += text.split(/\r\n?|\n/).length;
-    if (count++ > index && record.some(Boolean)) yield { line, cells: record, text };
-  }
-}
-
-/** Returns the line of a last row that holds no data: totals, or the end of a Markdown code block. */
-async function surveyRecords(
-  records: AsyncIterable<CsvRecord>,
-  surveys: ReadonlyMap<number, ColumnSurvey>,
-  isFenced: boolean,
-): Promise<number | undefined> {
-  let last: CsvRecord | undefined;
-  for await (last of records) for (const [at, survey] of surveys) survey.see(last.cells[at]?.trim() ?? "");
-  return last && (isFenced ? last.text.trim() === FENCE : isTotalRow(last.cells, surveys)) ? last.line : undefined;
-}
-
-function notesOn(name: string, { decimal, dateOrder, currency }: Notation, given: SourceOptions): string[] {
-  return [
-    ...(decimal === "comma" && !given.decimal ? [`column ${name} has decimal commas`] : []),
-    ...(dateOrder && !given.dateOrder ? [`column ${name} has dates in the order ${dateOrder}`] : []),
-    ...(currency ? [`${currency} in column ${name} is ignored`] : []),
-  ];
-}
-
-export async function openCsv(file: string, target: Target, options: SourceOptions): Promise<Source> {
-  let start = "";
-  for await (start of textOf(file, options.encoding)) break;
-  const header = headerOf(start, target);
-  const { delimiter, index, names } = header;
-  const given: Notation = { ...options, delimiter, isExport: names.includes(OBJECT_COLUMN) };
-  const found = columnsOf(names, target);
-  const surveys = new Map(given.isExport ? [] : found.map(({ field, at }) => [at, new ColumnSurvey(field, given)]));
-  const footer = given.isExport
-    ? undefined
-    : await surveyRecords(recordsOf(file, options, header), surveys, start.startsWith(FENCE));
-  const unread = names.filter((name, at) => /^[^$]/.test(name) && !found.some((column) => column.at === at));
-  const notes = new Set(unread.map((name) => `column ${name} is ignored`));
-  if (index > 0) notes.add(`${index} row(s) above the header are ignored`);
-  if (footer !== undefined) notes.add(`line ${footer} ends the table and is ignored`);
-  const columns = found.map(({ field, at }) => {
-    const notation = surveys.get(at)?.notation ?? given;
-    for (const text of notesOn(field.name, notation, options)) notes.add(text);
-    return { name: field.name, at, read: cellReader(field, notation), isSecret: field.schema.writeOnly === true };
-  });
-  const width = names.findLastIndex((name) => name !== "") + 1;
-  const valuesOf = (cells: Cells): Values => {
-    if (cells.length < width || cells.slice(width).some(Boolean))
-      throw new RowProblem(`the row has ${cells.length} cells, and the header ${width}`);
-    const values: Values = {};
-    for (const { name, at, read, isSecret } of columns)
-      try {
-        values[name] = read(cells[at] ?? null);
-      } catch (error) {
-        if (!(error instanceof RowProblem)) throw error;
-        throw new RowProblem(
-          `${name}: ${isSecret ? "the value" : JSON.stringify(cells[at]?.slice(0, 40))} ${error.message}`,
-        );
-      }
-    return values;
-  };
-  async function* rows(): AsyncGenerator<SourceRow, void> {
-    for await (const { line, cells, text } of recordsOf(file, options, header))
-      if (line !== footer)
-        yield { line, values: () => valuesOf(cells), rejected: (reason) => `${quoted(reason)}${delimiter}${text}\r\n` };
-  }
-  return { rows, notes, rejectedHeader: `\ufeff${[ERROR_COLUMN, ...names].map(quoted).join(delimiter)}\r\n` };
-}
-
-export function openJsonLines(file: string, { fields }: Target, options: SourceOptions): Source {
-  const notes = new Set<string>();
-  const known = new Map(fields.map((field) => [field.name, field]));
-  const valuesOf = (text: string): Values => {
-    const values = parseExactly(text) as Values;
-    if (!text.startsWith("{")) throw new RowProblem("is not a JSON object");
-    const key = typeof values[OBJECT_COLUMN] === "string" ? values[OBJECT_COLUMN].split("/") : [];
-    for (const [name, value] of Object.entries(values)) {
-      const field = known.get(name);
-      if (!field && !name.startsWith("$") && notes.size < 100) notes.add(`field ${name} is ignored`);
-      // An export writes the parts of a key as text.
-      if (field?.schema.type === "integer" && key.includes(value as string)) values[name] = Number(value);
-    }
-    return values;
-  };
-  const rowOf = (text: string, line: number): SourceRow => ({
-    line,
-    values: () => valuesOf(text),
-    rejected(reason) {
-      const rest = text.replace(/^\{("\$error":"(?:[^"\\]|\\.)*",?)?/, "");
-      const error = `{"${ERROR_COLUMN}":${JSON.stringify(reason)}`;
-      return text.startsWith("{") ? `${error}${/^\s*\}/.test(rest) ? "" : ","}${rest}\n` : `${text}\n`;
-    },
-  });
-  async function* rows(): AsyncGenerator<SourceRow, void> {
-    let [rest, line] = ["", 0];
-    for await (const chunk of textOf(file, options.encoding)) {
-      const lines = (rest + chunk).split("\n");
-      rest = lines.pop() ?? "";
-      for (const text of lines) if (++line && text.trim() !== "") yield rowOf(text.trim(), line);
-      if (rest.length > ROW_CHARACTERS_MAX)
-        throw new CommandFailure(`line ${line + 1} has more than ${ROW_CHARACTERS_MAX} characters`, 2);
-    }
-    if (rest.trim() !== "") yield rowOf(rest.trim(), line + 1);
-  }
-  return { rows, notes, rejectedHeader: "" };
+  const text = rest.replace(/\r$/, "");
+  if (text !== "") yield { line: line + 1, text };
 }

@@ -74,14 +74,22 @@ export class Target {
         2,
       );
     try {
-      this.#fixed[field.name] = cellReader(field, { isExport: false, delimiter: "," })(
-        entry.slice(field.name.length + 1),
-      );
+      const text = entry.slice(field.name.length + 1).normalize();
+      const read = cellReader(field, { text: "exact", isPointUsual: true });
+      this.#fixed[field.name] = read({ text, isQuoted: text !== "" });
     } catch (error) {
       throw error instanceof RowProblem
         ? new CommandFailure(`--set ${field.name}: the value ${error.message}`, 2)
         : error;
     }
+  }
+
+  /** The parts of an object's key with their names; none if the contract lacks its type. */
+  keyOf(object: string): [name: string, part: string][] {
+    const [type = "", ...parts] = object.split("/");
+    const { objects } = this.#contract;
+    const key = Object.hasOwn(objects, type) ? objects[type]?.key : undefined;
+    return key?.split("/").map((name, at) => [name.slice(1, -1), parts[at] ?? ""]) ?? [];
   }
 
   /** Throws a RowProblem unless the regulator would admit the row. */

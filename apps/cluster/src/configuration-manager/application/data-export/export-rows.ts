@@ -1,6 +1,7 @@
 /** The rows of an export: an object's name, the parts of its key, and its fields without secrets. Pure. */
 import { alternativesOf, fieldNamesOf, fieldSchemas, type ObjectContract, typesOf } from "@redoubt/application";
-import { csvLines, EXPLICIT_NULL } from "../../../adapters/csv-writer.ts";
+import type { DecimalMark } from "@redoubt/shared";
+import { csvLines, EXPLICIT_NULL, spreadsheetLines } from "../../../adapters/csv-writer.ts";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { AdministrationError } from "../../api/actor.ts";
 
@@ -24,8 +25,10 @@ export class ExportRows {
   readonly #columns: readonly string[];
   /** Columns in which an empty cell would not tell null from absent. */
   readonly #nullish: ReadonlySet<string>;
+  readonly #spreadsheet: DecimalMark | undefined;
 
-  constructor(type: ObjectContract, omitted: readonly string[]) {
+  constructor(type: ObjectContract, omitted: readonly string[], spreadsheet?: DecimalMark) {
+    this.#spreadsheet = spreadsheet;
     this.#type = type;
     this.#omitted = omitted;
     const { schema } = type;
@@ -42,13 +45,17 @@ export class ExportRows {
   }
 
   header(format: ExportFormat): string {
-    return format === "csv" ? csvLines([this.#columns]) : "";
+    return format === "csv" ? this.#lines([this.#columns], true) : "";
   }
 
   text(format: ExportFormat, values: ReadonlyMap<string, unknown>): string {
     const rows = [...values].map(([object, value]) => this.#rowOf(object, value));
-    if (format === "csv") return csvLines(rows.map((row) => this.#cellsOf(row)));
+    if (format === "csv") return this.#lines(rows.map((row) => this.#cellsOf(row)));
     return rows.map((row) => `${JSON.stringify(row)}\n`).join("");
+  }
+
+  #lines(rows: readonly (readonly unknown[])[], isHeader = false): string {
+    return this.#spreadsheet ? spreadsheetLines(rows, this.#spreadsheet, isHeader) : csvLines(rows);
   }
 
   #rowOf(object: string, value: unknown): Row {

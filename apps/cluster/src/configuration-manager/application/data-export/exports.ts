@@ -1,6 +1,7 @@
 /** Exports in progress. Each reads the state as of one cursor, page by page, and holds the retention horizon meanwhile. */
 import { join } from "node:path";
 import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
+import type { DecimalMark } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { History, HistoryCursor } from "../history/stream-types.ts";
 import type { Timeline } from "../history/timeline.ts";
@@ -28,6 +29,8 @@ export interface ExportRequest {
   readonly types?: readonly string[] | undefined;
   readonly format: ExportFormat;
   readonly confidential: boolean;
+  /** Protects the columns of CSV, for a spreadsheet with this decimal mark. */
+  readonly spreadsheet?: DecimalMark | undefined;
 }
 
 interface Running {
@@ -51,12 +54,14 @@ export class Exports {
     return applications.contractOf(applications.current);
   }
 
-  async start({ types: asked, format, confidential }: ExportRequest, actor: Actor) {
+  async start({ types: asked, format, confidential, spreadsheet }: ExportRequest, actor: Actor) {
     const { history, applications, bundles } = this.#parts;
     const cursor = await history.end();
     const chosen = chosenTypes(this.contract, asked);
     const omittedOf = ({ type }: ObjectContract): string[] => (confidential ? [] : this.#confidentialFields(type));
-    const types = new Map(chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type)) }]));
+    const types = new Map(
+      chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type), spreadsheet) }]),
+    );
     const bundle = join(bundles, applications.current);
     const id = this.#running.open(actor, () => ({
       cursor,
@@ -66,7 +71,13 @@ export class Exports {
       release: history.hold("An export", cursor),
     }));
     const omitted = chosen.flatMap((type) => omittedOf(type).map((field) => `${type.type}.${field}`));
-    return { id, cursor: this.#parts.timeline.publish(cursor), types: [...types.keys()], omitted };
+    return {
+      id,
+      cursor: this.#parts.timeline.publish(cursor),
+      types: [...types.keys()],
+      omitted,
+      ...(spreadsheet && { spreadsheet }),
+    };
   }
 
   /** A field stays confidential if any deployed version declared it so. */

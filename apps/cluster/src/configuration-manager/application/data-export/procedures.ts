@@ -10,6 +10,7 @@ const exportInput = z
   .object({
     types: typesInput,
     format: z.enum(["jsonl", "csv"]),
+    spreadsheet: z.enum(["point", "comma"]).optional(),
     confidential: z.boolean().default(false),
     reason: reasonInput.optional(),
   })

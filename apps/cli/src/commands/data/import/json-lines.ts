@@ -1,0 +1,79 @@
+/** Reads JSON Lines, and a JSON array with one object on each line, as `sqlite3 -json` and `json_agg` write it. */
+import { typesOf } from "@redoubt/application";
+import { type Field, parseExactly, timeSchemaOf } from "./cells.ts";
+import { RowProblem } from "./notation.ts";
+import {
+  ERROR_COLUMN,
+  linesOf,
+  OBJECT_COLUMN,
+  plainName,
+  type Source,
+  type SourceOptions,
+  type SourceRow,
+} from "./source.ts";
+import type { Target, Values } from "./target.ts";
+import { timeOf } from "./times.ts";
+
+const NOTES_MAX = 100;
+
+/** Converts what a database writes for types that it lacks. A value that fits the field stays as it is. */
+function valueReader({ schema, isRequired }: Field, options: SourceOptions): (value: unknown) => unknown {
+  const types = typesOf(schema);
+  const isOnly = (...some: string[]): boolean => [...types].every((type) => type === "null" || some.includes(type));
+  const [isFlag, isNested, time] = [isOnly("boolean"), isOnly("array", "object"), timeSchemaOf(schema)];
+  return (value) => {
+    if (value === null) return isRequired || types.has("null") || types.has("any") ? null : undefined;
+    if (isFlag && (value === 0 || value === 1)) return value === 1;
+    if (typeof value !== "string") return value;
+    if (isNested && /^[[{]/.test(value)) return parseExactly(value);
+    return time?.format === "date-time" ? timeOf(value, time, options) : value;
+  };
+}
+
+export function openJsonLines(file: string, { fields }: Target, options: SourceOptions): Source {
+  const notes = new Set<string>();
+  const readers = fields.map((field) => ({ ...field, read: valueReader(field, options) }));
+  const exact = new Map(readers.map((field) => [field.name, field]));
+  const alike = new Map(readers.map((field) => [plainName(field.name), field]));
+  const valuesOf = (text: string): Values => {
+    const given = parseExactly(text) as Values;
+    if (!text.startsWith("{")) throw new RowProblem("is not a JSON object");
+    const key = typeof given[OBJECT_COLUMN] === "string" ? given[OBJECT_COLUMN].split("/") : [];
+    const values: Values = {};
+    for (const [name, value] of Object.entries(given)) {
+      const field = exact.get(name) ?? alike.get(plainName(name));
+      if (!field || (field.name !== name && [given, values].some((each) => Object.hasOwn(each, field.name)))) {
+        if (!name.startsWith("$") && notes.size < NOTES_MAX) notes.add(`field ${name} is ignored`);
+        continue;
+      }
+      // An export writes the parts of a key as text.
+      const isKeyNumber = field.schema.type === "integer" && key.includes(value as string);
+      try {
+        values[field.name] = isKeyNumber ? Number(value) : field.read(value);
+      } catch (error) {
+        throw error instanceof RowProblem ? new RowProblem(`${name}: the value ${error.message}`) : error;
+      }
+    }
+    return values;
+  };
+  const rowOf = (text: string, line: number): SourceRow => ({
+    line,
+    values: () => valuesOf(text),
+    rejected(reason) {
+      const rest = text.replace(/^\{("\$error":"(?:[^"\\]|\\.)*",?)?/, "");
+      const error = `{"${ERROR_COLUMN}":${JSON.stringify(reason)}`;
+      return text.startsWith("{") ? `${error}${/^\s*\}/.test(rest) ? "" : ","}${rest}\n` : `${text}\n`;
+    },
+  });
+  async function* rows(): AsyncGenerator<SourceRow, void> {
+    let isArray: boolean | undefined;
+    for await (const { line, text } of linesOf(file, options.encoding)) {
+      // In an indented array, an object on a line of its own may be part of a row.
+      isArray ??= /^\[\{.*\}[,\]] ?$/s.test(text);
+      const row = isArray ? text.trim().replace(/^\[?(\{.*\})[,\]]$/s, "$1") : text.trim();
+      if (row !== "") yield rowOf(row, line);
+    }
+  }
+  // Rejected rows are UTF-8, which the mark says to an import that is given the same --encoding.
+  return { rows, notes, rejectedHeader: options.encoding === undefined ? "" : "\ufeff" };
+}
