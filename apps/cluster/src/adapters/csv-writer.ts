@@ -1,5 +1,13 @@
 /** Writes CSV as RFC 4180 describes it, in which text stays text when a spreadsheet opens it. Pure. */
-import { type DecimalMark, escapeCell, NULL_CELL, numberCell, protectCell, SHORTENED_NUMBER } from "@redoubt/shared";
+import {
+  type DecimalMark,
+  escapeCell,
+  NULL_CELL,
+  numberCell,
+  protectCell,
+  protectedTitle,
+  SHORTENED_NUMBER,
+} from "@redoubt/shared";
 import { type Options, stringify } from "csv-stringify/sync";
 
 /** A null that must differ from an empty cell. */
@@ -36,6 +44,6 @@ export function spreadsheetLines(
   return stringify(rows as unknown[][], {
     ...OPTIONS,
     delimiter: decimal === "comma" ? ";" : ",",
-    cast: { ...OPTIONS.cast, number, string: isHeader ? (name) => `'${name}` : protectCell },
+    cast: { ...OPTIONS.cast, number, string: isHeader ? protectedTitle : protectCell },
   });
 }

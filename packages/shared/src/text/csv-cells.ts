@@ -36,6 +36,11 @@ export const protectCell = (text: string): string =>
 
 export const unprotectCell = (cell: string): string => cell.replace(/^'/, "");
 
+/** A name such as `@type` has one apostrophe even if its column is not protected. */
+export const protectedTitle = (name: string): string => `'${escapeCell(name)}`;
+
+export const nameOfTitle = (title: string): string => unescapeCell(unprotectCell(title));
+
 export type DecimalMark = "point" | "comma";
 
 /** Three decimals get a fourth, so that the mark cannot be taken for a thousands separator. */

@@ -1,5 +1,5 @@
 /** Reads a CSV file, or one in PostgreSQL's text format. A first pass finds the notation of each column. */
-import { NULL_CELL, SHORTENED_NUMBER, unprotectCell } from "@redoubt/shared";
+import { NULL_CELL, protectedTitle, SHORTENED_NUMBER, unprotectCell } from "@redoubt/shared";
 import { CsvError } from "csv-parse";
 import { CommandFailure } from "../../../failure.ts";
 import { allowsEmptyText, type Field } from "./cells.ts";
@@ -33,7 +33,7 @@ function columnsOf(names: readonly string[], { fields }: Target): { field: Field
 
 function notationOf({ names, titles, delimiter, syntax }: Table, at: number, options: SourceOptions): Notation {
   if (syntax === "postgres") return { text: "exact", null: NULL_CELL, ...options, isPointUsual: true };
-  const [isExport, isProtected] = [names.includes(OBJECT_COLUMN), titles[at] !== names[at]];
+  const [isExport, isProtected] = [names.includes(OBJECT_COLUMN), titles[at] === protectedTitle(names[at] ?? "")];
   const isOwn = isExport || isProtected || names.includes(ERROR_COLUMN);
   // Redoubt has its own marks for null, also in the rejected rows of a file that had another.
   return {
@@ -151,7 +151,9 @@ function rejectedWriter({ table, columns, hasDecimalCommas }: Layout) {
     isQuoted || text.includes(delimiter) || /["\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
   const lineOf = (error: string, cells: readonly Cell[]): string =>
     `${[quoted(error), ...cells].map(written).join(delimiter)}\r\n`;
-  const header = titles.map((title, at) => (columns.get(at)?.needsProtection ? `'${names[at]}` : title));
+  const header = titles.map((title, at) =>
+    columns.get(at)?.needsProtection ? protectedTitle(names[at] ?? "") : title,
+  );
   return {
     header: `\ufeff${lineOf(ERROR_COLUMN, header.map(quoted).map(unreadCell))}`,
     row: (reason: string, cells: readonly Cell[], fits: boolean): string =>

@@ -1,6 +1,6 @@
 /** Finds the header and the format of a table, and splits its rows into cells. */
 import { pipeline, Readable } from "node:stream";
-import { unprotectCell } from "@redoubt/shared";
+import { nameOfTitle } from "@redoubt/shared";
 import { parse } from "csv-parse";
 import { parse as parseAll } from "csv-parse/sync";
 import { CommandFailure } from "../../../failure.ts";
@@ -58,7 +58,7 @@ function findHeader(start: string, { fields }: Target): Header | undefined {
     for (const [index, titles] of firstRows(start, delimiter).entries()) {
       const matches = new Set(
         titles
-          .map(unprotectCell)
+          .map(nameOfTitle)
           .map(plainName)
           .filter((name) => known.has(name)),
       ).size;
@@ -107,7 +107,7 @@ export async function openTable(file: string, target: Target, options: SourceOpt
   let start = "";
   for await (start of textOf(file, encoding)) break;
   const header = headerOf(start, target, options);
-  const names = header.titles.map(unprotectCell);
+  const names = header.titles.map(nameOfTitle);
   const isOwn = header.titles.some((title) => [ERROR_COLUMN, OBJECT_COLUMN].includes(title) || title.startsWith("'"));
   const hasTabs = header.delimiter === "\t";
   if (format === "postgres" && !isOwn && !hasTabs && names.length > 1)
