@@ -114,7 +114,7 @@ check("an ambiguous number is rejected, and its correction survives a repeated i
 const COLUMNS = "id,memo,weight,cents,active,due,created_at,tags";
 const ROWS_LITERAL = `'${JSON.stringify(fragile).replaceAll("createdAt", "created_at").replaceAll("'", "''")}'`;
 
-check("what psql writes is imported", [exportsMade], async () => {
+check("what psql writes is imported", async () => {
   const settings = { timezone: "America/St_Johns" };
   const postgres = (await startDebianPostgres({ settings })) ?? assert.fail("this check needs: apt install postgresql");
   const psql = (command: string, ...flags: string[]): Buffer =>
@@ -140,7 +140,7 @@ check("what psql writes is imported", [exportsMade], async () => {
   return expectStored(["copy", "text", "bare", "marked", "rows"], fragile);
 });
 
-check("what sqlite3 writes is imported", [exportsMade], async () => {
+check("what sqlite3 writes is imported", async () => {
   const sqlite = (command: string, ...flags: string[]): Buffer =>
     execFileSync("sqlite3", [...flags, path("items.db"), command]);
   sqlite(`CREATE TABLE item (id TEXT, memo TEXT, weight REAL, cents INTEGER, active INTEGER, due TEXT, created_at TEXT, tags TEXT);

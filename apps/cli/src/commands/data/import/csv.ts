@@ -67,6 +67,7 @@ interface Layout {
   readonly columns: ReadonlyMap<number, Column>;
   /** The line of a last row that holds no data. */
   readonly footer: number | undefined;
+  readonly count: number;
   readonly hasDecimalCommas: boolean;
   /** Columns of an export in which a spreadsheet may have turned `""` into an empty cell. */
   readonly doubtful: readonly string[];
@@ -101,7 +102,7 @@ async function layoutOf(table: Table, target: Target, options: SourceOptions): P
     const mayHaveLost = notation.isExport && !notation.isProtected && hasEmptyCell && !hasEmptyText;
     return mayHaveLost && allowsEmptyText(field.schema) && columns.get(at)?.read(EMPTY) !== "" ? field.name : [];
   });
-  return { table, columns, footer, hasDecimalCommas, doubtful };
+  return { table, columns, footer, count: footer === undefined ? count : count - 1, hasDecimalCommas, doubtful };
 }
 
 const widthOf = ({ names }: Table): number => names.findLastIndex((name) => name !== "") + 1;
@@ -189,5 +190,5 @@ export async function openCsv(file: string, target: Target, options: SourceOptio
       if (line !== footer)
         yield { line, values: () => valuesOf(cells), rejected: (reason) => writer.row(reason, cells, fits(cells)) };
   }
-  return { rows, notes, rejectedHeader: writer.header };
+  return { rows, count: layout.count, notes, rejectedHeader: writer.header };
 }

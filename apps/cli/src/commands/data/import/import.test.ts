@@ -58,6 +58,7 @@ async function importOf(content: string | Buffer, options: SourceOptions = {}, l
       },
     );
   await (lost < 0 ? run() : expect(run()).rejects.toThrow("killed").then(run));
+  expect(saved.done).toBe(source.count ?? saved.done);
   return { stored, rejected, notes: [...source.notes].join("\n") };
 }
 

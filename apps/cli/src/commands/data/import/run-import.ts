@@ -56,8 +56,8 @@ export async function runImport(file: string, options: ImportOptions): Promise<v
   const format = options.format ?? (/\.(jsonl|ndjson|json)$/i.test(file) ? "jsonl" : "csv");
   const source = format !== "jsonl" ? await openCsv(file, target, options) : openJsonLines(file, target, options);
   // A file that cannot be read to its end is refused before anything is sent.
-  let total = 0;
-  for await (const _ of source.rows()) total++;
+  let total = source.count ?? 0;
+  if (source.count === undefined) for await (const _ of source.rows()) total++;
   const { rejected, rejectedFiles } = await (options.dryRun
     ? preview(source, target)
     : send(file, source, target, total, options));

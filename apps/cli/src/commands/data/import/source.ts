@@ -19,6 +19,8 @@ export interface SourceRow {
 
 export interface Source {
   readonly rows: () => AsyncGenerator<SourceRow, void>;
+  /** The number of rows, if the file has already been read to its end. */
+  readonly count?: number;
   readonly rejectedHeader: string;
   /** What was ignored or changed in the rows read so far. */
   readonly notes: Set<string>;
