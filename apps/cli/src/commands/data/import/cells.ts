@@ -110,6 +110,9 @@ function itemOf(item: ArrayItem, schema: JsonSchema, notation: Notation): unknow
   return item && items ? item.map((each) => itemOf(each, items, notation)) : item;
 }
 
+/** Strings, and numbers without their signs. */
+export const JSON_TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi;
+
 /** Like `JSON.parse`, but it does not round numbers. */
 export function parseExactly(text: string): unknown {
   let value: unknown;
@@ -118,7 +121,6 @@ export function parseExactly(text: string): unknown {
   } catch {
     throw new RowProblem("is not valid JSON");
   }
-  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\d[\d.e+-]*/gi))
-    if (token[0] !== '"') exactNumber(token);
+  for (const [token] of text.matchAll(JSON_TOKENS)) if (token[0] !== '"') exactNumber(token);
   return value;
 }

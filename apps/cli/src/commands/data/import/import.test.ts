@@ -83,7 +83,7 @@ test.each([
   ["id,amount\na,9007199254740993", "rounded"],
   ['{"id":"a","amount":9007199254740993}', "rounded"],
   ["id,amount\na,0.50000000000000000001", "rounded"],
-  ["id,amount\na,0.33333333333333333333", "rounded"],
+  ['[{"id":"a","amount":0.33333333333333333333}]', "rounded"],
   ["id,amount\na,1e999", "rounded"],
   ["id,amount\na,1.77262E+12", "lost digits"],
   ["$object;id;amount\nx;a;1,375", "--decimal"],
@@ -147,6 +147,7 @@ test.each([0, 1, 2, 3, 4, 5, 6])(
 
 /** Each has the row "bad", which the service refuses, with these values. */
 const NOTATIONS: [string | Buffer, SourceOptions, object][] = [
+  ['[{"id":"bad","amount":-99.999999999999999998}]', {}, { amount: -100 }],
   [
     "$object;id;amount;paid;dueOn\nx;bad;1,375;WAHR;01.02.2026\nx;b;2,5;FALSCH;24.03.2026",
     {},

@@ -1,7 +1,7 @@
 /** Reads JSON Lines, and a JSON array with one object on each line, as `sqlite3 -json` and `json_agg` write it. */
 import { typesOf } from "@redoubt/application";
-import { type Field, parseExactly, timeSchemaOf } from "./cells.ts";
-import { RowProblem } from "./notation.ts";
+import { type Field, JSON_TOKENS, parseExactly, timeSchemaOf } from "./cells.ts";
+import { RowProblem, shortestFloat } from "./notation.ts";
 import {
   ERROR_COLUMN,
   linesOf,
@@ -70,7 +70,12 @@ export function openJsonLines(file: string, { fields }: Target, options: SourceO
     for await (const { line, text } of linesOf(file, options.encoding)) {
       // In an indented array, an object on a line of its own may be part of a row.
       isArray ??= /^\[\{.*\}[,\]] ?$/s.test(text);
-      const row = isArray ? text.trim().replace(/^\[?(\{.*\})[,\]]$/s, "$1") : text.trim();
+      const row = isArray
+        ? text
+            .trim()
+            .replace(/^\[?(\{.*\})[,\]]$/s, "$1")
+            .replace(JSON_TOKENS, shortestFloat)
+        : text.trim();
       if (row !== "") yield rowOf(row, line);
     }
   }

@@ -97,11 +97,17 @@ const significantOf = (text: string): string => text.replace(/e.*|\D/gi, "").rep
 export function exactNumber(text: string): number {
   const value = Number(text);
   if (Number.isFinite(value) && significantOf(text) === significantOf(String(value))) return value;
-  // SQLite prints the binary fraction 0.1 as 0.10000000000000000555, of which the last digits are not reliable.
-  const [written = "", binary = ""] = [text, value.toPrecision(20)].map(significantOf);
-  const difference = Number(BigInt(written.slice(0, 20).padEnd(20, "0")) - BigInt(binary.padEnd(20, "0")));
-  if (value % 1 !== 0 && binary.length > 17 && written.length <= 20 && Math.abs(difference) < 100) return value;
   throw new RowProblem(`would be rounded to ${value}`);
+}
+
+/** SQLite prints a float with 20 digits, the last of them unreliable: 0.1 is 0.10000000000000000555. Other text is kept. */
+export function shortestFloat(text: string): string {
+  const value = Number(text);
+  if (!/^\d+\.\d/.test(text) || !Number.isFinite(value) || significantOf(text).length > 20) return text;
+  const digitsOf = (each: string): bigint => BigInt(significantOf(each).padEnd(20, "0"));
+  const [written, binary] = [digitsOf(text), digitsOf(value.toPrecision(20))];
+  // 99.999… has one digit less before the point than 100.
+  return [binary, 10n * binary].some((each) => Math.abs(Number(written - each)) < 100) ? String(value) : text;
 }
 
 const NUMERIC_DATE = /^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})$/;

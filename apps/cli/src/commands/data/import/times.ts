@@ -43,6 +43,9 @@ export function timeOf(text: string, { pattern }: JsonSchema, options: NotationO
   const instant = new Date(clockMs - (zone === "" ? offsetIn(options.timeZone, clockMs) : offsetMs(zone)));
   const digits = fraction.slice(1).replace(/0+$/, "");
   // The schema may demand a number of decimals.
-  const decimals = [digits && digits.padEnd(3, "0"), ...Array.from({ length: 10 }, (_, at) => digits.padEnd(at, "0"))];
+  const decimals = [
+    digits.padEnd(digits === "" ? 0 : 3, "0"),
+    ...Array.from({ length: 10 }, (_, at) => digits.padEnd(at, "0")),
+  ];
   return decimals.map((each) => `${instant.toISOString().slice(0, -5)}${each && "."}${each}Z`).find(fits) ?? text;
 }
