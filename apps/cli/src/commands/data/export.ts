@@ -34,7 +34,7 @@ export function registerExport(data: Command): void {
         "write CSV that keeps its values when a spreadsheet with this decimal mark saves it; implies --bom",
       ).choices(["point", "comma"]),
     )
-    .option("--unmask", "include confidential fields; needs --reason", false)
+    .option("--unmask", "include sensitive and confidential fields; needs --reason", false)
     .option("--reason <text>", "reason to record in the audit log")
     .action(run);
 }
@@ -53,7 +53,12 @@ async function run(file: string, options: ExportOptions): Promise<void> {
     const result = await administer(options.data, ({ data }) => exportTo(data, target, folder, options));
     const counts = Object.entries(result.objects).map(([type, count]) => `${count} ${type}`);
     const omitted = result.omitted.length > 0 ? `\nconfidential fields left out: ${result.omitted.join(", ")}` : "";
-    printResult(options.json, result, `exported ${counts.join(", ")} to ${target}${omitted}\ncursor: ${result.cursor}`);
+    const masked = result.masked ? `\nsensitive fields masked: ${result.masked.join(", ")}` : "";
+    printResult(
+      options.json,
+      result,
+      `exported ${counts.join(", ")} to ${target}${omitted}${masked}\ncursor: ${result.cursor}`,
+    );
   } finally {
     remove();
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
@@ -81,7 +86,7 @@ async function exportTo(data: Administration["data"], target: string, folder: st
   if (start !== "" && format !== "csv")
     throw new CommandFailure(`${spreadsheet ? "--spreadsheet" : "--bom"} is only for CSV; give --format csv`, 2);
   const started = await data.export.mutate({ types: asked, format, confidential, reason, spreadsheet });
-  const { id, cursor, types, omitted } = started;
+  const { id, cursor, types, omitted, masked } = started;
   const isFolder = format === "csv" && types.length > 1;
   const objects: Record<string, number> = {};
   try {
@@ -99,7 +104,7 @@ async function exportTo(data: Administration["data"], target: string, folder: st
     // The manager also ends an export that is left idle.
     await data.endExport.mutate({ id }).catch(() => undefined);
   }
-  return { file: target, format, cursor, objects, omitted };
+  return { file: target, format, cursor, objects, omitted, masked };
 }
 
 /** Returns the number of objects. */

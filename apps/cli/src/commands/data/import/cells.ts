@@ -1,5 +1,5 @@
 /** Converts the cell of a table to the value that a schema expects. What is ambiguous is an error. Pure. */
-import { alternativesOf, type JsonSchema, typesOf } from "@redoubt/application";
+import { alternativesOf, type JsonSchema, typesOf, EXPORT_MASK } from "@redoubt/application";
 import { BOOLEAN_CELLS, NULL_CELL, SHORTENED_NUMBER, unescapeCell, unprotectCell } from "@redoubt/shared";
 import { type Cell, dateOf, exactNumber, type Notation, numberOf, RowProblem, SHORTENED } from "./notation.ts";
 import { type ArrayItem, arrayItems } from "./postgres.ts";
@@ -60,6 +60,7 @@ export function cellReader(
   return (cell) => {
     if (isNull(cell)) return isRequired || types.has("null") || types.has("any") ? null : undefined;
     const text = textOf(cell, isFree, notation);
+    refuseMask(text);
     // Where null has a mark of its own, an empty cell is empty text.
     if (text === "" && !(allowsEmpty && (cell.isQuoted || cell.text === "'" || notation.null)))
       return isNullWhenEmpty ? null : isRequired && isOnlyText ? "" : undefined;
@@ -123,4 +124,10 @@ export function parseExactly(text: string): unknown {
   }
   for (const [token] of text.matchAll(JSON_TOKENS)) if (token[0] !== '"') exactNumber(token);
   return value;
+}
+
+/** Storing the mask, or leaving the field out, would replace the real value. */
+export function refuseMask(value: unknown): void {
+  if (typeof value === "string" && value.trim().toLowerCase() === EXPORT_MASK)
+    throw new RowProblem("is the mask of a sensitive field; export again with --unmask, or enter the real value");
 }

@@ -247,3 +247,15 @@ test.each<[string, SourceOptions, string]>([
 ])("%j is refused as a whole", async (content, options, reason) => {
   await expect(importOf(content, options)).rejects.toThrow(reason);
 });
+
+test.each([
+  "$object,id,amount,memo\ninvoice/a,a,1,redoubt:masked",
+  'id;amount;memo\na;1;" Redoubt:masked"',
+  "id,amount\na,redoubt:masked",
+  "id,amount,tags\na,1,redoubt:masked",
+  '{"id":"a","amount":1,"memo":"redoubt:masked"}',
+])("the mask in %j is never stored, nor from the file of rejected rows", async (content) => {
+  const first = await importOf(content);
+  for (const result of [first, await importOf(first.rejected)])
+    expect(result).toMatchObject({ stored: [], rejected: expect.stringContaining("--unmask") });
+});

@@ -1,6 +1,6 @@
 /** Reads JSON Lines, and a JSON array with one object on each line, as `sqlite3 -json` and `json_agg` write it. */
 import { typesOf } from "@redoubt/application";
-import { type Field, JSON_TOKENS, parseExactly, timeSchemaOf } from "./cells.ts";
+import { type Field, JSON_TOKENS, parseExactly, refuseMask, timeSchemaOf } from "./cells.ts";
 import { RowProblem, shortestFloat } from "./notation.ts";
 import {
   ERROR_COLUMN,
@@ -22,6 +22,7 @@ function valueReader({ schema, isRequired }: Field, options: SourceOptions): (va
   const isOnly = (...some: string[]): boolean => [...types].every((type) => type === "null" || some.includes(type));
   const [isFlag, isNested, time] = [isOnly("boolean"), isOnly("array", "object"), timeSchemaOf(schema)];
   return (value) => {
+    refuseMask(value);
     if (value === null) return isRequired || types.has("null") || types.has("any") ? null : undefined;
     if (isFlag && (value === 0 || value === 1)) return value === 1;
     if (typeof value !== "string") return value;

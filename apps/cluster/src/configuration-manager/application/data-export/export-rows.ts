@@ -1,5 +1,12 @@
 /** The rows of an export: an object's name, the parts of its key, and its fields without secrets. Pure. */
-import { alternativesOf, fieldNamesOf, fieldSchemas, type ObjectContract, typesOf } from "@redoubt/application";
+import {
+  alternativesOf,
+  EXPORT_MASK,
+  fieldNamesOf,
+  fieldSchemas,
+  type ObjectContract,
+  typesOf,
+} from "@redoubt/application";
 import type { DecimalMark } from "@redoubt/shared";
 import { csvLines, EXPLICIT_NULL, spreadsheetLines } from "../../../adapters/csv-writer.ts";
 import { tryOr } from "../../../adapters/try-or.ts";
@@ -16,6 +23,14 @@ const VERIFIER = /scrypt\$\d+(?:p\d)?\$[0-9a-f]{8}\$[\w-]{22}\$[\w-]{43}(?:\$[\w
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export const withoutVerifiers = (json: string): string => json.replace(VERIFIER, "(omitted)");
+
+/** An absent field is masked too, because its absence says something. */
+export function withMasks(value: unknown, fields: readonly string[], { schema }: ObjectContract): unknown {
+  if (fields.length === 0) return value;
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return EXPORT_MASK;
+  const masked = fields.filter((name) => Object.hasOwn(value, name) || fieldNamesOf(schema).includes(name));
+  return { ...value, ...Object.fromEntries(masked.map((name) => [name, EXPORT_MASK])) };
+}
 
 export class ExportRows {
   readonly #type: ObjectContract;

@@ -9,10 +9,10 @@ import { Exports } from "./exports.ts";
 const ada = { name: "ada", role: "admin", via: "console" } as const;
 const VERIFIER = `scrypt$15p3$0123abcd$${"a".repeat(22)}$${"b".repeat(43)}`;
 
-function exportsOf(stored: Record<string, string | null>) {
+function exportsOf(stored: Record<string, string | null>, sensitive: string[] = []) {
   const schema = z.strictObject({ memo: z.string().nullish(), pin: z.string(), limit: z.int() });
   const confidential = [{ field: "pin", visibleTo: "naming-operations" }] as const;
-  const objects = { account: { key: "{owner}", anyKey: true, version: 2, schema, confidential } } as const;
+  const objects = { account: { key: "{owner}", anyKey: true, version: 2, schema, confidential, sensitive } } as const;
   const ping = { title: "Ping", readOnly: true, input: z.object({}), output: z.null(), access: [] };
   const compiled = compileContract({ name: "bank", title: "Bank", version: 2, objects, operations: { ping } });
   if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
@@ -75,4 +75,15 @@ test("pages cover every object once, for the caller who started the export and i
   await expect(exports.page({ id, type: "$credential", after: "" }, ada)).rejects.toThrow("this export's types");
   await expect(exports.page({ id, type: "account", after: "" }, { ...ada, name: "bob" })).rejects.toThrow("again");
   exports.end(id, ada);
+});
+
+test.each([
+  [false, '"limit":"redoubt:masked","memo":"redoubt:masked"', ["account.limit", "account.memo"]],
+  [true, '"limit":1,"pin":"1"', undefined],
+])("sensitive fields are masked, even absent ones, unless unmasked (%s)", async (confidential, fields, names) => {
+  const { exports } = exportsOf({ "account/a": '2:{"limit":1,"pin":"1"}' }, ["limit", "memo"]);
+  const { id, masked } = await exports.start({ format: "jsonl", confidential }, ada);
+  const { text } = await exports.page({ id, type: "account", after: "" }, ada);
+  exports.end(id, ada);
+  expect([text, masked]).toEqual([`{"$object":"account/a","owner":"a",${fields}}\n`, names]);
 });

@@ -6,7 +6,7 @@ import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { History, HistoryCursor } from "../history/stream-types.ts";
 import type { Timeline } from "../history/timeline.ts";
 import { currentValues } from "../versions/current-values.ts";
-import { type ExportFormat, ExportRows, withoutVerifiers } from "./export-rows.ts";
+import { type ExportFormat, ExportRows, withMasks, withoutVerifiers } from "./export-rows.ts";
 import type { ObjectNames } from "./object-names.ts";
 import { OpenSnapshots } from "./open-snapshots.ts";
 
@@ -37,6 +37,8 @@ interface Running {
   readonly cursor: HistoryCursor;
   readonly format: ExportFormat;
   readonly bundle: string;
+  /** The fields to mask, by type. */
+  readonly sensitive: ReadonlyMap<string, readonly string[]>;
   readonly types: ReadonlyMap<string, { readonly type: ObjectContract; readonly rows: ExportRows }>;
   readonly release: () => void;
 }
@@ -63,10 +65,13 @@ export class Exports {
       chosen.map((type) => [type.type, { type, rows: new ExportRows(type, omittedOf(type), spreadsheet) }]),
     );
     const bundle = join(bundles, applications.current);
+    const sensitive = new Map(chosen.map(({ type }) => [type, confidential ? [] : this.#sensitiveFields(type)]));
+    const masked = [...sensitive].flatMap(([type, fields]) => fields.map((field) => `${type}.${field}`));
     const id = this.#running.open(actor, () => ({
       cursor,
       format,
       bundle,
+      sensitive,
       types,
       release: history.hold("An export", cursor),
     }));
@@ -76,21 +81,26 @@ export class Exports {
       cursor: this.#parts.timeline.publish(cursor),
       types: [...types.keys()],
       omitted,
+      ...(masked.length > 0 && { masked }),
       ...(spreadsheet && { spreadsheet }),
     };
   }
 
-  /** A field stays confidential if any deployed version declared it so. */
+  /** A field stays confidential if any deployed version declared it so. It is left out, unless it is masked as sensitive. */
   #confidentialFields(type: string): string[] {
     const declared = this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.confidential ?? []);
-    const sensitive = this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.sensitive ?? []);
-    return [...new Set([...declared.map(({ field }) => field), ...sensitive])];
+    const sensitive = this.#sensitiveFields(type);
+    return [...new Set(declared.map(({ field }) => field))].filter((field) => !sensitive.includes(field));
+  }
+
+  #sensitiveFields(type: string): string[] {
+    return [...new Set(this.#parts.applications.contracts.flatMap(({ objects }) => objects[type]?.sensitive ?? []))];
   }
 
   /** `after` is empty for a type's first page, and then the `next` of the page before. */
   async page(request: { readonly id: string; readonly type: string; readonly after: string }, actor: Actor) {
     const { id, after } = request;
-    const { cursor, format, bundle, types } = this.#running.use(id, actor);
+    const { cursor, format, bundle, sensitive, types } = this.#running.use(id, actor);
     const { type, rows } = types.get(request.type) ?? {};
     if (!type || !rows) throw new AdministrationError("invalid", "type: expected one of this export's types", "type");
     const names = await this.#parts.names({ prefix: `${type.type}/`, after, limit: PAGE_OBJECTS }, cursor);
@@ -100,6 +110,7 @@ export class Exports {
       return typeof bytes === "string" ? [[object, withoutVerifiers(bytes)] as const] : [];
     });
     const values = await currentValues(bundle, type, stored);
+    for (const [object, value] of values) values.set(object, withMasks(value, sensitive.get(type.type) ?? [], type));
     const text = (after === "" ? rows.header(format) : "") + rows.text(format, values);
     return { text, objects: values.size, next: names.length < PAGE_OBJECTS ? null : (names.at(-1) ?? null) };
   }
