@@ -1,5 +1,5 @@
 /**
- * Replays a quarantined request for a reviewer, or a past request for a repair, as a dry run. The manager repeats its request
+ * Replays a quarantined or withheld request for a reviewer, or a past request for a repair, as a dry run. The manager repeats its request
  * until it has an answer.
  */
 import type { ReplayRequestMessage, ServerName } from "@redoubt/shared";
@@ -11,7 +11,8 @@ import type { RegulatorState } from "./state.ts";
 const REPLAY_TIMEOUT_MS = 30_000;
 
 export function onReplayRequest(regulator: RegulatorState, manager: ServerName, message: ReplayRequestMessage): void {
-  const { query, requestId, operation, inputText, principal, applicationVersion } = message;
+  const { query, requestId, operation, principal, applicationVersion } = message;
+  const { inputText } = (message.isWithheld && regulator.logs.pending(requestId)?.record) || message;
   const { queue, active } = regulator.attribution.dryRuns;
   if (!isPrimary(regulator) || [...queue, ...active.values()].some(({ order }) => order.group === query)) return;
   // A release runs a held request with its original time and seed, and any other with new ones.

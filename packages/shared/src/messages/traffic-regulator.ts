@@ -302,6 +302,8 @@ export type ReplayRequestMessage = {
   readonly inputText: string;
   readonly principal: string;
   readonly applicationVersion: string;
+  /** Only the regulator has the input of a withheld request, and uses it in place of `inputText`. */
+  readonly isWithheld?: true;
   /** For a repair: re-execute it with its original time and seed on this state. */
   readonly past?: {
     readonly now: number;

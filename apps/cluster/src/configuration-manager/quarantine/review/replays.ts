@@ -1,5 +1,5 @@
-/** Replays a quarantined request on a loaded application version, as a dry run, and notes the verdict on the request. */
-import { type RequestId, splitMismatch } from "@redoubt/shared";
+/** Replays a quarantined or withheld request on a loaded application version, as a dry run, and notes the verdict on the request. */
+import { type ReplayRequestMessage, type RequestId, splitMismatch } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
 import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
@@ -42,29 +42,20 @@ export class Replays {
   async run(order: ReplayOrder, actor: Actor): Promise<{ replay: QuarantineReplay; summary: string }> {
     const { database, regulator, applications } = this.#parts;
     const { requestId, unmask } = order;
-    const [row, payload] = await database.answering(({ quarantine }) =>
-      Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
-    );
-    if (!row) throw new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
-    if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
+    const request = await this.#requestOf(requestId);
     const version = this.#versionOf(order.version ?? applications.current);
     const { contracts } = applications;
-    const { operation } = row;
-    const answer = await regulator.replay({
-      requestId,
-      operation,
-      inputText: Buffer.from(payload).toString("utf8"),
-      principal: row.client ?? "",
-      applicationVersion: version.hash,
-    });
+    const { operation } = request;
+    const answer = await regulator.replay({ requestId, ...request, applicationVersion: version.hash });
     const { detail, mismatch } = splitMismatch(answer.kind === "failed" ? answer.detail : "");
     const outcome = answer.kind === "failed" ? { ...answer, detail } : answer;
     const described = outcome.kind === "failed" ? differenceOf(outcome) : null;
     const at = new Date();
     const summary = `on ${versionName(version)}: ${verdictSummary(outcome)}`;
-    await database.answering(({ quarantine }) =>
-      quarantine.addNote([requestId], { at, by: actor.name, text: `replayed ${summary}` }),
-    );
+    if (!request.isWithheld)
+      await database.answering(({ quarantine }) =>
+        quarantine.addNote([requestId], { at, by: actor.name, text: `replayed ${summary}` }),
+      );
     const result = "result" in outcome ? outcome.result : undefined;
     const view = { contracts, operation, hasPassed: outcome.kind === "passed", unmask };
     const replay: QuarantineReplay = {
@@ -82,6 +73,32 @@ export class Replays {
       changes: result ? describeChanges(result, view) : null,
     };
     return { replay, summary };
+  }
+
+  async #requestOf(
+    requestId: RequestId,
+  ): Promise<Pick<ReplayRequestMessage, "operation" | "inputText" | "principal" | "isWithheld">> {
+    const { database, regulator } = this.#parts;
+    const [row, payload] = await database.answering(({ quarantine }) =>
+      Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
+    );
+    if (row) {
+      if (!payload) throw new AdministrationError("not-found", "Retention has erased its payload.", "requestId");
+      return {
+        operation: row.operation,
+        inputText: Buffer.from(payload).toString("utf8"),
+        principal: row.client ?? "",
+      };
+    }
+    const [pending] = (await regulator.readLog("L3", 1, requestId)).entries;
+    if (!pending?.withheldFor)
+      throw new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
+    return {
+      operation: String(pending.operation),
+      inputText: "null",
+      principal: String(pending.clientId),
+      isWithheld: true,
+    };
   }
 
   #versionOf(hash: string): ReplayVersion {
