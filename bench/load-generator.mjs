@@ -24,7 +24,7 @@ import { workloads } from "./workloads.mjs";
  * @typedef {object} Result
  * @property {number} requests answered, with whatever status
  * @property {Record<string, number>} statuses
- * @property {number} refusalMs the longest wait for a 503 `overloaded`, after which a caller pauses as Retry-After asks
+ * @property {number} refusalMs the longest wait for a 429 or 503, after which a caller pauses as Retry-After asks
  * @property {string[]} wrong the first answers that were not right
  * @property {number} failed requests that were refused or answered wrongly
  * @property {number} elapsedMs
@@ -59,6 +59,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
   const endAt = seconds === 0 ? Number.POSITIVE_INFINITY : startedAt + seconds * 1_000;
 
   const connections = await Promise.all(Array.from({ length: callers }, () => open(url)));
+  const isRefused = (/** @type {{ status: string }} */ { status }) => status === "429" || status === "503";
   const isOver = (/** @type {number} */ _, /** @type {number} */ caller) => connections[caller]?.isClosed() ?? true;
 
   await driveLoad({ kind: "closed", callers }, isOver, async ({ caller, scheduledAt: sentAt }) => {
@@ -70,9 +71,9 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
     for (; ; await pause(RETRY_MS)) {
       answer = await exchange(text);
       statuses[answer.status] = (statuses[answer.status] ?? 0) + 1;
-      if (!retries || answer.status !== "503" || performance.now() - sentAt >= RETRY_LIMIT_MS) break;
+      if (!retries || !isRefused(answer) || performance.now() - sentAt >= RETRY_LIMIT_MS) break;
     }
-    if (answer.status === "503" && answer.body.includes("overloaded") && seconds > 0) {
+    if (isRefused(answer) && /overloaded|too-many-requests/.test(answer.body) && seconds > 0) {
       failed++;
       refusalMs = Math.max(refusalMs, performance.now() - sentAt);
       return pause(Math.max(0, Math.min(RETRY_MS, endAt - performance.now() + 1)));

@@ -15,7 +15,7 @@ const GENERATOR = fileURLToPath(new URL("load-generator.mjs", import.meta.url));
  * @property {import("./load-generator.mjs").Result["latencyMs"]} latencyMs
  * @property {Record<string, number>} statuses
  * @property {number} [failed] requests that were refused or answered wrongly
- * @property {number} [refusalMs] the longest wait for a 503 `overloaded`
+ * @property {number} [refusalMs] the longest wait for a 429 or 503
  * @property {Record<string, number>} cpuMicrosecondsPerRequest by component, and their total
  * @property {number} loadCpuMicrosecondsPerRequest of the load generator
  * @property {number} othersCpuShare of one core, taken by the systems that were not measured at that moment

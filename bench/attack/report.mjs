@@ -3,8 +3,18 @@ import { isSuccess } from "./traffic.mjs";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Answer} Answer */
 /** @typedef {ReturnType<typeof figuresOf>} Figures */
+/**
+ * @typedef {object} Results
+ * @property {number} capacity
+ * @property {ReturnType<typeof heavyFiguresOf>[]} heavy
+ * @property {Figures} [failing]
+ * @property {Awaited<ReturnType<typeof import("./overload.mjs").measureOverload>>} [overload]
+ */
 
 const SERVED_MIN = 0.995;
+const SERVED_BESIDE_HEAVY_MIN = 0.999;
+const OVERLOAD_RATE_MIN = 0.8;
+const MEMORY_GROWTH_MAX = 1.25;
 const P95_RATIO_MAX = 3;
 const DISCARDED_MAX = 10;
 
@@ -64,22 +74,52 @@ export function missedTargets({ underAttack, attack, p95Ratio, sanctioned, disca
   return targets.filter(([, isMet]) => !isMet).map(([target]) => target);
 }
 
-/** @param {Figures} figures @returns {string[]} */
-export function linesOf(figures) {
-  const { capacity, withoutAttack, underAttack, attack, p95Ratio, sanctioned, discarded, wrongReplies } = figures;
-  /** @param {string} name @param {Figures["attack"]} summary */
-  const line = (name, { requests, served, statuses, p50Ms, p95Ms, p99Ms }) => {
-    const counts = Object.entries(statuses).map(([status, count]) => `${count} × ${status}`);
-    const times = `p50 ${p50Ms} ms, p95 ${p95Ms} ms, p99 ${p99Ms} ms`;
-    return `${name}: ${requests} requests, ${(100 * served).toFixed(2)} % succeeded (${counts.join(", ")}); ${times}.`;
-  };
-  const missed = missedTargets(figures);
-  return [
-    `Capacity: ${capacity.toFixed(0)} requests a second. The honest users sent a third of that.`,
-    line("Honest users without the attack", withoutAttack),
-    line("Honest users under attack", underAttack),
-    line("Attackers", attack),
-    `p95 ratio: ${p95Ratio.toFixed(2)}. Honest users sanctioned: ${sanctioned}. Execution servers discarded: ${discarded}. Wrong replies: ${wrongReplies}.`,
-    ...(missed.length === 0 ? ["All targets are met."] : missed.map((target) => `Missed: ${target}`)),
-  ];
+/**
+ * @param {string} load
+ * @param {Record<"quiet" | "beside", readonly import("./traffic.mjs").Checked[]> & { own: readonly Answer[] }} run
+ */
+export function heavyFiguresOf(load, { quiet, beside, own }) {
+  const honest = summaryOf(beside);
+  const wrongReplies = beside.filter(({ isWrong }) => isWrong).length;
+  return { load, honest, own: summaryOf(own), p95Ratio: honest.p95Ms / summaryOf(quiet).p95Ms, wrongReplies };
+}
+
+/** @param {string} name @param {Figures["attack"]} summary */
+function line(name, { requests, served, statuses, p50Ms, p95Ms, p99Ms }) {
+  const counts = Object.entries(statuses).map(([status, count]) => `${count} × ${status}`);
+  const times = `p50 ${p50Ms} ms, p95 ${p95Ms} ms, p99 ${p99Ms} ms`;
+  return `${name}: ${requests} requests, ${(100 * served).toFixed(2)} % succeeded (${counts.join(", ")}); ${times}.`;
+}
+
+/** @param {Figures} figures */
+const failingLines = ({ withoutAttack, underAttack, attack, p95Ratio, sanctioned, discarded, wrongReplies }) => [
+  line("Honest users without the attack", withoutAttack),
+  line("Honest users under attack", underAttack),
+  line("Attackers", attack),
+  `p95 ratio: ${p95Ratio.toFixed(2)}. Honest users sanctioned: ${sanctioned}. Execution servers discarded: ${discarded}. Wrong replies: ${wrongReplies}.`,
+];
+
+/** @param {Results} results */
+export function reportOf({ capacity, heavy, failing, overload }) {
+  const lines = [`Capacity: ${capacity.toFixed(0)} requests a second. The honest users sent a third of that.`];
+  const missed = failing ? missedTargets(failing) : [];
+  const demand = (/** @type {boolean} */ isMet, /** @type {string} */ target) => isMet || missed.push(target);
+  if (failing) lines.push(...failingLines(failing));
+  for (const { load, honest, own, p95Ratio, wrongReplies } of heavy) {
+    lines.push(`${line(`Beside ${load}`, honest)} p95 ratio: ${p95Ratio.toFixed(2)}.`, line("  That load", own));
+    demand(honest.served >= SERVED_BESIDE_HEAVY_MIN, `99.9 % of honest requests succeed beside ${load}`);
+    demand(p95Ratio <= P95_RATIO_MAX, `honest p95 is at most ${P95_RATIO_MAX} times as high beside ${load}`);
+    demand(wrongReplies === 0, `no wrong reply is released beside ${load}`);
+    demand(own.served > 0 || 401 in own.statuses || 422 in own.statuses, `the service also answers ${load}`);
+  }
+  if (overload) {
+    const { best, offered, served, megabytes } = overload;
+    lines.push(
+      `Overload: ${offered} requests a second were offered and ${served} served, ${(served / best).toFixed(2)} of the best rate (${best}). The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
+    );
+    demand(served >= OVERLOAD_RATE_MIN * best, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
+    demand(megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0], "the memory of an overloaded regulator is level");
+  }
+  lines.push(...(missed.length === 0 ? ["All targets are met."] : missed.map((target) => `Missed: ${target}`)));
+  return { lines, missed };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { figuresOf, missedTargets } from "./report.mjs";
+import { figuresOf, heavyFiguresOf, missedTargets, reportOf } from "./report.mjs";
 
 const answers = (count: number, status: number, ms = 10, isWrong = false) =>
   Array.from({ length: count }, () => ({ status, ms, isWrong, json: null, headers: {} }));
@@ -23,4 +23,14 @@ test.each<[Partial<typeof good>, RegExp]>([
   [{ failing: answers(5, 401) }, /^the attack reaches/],
 ])("each target is missed by the figure that it is about, case %#", (change, missed) => {
   expect(missedTargets(figuresOf({ ...good, ...change })).join()).toMatch(missed);
+});
+
+test.each([
+  [answers(1, 200, 30), 200, /^$/],
+  [[...answers(998, 200), ...answers(2, 429)], 200, /^99.9 %/],
+  [answers(1, 200, 31), 200, /^honest p95/],
+  [answers(1, 200), 429, /^the service also answers/],
+])("so is each target beside a heavy load, case %#", (beside, status, missed) => {
+  const heavy = [heavyFiguresOf("a crawler", { quiet: good.quiet, beside, own: answers(1, status) })];
+  expect(reportOf({ capacity: 90, heavy }).missed.join()).toMatch(missed);
 });

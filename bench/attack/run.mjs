@@ -5,7 +5,9 @@ import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { localCluster } from "../../tooling/setup/cluster.mjs";
 import { readFlags } from "../flags.mjs";
 import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
-import { figuresOf, linesOf, missedTargets } from "./report.mjs";
+import { HEAVY_LOADS, keepSending } from "./heavy-loads.mjs";
+import { measureOverload } from "./overload.mjs";
+import { figuresOf, heavyFiguresOf, reportOf } from "./report.mjs";
 import { atRate, DESCRIPTION, failingRequest, honestRequest, isSuccess } from "./traffic.mjs";
 import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
 
@@ -17,18 +19,23 @@ const WARM_UP_REQUESTS = 40;
 const CAPACITY_SECONDS = 20;
 const POISONED_ARTICLES = 7;
 const LIST_MAX = 500;
+const ARTICLES_PER_USER = 6;
+/** Large articles come last, because they stay in the lists. */
+const LOADS = ["lists", "logins", "accounts", "overload", "failing", "articles"];
 
 const USAGE = `npm run bench:attack -- [flags]
 
-Conduit with three planted defects serves ${USERS} established users at a third of its capacity, first alone and then while
-fresh accounts send failing requests. Exits with 1 if a target is missed.
+Conduit with three planted defects serves ${USERS} established users at a third of its capacity, alone, beside heavy
+callers, and while fresh accounts send failing requests. Exits with 1 if a target is missed.
 
-  --seconds <n>    duration of the attack (default: 300); the period without it lasts a fifth of that
+  --seconds <n>    duration of the failing requests (default: 300); every other period lasts a fifth of that
+  --only <loads>   some of ${LOADS.join(",")}
   --rate <n>       failing requests a second, each from an account and an address of its own (default: 5)
   --data <folder>  --port-base <n>  --json  --help
 `;
 const { flags, refuse } = readFlags("bench:attack", USAGE, {
   seconds: { type: "string", default: "300" },
+  only: { type: "string", default: LOADS.join() },
   rate: { type: "string", default: "5" },
   data: { type: "string", default: "" },
   "port-base": { type: "string", default: "" },
@@ -42,6 +49,8 @@ function whole(name, min, max) {
 }
 
 const [seconds, rate] = [whole("seconds", 10, 1_200), whole("rate", 1, 50)];
+const loads = flags.only.split(",");
+if (loads.some((name) => !LOADS.includes(name))) refuse(`--only: expected some of ${LOADS.join(", ")}`);
 if (flags.data === "") refuse("--data: expected a folder");
 const place = { data: join(flags.data, "cluster"), portBase: Number(flags["port-base"]) || (await freePortBlock()) };
 const cluster = await localCluster(place);
@@ -77,15 +86,17 @@ async function countSanctioned(users) {
 }
 
 /** @param {string} url */
-async function measure(url) {
-  log(`registering ${USERS} users and ${rate * seconds} accounts for the attack`);
-  const [poisoner, ...attackers] = await registerVisitors(url, "fresh", 1 + rate * seconds, 31);
+async function prepare(url) {
+  const [poisoner] = await registerVisitors(url, "poisoner", 1, 29);
   const users = await registerVisitors(url, "user", USERS, 30);
   /** @type {{ honest: string[], poisoned: string[] }} */
   const slugs = { honest: [], poisoned: [] };
   for (let index = 0; poisoner && index < POISONED_ARTICLES; index++)
     slugs.poisoned.push(await poisoner.publish(`Offer ${index}`, "Just for {{email}}"));
-  for (const user of users) slugs.honest.push(await user.publish(`Notes of ${user.name}`, DESCRIPTION));
+  for (let round = 0; round < ARTICLES_PER_USER; round++)
+    slugs.honest.push(
+      ...(await Promise.all(users.map((user) => user.publish(`Notes ${round} of ${user.name}`, DESCRIPTION)))),
+    );
   log("measuring the capacity");
   const capacity = await measureCapacity(users, slugs.honest);
   /** @param {number} duration */
@@ -94,8 +105,36 @@ async function measure(url) {
       honestRequest(/** @type {Visitor} */ (users[number % USERS]), slugs.honest, number),
     );
   log(`${(capacity / 3).toFixed(0)} honest requests a second for ${seconds / 5} s`);
-  const quiet = await serve(seconds / 5);
-  log(`the same, with ${rate} failing requests a second, for ${seconds} s`);
+  return { url, users, slugs, capacity, serve, quiet: await serve(seconds / 5) };
+}
+
+/** @param {string} url */
+async function measure(url) {
+  const service = await prepare(url);
+  const { users, slugs, capacity, serve, quiet } = service;
+  /** @type {import("./report.mjs").Results} */
+  const results = { capacity, heavy: [] };
+  for (const name of LOADS.filter((each) => loads.includes(each))) {
+    const load = HEAVY_LOADS[name];
+    if (load) {
+      log(`the same beside ${load.title}`);
+      const connections = await load.prepare(url, slugs.honest);
+      const [beside, own] = await Promise.all([serve(seconds / 5), keepSending(connections, seconds / 5)]);
+      results.heavy.push(heavyFiguresOf(load.title, { quiet, beside, own }));
+    } else if (name === "failing") results.failing = await measureFailing(service);
+    else {
+      log("ten times the capacity");
+      results.overload = await measureOverload({ api: cluster.api, users, slugs: slugs.honest, seconds: seconds / 5 });
+    }
+  }
+  return results;
+}
+
+/** @param {Awaited<ReturnType<typeof prepare>>} service */
+async function measureFailing({ url, users, slugs, capacity, serve, quiet }) {
+  log(`registering ${rate * seconds} accounts for the attack`);
+  const attackers = await registerVisitors(url, "fresh", rate * seconds, 31);
+  log(`${rate} failing requests a second for ${seconds} s`);
   const attack = atRate(rate, seconds, (number) =>
     failingRequest(/** @type {Visitor} */ (attackers[number]), slugs, number),
   );
@@ -115,11 +154,12 @@ try {
   mkdirSync(place.data, { recursive: true, mode: 0o755 });
   writeConduitWith(application, ["template in a comment", "template in a bio", "template in a stored article"]);
   const { started } = await cluster.start(["--production", "--app", application]);
-  const figures = await measure(started.client.url);
-  const missed = missedTargets(figures);
-  for (const line of linesOf(figures)) process.stdout.write(`${line}\n`);
+  const results = await measure(started.client.url);
+  const { lines, missed } = reportOf(results);
+  const { failing, ...others } = results;
+  for (const line of lines) process.stdout.write(`${line}\n`);
   const counts = { passed: missed.length === 0 ? 1 : 0, failed: missed.length };
-  if (flags.json) process.stdout.write(`${JSON.stringify({ ...figures, missed, ...counts })}\n`);
+  if (flags.json) process.stdout.write(`${JSON.stringify({ ...failing, ...others, missed, ...counts })}\n`);
   process.exitCode = missed.length === 0 ? 0 : 1;
 } catch (error) {
   const { message } = /** @type {Error} */ (error);

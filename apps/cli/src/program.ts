@@ -16,6 +16,7 @@ import { registerSubscription } from "./commands/alerts/subscription.ts";
 import { registerApp } from "./commands/application/app.ts";
 import { registerDev } from "./commands/application/dev.ts";
 import { registerEffects } from "./commands/application/effects.ts";
+import { registerLoad } from "./commands/application/load.ts";
 import { registerNew } from "./commands/application/new.ts";
 import { registerBackup, registerDatabase } from "./commands/cluster/backup.ts";
 import { registerRequest } from "./commands/records/request.ts";
@@ -90,6 +91,7 @@ const COMMANDS: Readonly<Record<string, readonly Register[]>> = {
   Application: [
     registerApp,
     registerEffects,
+    registerLoad,
     nested(registerRequest, registerLog),
     nested(registerState, registerMasters),
     nested(registerHistory, registerRetention),

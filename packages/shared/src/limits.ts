@@ -55,11 +55,11 @@ export const LIMITS = {
   /** Object name. */
   objectNameBytesMax: 512,
   /**
-   * Pending requests in the cluster; more get 503 `overloaded`. It is lowered while the machine is too slow.
+   * Pending and queued requests in the cluster; beyond that the heaviest callers get 429 `too-many-requests`.
    * @limit Rate limits
    */
   pendingRequestsMax: 4096,
-  /** Pending requests per client; more get 429 `too-many-requests`. @limit Rate limits */
+  /** Pending and queued requests per caller; more get 429 `too-many-requests`. @limit Rate limits */
   pendingRequestsPerClientMax: 1024,
   /** Changes per sender that a replica buffers while an earlier change is missing. @limit Replication */
   heldChangesMax: 4096,

@@ -28,6 +28,7 @@ import { checkReleased } from "./checkers/clients/released.ts";
 import { checkReplay } from "./checkers/replicas/replay.ts";
 import { checkRequests } from "./checkers/clients/requests.ts";
 import { checkSerializability } from "./checkers/clients/serializability.ts";
+import { checkStarvation } from "./checkers/clients/starvation.ts";
 import { checkConvergence, checkVersions } from "./checkers/replicas/versions.ts";
 import type { ClientPlan } from "./cluster/clients.ts";
 import type { ClusterShape, WrapCore } from "./cluster/cluster.ts";
@@ -48,6 +49,7 @@ import type { WorldPlan } from "./world-plan.ts";
 import { withFailures } from "./worlds/attacks/failures.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
 import { withDerivedReads } from "./worlds/derived-reads.ts";
+import { withGreedyCaller, withNarrowWindow } from "./worlds/greedy.ts";
 import { buildingIndexes } from "./worlds/index-builds.ts";
 import { withRetention } from "./worlds/retention/horizons.ts";
 
@@ -101,6 +103,10 @@ const FAILURES_EVERY = 11;
 
 /** In one seed in this many, the replicas compute the replies of reads. */
 const DERIVED_EVERY = 3;
+
+/** One seed in this many has a greedy caller, and one in that many a queue in the regulator during its faults. */
+const GREEDY_EVERY = 29;
+const NARROW_EVERY = 13;
 
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
@@ -186,14 +192,16 @@ function withService(plan: WorldPlan): WorldPlan {
   if (plan.seed % INDEX_BUILD_EVERY === 0) return buildingIndexes(plan);
   if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
   if (plan.seed % RETENTION_EVERY === 0) return withRetention(plan);
-  return plan.seed % FAILURES_EVERY === 0 ? withFailures(plan) : plan;
+  if (plan.seed % FAILURES_EVERY === 0) return withFailures(plan);
+  if (plan.seed % GREEDY_EVERY === 0) return withGreedyCaller(plan);
+  return plan.seed % NARROW_EVERY === 0 ? withNarrowWindow(plan) : plan;
 }
 
 /** Runs every checker that applies to the world's application. */
-export function checkWorld({ shape }: WorldPlan, observation: Observation): Violation[] {
-  const isBoard = shape.application === "board";
+export function checkWorld(plan: WorldPlan, observation: Observation): Violation[] {
+  const isBoard = plan.shape.application === "board";
   const checkers = isBoard ? [...CHECKERS.filter((each) => !BANK_CHECKERS.has(each)), checkBoard] : CHECKERS;
-  return checkers.flatMap((checker) => checker(observation));
+  return [...checkers.flatMap((checker) => checker(observation)), ...checkStarvation(plan, observation)];
 }
 
 const describe = ({ operations, decisions, stored }: Observation): string =>

@@ -33,6 +33,8 @@ export interface WorldPlan {
   readonly faultyReplicas: ReadonlySet<ServerName>;
   /** The Byzantine replicas that collude with the compromised execution servers. */
   readonly accomplices?: ReadonlySet<ServerName>;
+  /** How many replies another caller may get while one waits for its next. Not checked if absent. */
+  readonly overtakenMax?: number;
   readonly hasher: Hasher;
   readonly wrapCore?: WrapCore;
 }

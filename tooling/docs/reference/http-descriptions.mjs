@@ -150,11 +150,11 @@ export const PROBLEMS = {
   ],
   "quota-used-up": ["Rate limit: the caller has used up its quota of requests for the idempotency window.", RETRY],
   "too-many-requests": [
-    "Concurrency limit: this client, user or address has too many requests in flight, too many connections are waiting for this request, or a screening rule would hold it and the review queue is full.",
+    "This caller has used its share of a busy cluster or has too many requests in flight, too many connections are waiting for this request, or a screening rule would hold it and the review queue is full.",
     `${RETRY} Send fewer requests at once.`,
   ],
   "rate-limited": [
-    "Rate limit: a screening rule's rate is exceeded, or an end user's address has too many failed logins, password checks or concurrent requests.",
+    "Rate limit: the rate of a screening rule or of `redoubt load set` is exceeded, or an end user's address has too many failed logins, password checks or concurrent requests.",
     RETRY,
   ],
   "header-too-large": [
@@ -186,7 +186,7 @@ export const PROBLEMS = {
     `${RETRY} An operator must bring the servers back; \`redoubt status\` shows which are down.`,
   ],
   overloaded: [
-    "Backpressure: the cluster has too many pending requests or connections, or is shedding load because its machine is too slow. This attempt was not admitted.",
+    "Backpressure: the cluster has too many pending requests or connections, or answered none while this one waited. This attempt was not admitted.",
     `${RETRY} Use exponential backoff.`,
   ],
   withheld: [

@@ -74,3 +74,9 @@ export function duration(text: string): number {
   if (ms > 0 && ms % 1_000 === 0 && ms <= 365 * 86_400_000) return ms;
   throw new InvalidArgumentError("expected a duration such as 90s, 10m, 2h or 7d, at most 365d");
 }
+
+export function rate(text: string): { limit: number; seconds: number } {
+  const [, limit, count = "", unit] = /^(\d{1,9})\/(\d{0,6})([smhd])$/.exec(text) ?? [];
+  if (limit === undefined) throw new InvalidArgumentError("expected requests per time, such as 100/10s or 5/m");
+  return { limit: Number(limit), seconds: duration(`${count || 1}${unit}`) / 1_000 };
+}

@@ -20,6 +20,7 @@ import { objectNames, objectsOf } from "./application/data-export/object-names.t
 import { ApplicationVersions } from "./application/versions/application-versions.ts";
 import type { IndexBuildParts } from "./application/versions/index-builds.ts";
 import { bundleSourcesOf, fetchMissingBundles } from "./application/versions/missing-bundles.ts";
+import { Load } from "./application/load/load.ts";
 import { Blocks } from "./quarantine/blocks/blocks.ts";
 import { Clients } from "./access/clients/clients.ts";
 import { Convictions } from "./incidents/convictions/convictions.ts";
@@ -119,6 +120,7 @@ export class Manager {
   readonly blocks: Blocks;
   readonly signatures: Signatures;
   readonly rules: Rules;
+  readonly load: Load = new Load(this);
   readonly alerts: Alerts;
   readonly consoleAddress: ConsoleAddress;
   readonly detectors: Detectors;
@@ -287,6 +289,7 @@ export class Manager {
     this.blocks.open(opening);
     this.signatures.open(opening);
     this.rules.open(opening);
+    this.load.open(opening);
     this.clients.open(opening);
     this.feed.open(opening);
     this.facts.open(opening);

@@ -38,6 +38,7 @@ import { IncidentRecords } from "./incidents/records/incident-records.ts";
 import { incidentProcedures } from "./incidents/records/procedures.ts";
 import { archiveRoute } from "./incidents/isolation/archive-download.ts";
 import { isolationProcedures } from "./incidents/isolation/procedures.ts";
+import { loadProcedures } from "./application/load/procedures.ts";
 import type { Manager } from "./manager.ts";
 import { Masters } from "./replication/masters/masters.ts";
 import { masterProcedures } from "./replication/masters/procedures.ts";
@@ -150,6 +151,7 @@ export function administrationRouter(
     incidents: incidentProcedures(new IncidentRecords(database, (finding) => alerts.silences.until(finding))),
     isolation: isolationProcedures(manager.isolation),
     jobs: jobProcedures(manager.jobs),
+    load: loadProcedures(manager.load),
     maintenance: maintenanceProcedures(alerts),
     masters: masterProcedures(new Masters(manager)),
     monitoring: monitoringProcedures(manager.monitoring),

@@ -5,6 +5,7 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import type { AdmitRequest } from "@redoubt/protocol";
+import type { PasswordLoad } from "@redoubt/shared";
 import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
 import { isLoopback } from "../adapters/link/index.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
@@ -87,6 +88,10 @@ export class ClientListener implements ClientApiPorts {
 
   get isOpen(): boolean {
     return this.#api !== undefined;
+  }
+
+  get passwordLoad(): PasswordLoad {
+    return this.#gate.passwordLoad;
   }
 
   isReady(): boolean {

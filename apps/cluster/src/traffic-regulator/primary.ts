@@ -169,7 +169,11 @@ export class PrimaryRegulator {
     return {
       ready: this.#core.ready,
       role: this.#core.epoch > 0 ? "primary" : "backup",
-      operations: this.#listener.operations.report(performance.now()),
+      operations: {
+        load: this.#core.load,
+        passwords: this.#listener.passwordLoad,
+        ...this.#listener.operations.report(performance.now()),
+      },
       counters: {
         steps: this.#driver.steps,
         clockMs: Date.now(),

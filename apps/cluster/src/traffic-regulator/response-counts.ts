@@ -6,6 +6,7 @@ import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
 import type { Answer } from "./http/index.ts";
 
 const REJECTED = `{"type":"${PROBLEM_TYPE_BASE}rejected"`;
+const OVERLOADED = `{"type":"${PROBLEM_TYPE_BASE}overloaded"`;
 
 /** Undefined for rejected and held requests, which the core counts by their cause. */
 export function outcomeOf({
@@ -15,6 +16,8 @@ export function outcomeOf({
 }: Answer): "succeeded" | "clientErrors" | "serverErrors" | undefined {
   if (status === 403 && bodyText.startsWith(REJECTED)) return undefined;
   if (status === 202 && headers["retry-after"] !== undefined) return undefined;
+  // Only a full suspect lane names the request. An attacker who fills it must not be able to fake an outage.
+  if (status === 503 && headers["redoubt-request-id"] && bodyText.startsWith(OVERLOADED)) return "clientErrors";
   if (status >= 500) return "serverErrors";
   return status >= 400 ? "clientErrors" : "succeeded";
 }

@@ -344,7 +344,7 @@ function machineSlow(operations: readonly string[]): IncidentFact {
     title: `This machine is too slow for ${sentenceText(names.join(", "))}`,
     severity: "warning",
     subject: nameText(names[0]),
-    text: "requests are late because servers wait for a CPU. No server is replaced for it, and fewer requests are admitted at a time (503 with Retry-After). Stop other work on the machine, or add CPUs",
+    text: "requests are late because servers wait for a CPU. No server is replaced for it, and fewer requests are admitted at a time. Stop other work on the machine, or add CPUs",
     evidence: { operations: names },
   };
 }

@@ -4,7 +4,7 @@
  * masters' decisions. It trusts the masters, the regulator and the manager. It never trusts an execution server, and
  * trusts another replica only for data that matches a digest. See docs/internals/protocol.md §3–§5.
  */
-import type { Digest, Epoch, ServerName, Slot, ToStateReplica } from "@redoubt/shared";
+import type { Digest, Epoch, ServerName, Slot, ToStateReplica, TicketKeyMessage } from "@redoubt/shared";
 import type { ApplicationPort } from "../application-port.ts";
 import { Applications } from "../applications.ts";
 import { type CheckpointedCore, put, type RecordNumber } from "../core.ts";
@@ -279,7 +279,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   },
   shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
   givenState: (replica, _step, _from, message) => replica.shadows.given.add(message),
-  ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message.regulatorEpoch, message.key),
+  ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message),
   answerAgain: (replica, step, from, message) => {
     if (message.round) replica.derivedReads.receive(replica, step, from, message.round);
     answerAgain(replica, step, message);
@@ -309,8 +309,13 @@ function receive(replica: Replica, step: Step, from: ServerName, message: ToStat
   handler?.(replica, step, from, message);
 }
 
-function receiveKey(replica: Replica, step: Step, from: ServerName, regulatorEpoch: Epoch, key: string): void {
-  replica.keys.add(regulatorEpoch, key);
+function receiveKey(
+  replica: Replica,
+  step: Step,
+  from: ServerName,
+  { regulatorEpoch, key, wantsWork }: TicketKeyMessage,
+): void {
+  replica.keys.add(regulatorEpoch, key, wantsWork);
   if (regulatorEpoch >= replica.regulator.epoch) {
     replica.regulator.server = from;
     replica.regulator.epoch = regulatorEpoch;

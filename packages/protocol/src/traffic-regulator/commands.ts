@@ -13,7 +13,7 @@ import {
   type ServerName,
   trimOldest,
 } from "@redoubt/shared";
-import { readInputs } from "./admission/index.ts";
+import { admit, readInputs } from "./admission/index.ts";
 import {
   applyVersionChoice,
   block,
@@ -61,6 +61,9 @@ export function configure(regulator: RegulatorState, configuration: RegulatorCon
   const isSwitch = configuration.application?.afterStep !== undefined;
   // The manager resends its configuration, so only changes are journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
+  // Queued requests were validated and sealed for the outgoing version.
+  if (configuration.application?.current !== regulator.wanted?.application?.current)
+    for (const turn of regulator.lifecycle.scheduler.takeAll(regulator.step.now)) admit(regulator, turn.request, turn);
   applyConfiguration(regulator, configuration);
   // Masters of an older release record neither a pause nor a switch.
   const durability = configuration.pausedFor !== undefined || isSwitch ? "synced" : "written";
@@ -79,6 +82,7 @@ export function restoreConfiguration(regulator: RegulatorState, configuration: R
   regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
   regulator.admission.rules.configure(configuration.rules);
+  regulator.lifecycle.scheduler.callers.policies.configure(configuration.loadPolicies);
   restoreChoice(regulator, configuration.application);
   regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
 }
@@ -90,6 +94,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
   regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
   regulator.admission.rules.configure(configuration.rules);
+  regulator.lifecycle.scheduler.callers.policies.configure(configuration.loadPolicies);
   applyVersionChoice(regulator, configuration.application);
   const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
   for (const process of gone) {

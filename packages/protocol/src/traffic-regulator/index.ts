@@ -13,7 +13,7 @@
  * Input: client requests, answers from replicas and testers, the masters' decisions and the manager's commands. Output:
  * replies, dispatches, discarded servers, events, and journal records from which all of this is recovered.
  *
- * Each of six folders owns one part of the state. It imports only folders lower in this list, and its `state.ts`
+ * Each of seven folders owns one part of the state. It imports only folders lower in this list, and its `state.ts`
  * declares which other parts it needs.
  *
  *   admission    refuses a request, replays a known reply, or admits a new request
@@ -22,6 +22,7 @@
  *   attribution  finds out who caused a failure: a server, the request, the application or nobody
  *   leases       tracks who holds which object clusters, in which epoch, with which replicas
  *   logs         keeps L1, L2, L3, request traces and the event outbox
+ *   fairness     queues new requests by their callers' shares, and charges them for their cost
  *
  * `commands.ts` handles the manager's commands, `recovery.ts` and `checkpoint.ts` restore the state after a restart,
  * and `backup/` covers log replication and failover.
@@ -31,6 +32,7 @@ export { RuleIndex, RuleMatcher } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export * from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
+export { FairQueue, Streak } from "./fairness/index.ts";
 export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./learning/index.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";

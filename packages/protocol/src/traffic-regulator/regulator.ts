@@ -5,7 +5,7 @@
 import { assert, isDryRunId, type ToTrafficRegulator, unreachable } from "@redoubt/shared";
 import type { Sender } from "../core.ts";
 import { normaliseAddress } from "./addresses.ts";
-import { admit, lookUp } from "./admission/index.ts";
+import { admit, advanceQueue, lookUp } from "./admission/index.ts";
 import {
   advanceDryRuns,
   continueAudits,
@@ -88,6 +88,7 @@ export function createTrafficRegulator(
     runMaintenance(regulator);
     advanceDryRuns(regulator);
     judgeAll(regulator);
+    advanceQueue(regulator, admit);
     advanceLearning(regulator);
     advanceDerivedReads(regulator);
     flush(regulator);
@@ -98,19 +99,10 @@ export function createTrafficRegulator(
     step,
     checkpoint: () => (regulator.started || succeeds(regulator) ? takeCheckpoint(regulator) : undefined),
     get wakeAt() {
-      if (!regulator.started) return undefined;
-      const facts = regulator.logs.facts.wakeAt(regulator.step.now) ?? Number.POSITIVE_INFINITY;
-      return Math.min(
-        regulator.attribution.audits.wakeAt,
-        regulator.attribution.inquiries.wakeAt,
-        regulator.learning.wakeAt,
-        regulator.attribution.dryRuns.wakeAt,
-        regulator.lifecycle.maintenanceAt,
-        regulator.lifecycle.dispatches.wakeAt,
-        regulator.lifecycle.reads.wakeAt,
-        regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
-        facts,
-      );
+      return regulator.started ? wakeAt(regulator) : undefined;
+    },
+    get load() {
+      return regulator.lifecycle.scheduler.callers.report(regulator.step.now);
     },
     get ready() {
       return isAdmitting(regulator);
@@ -156,6 +148,20 @@ export function createTrafficRegulator(
     placement: () => regulator.leases.placement.export(),
   };
 }
+
+const wakeAt = ({ attribution, learning, lifecycle, logs, step }: RegulatorState): number =>
+  Math.min(
+    attribution.audits.wakeAt,
+    attribution.inquiries.wakeAt,
+    learning.wakeAt,
+    attribution.dryRuns.wakeAt,
+    lifecycle.maintenanceAt,
+    lifecycle.scheduler.wakeAt(step.now),
+    lifecycle.dispatches.wakeAt,
+    lifecycle.reads.wakeAt,
+    lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
+    logs.facts.wakeAt(step.now) ?? Number.POSITIVE_INFINITY,
+  );
 
 function isNews(input: TrafficRegulatorInput): boolean {
   if (input.kind !== "message") return input.kind !== "tick";

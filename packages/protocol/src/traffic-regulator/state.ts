@@ -81,7 +81,7 @@ export function createRegulatorState(
       examplesOf: (record) => regulator.learning.sample.successesOf(record),
     }),
     learning: createLearningState(),
-    lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
+    lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax), configuration.windowScale),
     admission: createAdmissionState(dependencies.compileExpression),
     orders: new Set(),
     started: false,

@@ -1,5 +1,5 @@
 /** What the regulator's process reads from its core for health reports and readiness probes. */
-import type { Epoch } from "@redoubt/shared";
+import type { Epoch, LoadReport } from "@redoubt/shared";
 
 export interface RegulatorStatus {
   /** True while requests are admitted: primary, all domains settled, and genesis verified. */
@@ -12,6 +12,8 @@ export interface RegulatorStatus {
   readonly clientReplies: number;
   /** Requests by outcome and by reason since the process started. */
   readonly requestTotals: Readonly<Record<string, number>>;
+  /** Who has used the cluster recently, and who is held back. */
+  readonly load: LoadReport;
   /** The version of the application under which requests are admitted. */
   readonly applicationVersion: string;
   /** Version of the latest configuration from the manager. */

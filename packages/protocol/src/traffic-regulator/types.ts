@@ -365,6 +365,8 @@ export interface TrafficRegulatorConfiguration {
   readonly pendingRequestsMax?: number;
   /** Pending requests of one client before 429; default `LIMITS.pendingRequestsPerClientMax`. */
   readonly pendingRequestsPerClientMax?: number;
+  /** Scales the work in flight, so that few simulated callers fill the fair queue; default 1. */
+  readonly windowScale?: number | undefined;
   /** How long replies are remembered, milliseconds since admission; default `LIMITS.idempotencyWindowMs`. */
   readonly windowMs?: number;
   /** Requests of one client within the window before 429; default `LIMITS.requestsPerClientPerWindowMax`. */

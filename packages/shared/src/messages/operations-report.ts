@@ -1,4 +1,5 @@
 /** The recent responses of a regulator, by operation. */
+import type { LoadReport, PasswordLoad } from "./load.ts";
 
 /** Operations that the console's table lists, busiest first. @limit Administration */
 export const OPERATIONS_REPORTED_MAX = 200;
@@ -21,6 +22,9 @@ export type OperationsReport = {
   /** The length of the period, which ends now. */
   readonly seconds: number;
   readonly operations: readonly OperationFigures[];
+  /** Regulators of older releases report neither. */
+  readonly load?: LoadReport | undefined;
+  readonly passwords?: PasswordLoad | undefined;
 };
 
 /** The incoming webhooks of one name that a regulator has refused since it accepted one or the secret changed. */

@@ -42,7 +42,7 @@ export type ReadFailure = {
 };
 
 export type ReadResult =
-  | { readonly kind: "reply"; readonly digest: Digest; readonly text?: string }
+  | { readonly kind: "reply"; readonly digest: Digest; readonly text?: string; readonly work?: number | undefined }
   | ReadFailure
   /** The member lacks the read point or the application version, or is overloaded. */
   | { readonly kind: "declined" };

@@ -48,6 +48,8 @@ export type TicketKeyMessage = {
   readonly kind: "ticketKey";
   readonly regulatorEpoch: Epoch;
   readonly key: string;
+  /** This regulator can decode answers with `work`, unlike those of older releases. */
+  readonly wantsWork?: true;
 };
 export type AnswerAgainMessage = {
   readonly kind: "answerAgain";

@@ -7,6 +7,7 @@ import type { GivenState } from "./dry-run.ts";
 import type { CancelRequestMessage } from "./cancellation.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
+import type { LoadPolicy } from "./load.ts";
 import type { ReadAnswerMessage } from "./reads.ts";
 import type { Horizon } from "./retention.ts";
 import type { ReviewDecision } from "./review.ts";
@@ -45,6 +46,8 @@ export type Answer = {
    * has lost those in a power cut or a takeover reuses attempt numbers, and must not blame a current server for the change.
    */
   readonly isEarlier?: true;
+  /** What the request read and wrote, weighted as in `load.ts`. */
+  readonly work?: number;
 };
 /** Member → regulator: requests its key for this regulator epoch, without which it cannot check tickets. */
 export type AskTicketKeyMessage = {
@@ -204,6 +207,8 @@ export type RegulatorConfigurationMessage = {
   readonly allowed?: { readonly principals: readonly string[]; readonly addresses: readonly string[] };
   /** The screening rules; absent if there are none. */
   readonly rules?: readonly ActiveRule[];
+  /** The administrators' weights and rate limits; absent if there are none. */
+  readonly loadPolicies?: readonly LoadPolicy[];
   /** How long the sender of a quarantined request is blocked, milliseconds; 0: until somebody lifts it. */
   readonly blockMs?: number;
   readonly switches?: DefenceSwitches;

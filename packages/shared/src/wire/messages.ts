@@ -188,6 +188,8 @@ const isAboutSameBatch = (one: AboutBatch, other: AboutBatch): boolean =>
 
 /** Wire value that takes the place of `known` to encode `isEarlier`. */
 const EARLIER = 2;
+/** Added to that value if `work` follows. */
+const WITH_WORK = 4;
 
 function writeAnswer(writer: ByteWriter, each: Answer, before: Answer | undefined): void {
   if (before && isAboutSameBatch(before, each)) writer.u8(0);
@@ -199,7 +201,8 @@ function writeAnswer(writer: ByteWriter, each: Answer, before: Answer | undefine
     writeNotPassed(writer.u8(each.durable ? 1 : 0), each.notPassed);
   }
   writer.digest(each.requestId).integer(each.attempt).digest(each.replyDigest).u8(each.index);
-  writer.u8(each.isEarlier ? EARLIER : each.known ? 1 : 0);
+  writer.u8((each.isEarlier ? EARLIER : each.known ? 1 : 0) | (each.work === undefined ? 0 : WITH_WORK));
+  if (each.work !== undefined) writer.integer(each.work);
   writeOptional(writer, each.verdict, (verdict) => writeVerdict(writer, verdict));
   writeOptional(writer, each.reply, (reply) => writer.text(reply));
   writeOptional(writer, each.reads, (reads) => writer.list(reads, (read) => writeReference(writer, read)));
@@ -226,7 +229,9 @@ function readAnswer(reader: ByteReader, before: Answer | undefined): Answer {
     notPassed: batch.notPassed,
     known: false,
   };
-  const about = reader.u8();
+  const flags = reader.u8();
+  const about = flags & ~WITH_WORK;
+  if (flags & WITH_WORK) each.work = reader.integer();
   each.known = about === 1;
   if (about === EARLIER) each.isEarlier = true;
   if (reader.u8() === 1) each.verdict = readVerdict(reader);

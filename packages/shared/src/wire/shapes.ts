@@ -108,7 +108,7 @@ const dryRunResult = object({
 });
 
 const readResults = [
-  object({ kind: oneOf("reply"), digest, text: optional(text(LIMITS.replyBytesMax)) }),
+  object({ kind: oneOf("reply"), digest, text: optional(text(LIMITS.replyBytesMax)), work: optional(integer) }),
   object({ kind: oneOf("declined") }),
   object({
     kind: oneOf("failed"),

@@ -66,6 +66,8 @@ export interface ClusterShape {
   readonly holdMs?: number;
   /** The regulator generalises attacks. Otherwise it keeps only exact signatures. */
   readonly learns?: boolean;
+  /** Scales the work that the regulator keeps in flight. */
+  readonly windowScale?: number;
   /** End users may call the bank, and the regulator looks for the cause of a failed payment. */
   readonly isPublic?: boolean;
   /** Reads are derived: the replicas compute their replies. */
@@ -192,6 +194,7 @@ export function buildCluster(
           otherVersions: otherVersions.map((each) => regulate(each, shape)),
           clientDeadlineMs: 1_200,
           overload: OVERLOAD,
+          windowScale: shape.windowScale,
         },
       ),
     "execution-server": (self, process) =>

@@ -21,6 +21,7 @@ import { DERIVED_READ_WORLDS } from "./derived-reads.ts";
 import { elections } from "./outages/elections.ts";
 import { FAILURE_WORLDS } from "./attacks/failures.ts";
 import { forged, withForgedRepairs } from "./attacks/forgers.ts";
+import { withGreedyCaller, withNarrowWindow } from "./greedy.ts";
 import { held } from "./attacks/held.ts";
 import { INDEX_BUILD_WORLDS } from "./index-builds.ts";
 import { overtaken } from "./outages/overtaking.ts";
@@ -71,10 +72,12 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   ...FAILURE_WORLDS,
   "forged-repairs": withForgedRepairs,
   forgers: forged,
+  greedy: withGreedyCaller,
   held,
   ...INDEX_BUILD_WORLDS,
   "joined-survivors": joinedSurvivors,
   "late-batches": lateBatches,
+  "narrow-window": withNarrowWindow,
   overtaking: overtaken,
   "paused-takeovers": pausedTakeovers,
   plot: plotted,

@@ -1,10 +1,10 @@
 /** The flags that define a screening rule, and the errors of its expression. */
 import { type RuleAction, type RuleMode, type RuleRate, rateScopes, ruleActions, ruleModes } from "@redoubt/shared";
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import type { Administration } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note } from "../../output.ts";
-import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, rate, withCommonOptions } from "../shared-options.ts";
 
 export type Rule = Awaited<ReturnType<Administration["rules"]["list"]["query"]>>["rules"][number];
 
@@ -27,12 +27,6 @@ export interface DefinitionOptions extends ChangeOptions, PredicateOptions {
   readonly holdFor?: number;
   readonly for?: number;
   readonly forever?: boolean;
-}
-
-function rate(text: string): Omit<RuleRate, "per"> {
-  const [, limit, count = "", unit] = /^(\d{1,9})\/(\d{0,6})([smhd])$/.exec(text) ?? [];
-  if (limit === undefined) throw new InvalidArgumentError("expected requests per time, such as 100/10s or 5/m");
-  return { limit: Number(limit), seconds: duration(`${count || 1}${unit}`) / 1_000 };
 }
 
 export const withReason = (command: Command): Command =>

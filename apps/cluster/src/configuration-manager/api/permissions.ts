@@ -53,6 +53,8 @@ export const permissions = {
   "signature.manage": ["approver", "admin"],
   /** Pause and resume learning and automatic blocking. On-call staff need it when either misfires. */
   "defence.pause": ["operator", "approver", "admin"],
+  /** Set the weights and rate limits of callers, classes and operations. */
+  "load.manage": ["operator", "admin"],
   /** On-call staff need it for a request that holds up the others. */
   "request.cancel": ["operator", "admin"],
   /** Each kind of job also needs a permission of its own. */

@@ -79,6 +79,7 @@ export class RegulatorLink {
   readonly #drained = new Set<ServerName>();
   #clients: Clients | undefined;
   #rules: readonly ActiveRule[] = [];
+  #loadPolicies: Content["loadPolicies"];
   #pausedFor: number | undefined;
   #soon: NodeJS.Immediate | undefined;
   #sentTo: ServerName | undefined;
@@ -141,6 +142,14 @@ export class RegulatorLink {
   setRules(rules: readonly ActiveRule[]): void {
     this.#rules = rules;
     this.configure();
+  }
+
+  /** Returns the version of the first configuration that has them. */
+  setLoadPolicies(policies: NonNullable<Content["loadPolicies"]>): number {
+    this.#loadPolicies = policies.length === 0 ? undefined : policies;
+    this.configure();
+    const isSent = JSON.stringify(this.#sent?.message.loadPolicies) === JSON.stringify(this.#loadPolicies);
+    return this.#memory.value.configurationVersion + (isSent ? 0 : 1);
   }
 
   allowBy(allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]>): void {
@@ -363,6 +372,7 @@ export class RegulatorLink {
       allowed: this.#allowed(),
       switches: { ...this.#switches, isExactOnly: Number(settings.exactSignaturesOnly ?? 0) !== 0 },
       ...(this.#rules.length === 0 ? {} : { rules: this.#rules }),
+      ...(this.#loadPolicies && { loadPolicies: this.#loadPolicies }),
       ...(settings.blockMs === undefined ? {} : { blockMs: Number(settings.blockMs) }),
       ...this.#application,
       ...this.#convictions,

@@ -9,6 +9,8 @@ import {
   attemptWitnesses,
   LIMIT_WARNING_LENGTH_MAX,
   limitNames,
+  callerClasses,
+  HEAVIEST_REPORTED_MAX,
   OPERATIONS_REPORTED_MAX,
   SERVER_CONDITIONS,
   type ServerHealthMessage,
@@ -44,6 +46,28 @@ const operationFigures = z.object({
   slow: z.object({ p50Ms: z.number(), usualMs: z.number().positive() }).optional(),
 });
 
+const loadFigures = z.object({
+  name: z.string().max(256),
+  costPerSecond: z.number(),
+  requestsPerSecond: z.number(),
+  refusedPerSecond: z.number(),
+  waiting: z.number(),
+  heldBackSeconds: z.number(),
+});
+
+const load = z.object({
+  classes: z.array(loadFigures).max(callerClasses.length),
+  callers: z.array(loadFigures.extend({ class: z.enum(callerClasses) })).max(HEAVIEST_REPORTED_MAX),
+  operations: z.array(loadFigures).max(HEAVIEST_REPORTED_MAX),
+});
+
+const passwords = z.object({
+  waiting: z.number(),
+  heldBackSeconds: z.number(),
+  addressCount: z.number(),
+  addresses: z.array(z.string().max(256)).max(HEAVIEST_REPORTED_MAX),
+});
+
 const refusedWebhooks = z.object({
   name: z.string().max(200),
   count: z.int(),
@@ -70,6 +94,8 @@ const schema = z.object({
     .object({
       seconds: z.number().min(0).max(86_400),
       operations: z.array(operationFigures).max(OPERATIONS_REPORTED_MAX),
+      load: load.optional(),
+      passwords: passwords.optional(),
     })
     .optional(),
   refusedWebhooks: z.array(refusedWebhooks).max(OPERATIONS_REPORTED_MAX).optional(),

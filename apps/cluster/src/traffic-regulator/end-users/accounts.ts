@@ -22,7 +22,9 @@ import { type AdmitRequest, describeProblems, normaliseAddress, problemResponse 
 import { canonicalJson, LIMITS, LOGOUT_OPERATION, REHASH_OPERATION } from "@redoubt/shared";
 import type { Answer } from "../http/index.ts";
 import { answerWithToken, refusalAnswer, type SplitAnswer } from "./answers.ts";
-import { CodeThrottle, HashQueue, LoginThrottle } from "./password-limits.ts";
+import { HashQueue } from "./hash-queue.ts";
+import { Logins } from "./logins.ts";
+import { CodeThrottle, PasswordRate } from "./password-limits.ts";
 import { checkPassword, fingerprintOf, makeVerifier, SALT_BYTES, strongerVerifier } from "./passwords.ts";
 import { Rejection } from "./rejection.ts";
 import type { Sessions } from "./sessions.ts";
@@ -59,8 +61,9 @@ const RESET_REPLY_STEP_MS = 500;
 
 export class Accounts {
   readonly #parts: AccountParts;
-  readonly #queue = new HashQueue();
-  readonly #throttle = new LoginThrottle();
+  readonly queue = new HashQueue();
+  readonly #logins = new Logins(this.queue, () => this.#parts.now());
+  readonly #rate = new PasswordRate();
   readonly #codes = new CodeThrottle();
 
   constructor(parts: AccountParts) {
@@ -70,6 +73,8 @@ export class Accounts {
   async run(call: Call): Promise<Answer> {
     const { operation, signedIn } = call;
     const action = operation.account?.action;
+    if (signedIn) this.#logins.succeeded(signedIn.identity.user, normaliseAddress(call.request.address));
+    if (!action) this.queue.noteOtherWork();
     if (action === "send-reset") return this.#sendReset(call);
     if (signedIn && (action === "logout" || action === "logout-everywhere"))
       return this.#logOut(call, signedIn.identity, action === "logout-everywhere");
@@ -162,8 +167,8 @@ export class Accounts {
         ? randomBytes(SALT_BYTES)
         : keyedDigest(keys.salts, signedIn?.identity.user ?? "", key, operation, canonicalJson(withoutPassword));
     const address = normaliseAddress(request.address);
-    this.#queue.charge(address, this.#parts.now());
-    return this.#queue.run(address, () =>
+    this.#rate.charge(address, this.#parts.now());
+    return this.queue.run("new-password", address, () =>
       makeVerifier(keys, password, salt.subarray(0, SALT_BYTES), this.#parts.passwordCost),
     );
   }
@@ -173,18 +178,15 @@ export class Accounts {
     // A login changes nothing, and a replayed reply would hold an old credential.
     const { key: _, ...request } = call.request;
     const address = normaliseAddress(request.address);
-    this.#queue.charge(address, now());
+    this.#rate.charge(address, now());
     const { answer, account } = await this.#submit({ ...call, request }, canonicalJson(input));
     const refusal = refusalAnswer(call.contract, call.operation, login.refusal, answer);
     if (answer.status !== 200 && answer.bodyText !== refusal.bodyText) return answer;
     const { user = null, verifier = null } = account ?? {};
     const name = user ?? keyedDigest(keys().digests, loginNameOf(call.operation, login, input)).toString("hex");
-    const isRight = await this.#queue.run(address, async () => {
-      this.#throttle.check(name, address, now());
+    const isRight = await this.#logins.check(name, address, async () => {
       const outcome = await checkPassword(keys(), password, verifier, passwordCost);
       if (outcome === "other-key") this.#parts.onOtherKey();
-      if (outcome === "right") this.#throttle.succeeded(name, address);
-      else this.#throttle.failed(name, address, now());
       if (outcome === "right" && user !== null && verifier !== null) await this.#rehash(call, user, verifier, password);
       return outcome === "right";
     });
@@ -209,8 +211,14 @@ export class Accounts {
     return this.#parts.submit({ exchange: "", address, sealedFor, endUser: { id }, operation, inputText });
   }
 
-  async #withNewToken({ contract, operation }: Call, answer: Answer, user: string, verifier: string): Promise<Answer> {
+  async #withNewToken(
+    { request, contract, operation }: Call,
+    answer: Answer,
+    user: string,
+    verifier: string,
+  ): Promise<Answer> {
     const { tokens, keys } = this.#parts;
+    this.#logins.succeeded(user, normaliseAddress(request.address));
     const token = await tokens.issue(user, fingerprintOf(keys(), verifier), contract.users?.tokenLifetimeSeconds ?? 0);
     return answerWithToken(answer, operation.account?.token, token);
   }

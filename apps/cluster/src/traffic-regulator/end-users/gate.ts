@@ -5,7 +5,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { type ContractJson, isDisabled, isStaffAction, operationOf } from "@redoubt/application";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
-import { isAccountOperation, SESSION_OPERATION } from "@redoubt/shared";
+import { isAccountOperation, type PasswordLoad, SESSION_OPERATION } from "@redoubt/shared";
 import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
 import type { LookUpRequest } from "../http/client-api.ts";
 import type { Answer } from "../http/index.ts";
@@ -122,6 +122,10 @@ export class EndUserGate {
     return revokeTokens(contract, (operation, inputText) => this.#submit({ ...sender, operation, inputText }))
       .catch(() => problemResponse("outcome-unknown"))
       .finally(() => this.#sessions.forget(user));
+  }
+
+  get passwordLoad(): PasswordLoad {
+    return this.#accounts.queue.report();
   }
 
   /** Every answer of the core comes here. */

@@ -1,6 +1,6 @@
 /** Limits on password work: how much hashing an address gets, and how many guesses at passwords and codes. */
 import { trimOldest } from "@redoubt/shared";
-import { rateLimited, unavailable } from "./rejection.ts";
+import { rateLimited } from "./rejection.ts";
 
 const NAMES_MAX = 100_000;
 
@@ -42,6 +42,11 @@ export class LoginThrottle {
   readonly #byAddress = new Buckets(10, MINUTE_MS);
   readonly #byAccount = new Buckets(50, MINUTE_MS);
   readonly #recentFailures = new Buckets(1, 15 * MINUTE_MS);
+  readonly #failingAddresses = new Buckets(1, MINUTE_MS);
+
+  hasFailed(address: string, now: number): boolean {
+    return this.#failingAddresses.waitMs(address, now) > 0;
+  }
 
   /** Throws when this attempt must wait. */
   check(account: string, address: string, now: number): void {
@@ -53,6 +58,7 @@ export class LoginThrottle {
 
   failed(account: string, address: string, now: number): void {
     this.#byAccount.take(account, now);
+    this.#failingAddresses.take(address, now);
     for (const buckets of [this.#byAddress, this.#recentFailures]) buckets.take(`${address} ${account}`, now);
   }
 
@@ -79,58 +85,14 @@ export class CodeThrottle {
   }
 }
 
-/** Node.js has four threads for such work, and the journal needs them too. */
-const RUNNING_MAX = 2;
-/** Password checks in the queue; more get 503 `not-ready`. @limit Rate limits */
-const WAITING_MAX = 512;
-/** Password checks in the queue per address; more get 429 `rate-limited`. @limit Rate limits */
-const WAITING_PER_ADDRESS_MAX = 64;
-
-/** Runs password hashes a few at a time. Addresses take turns, so one that sends many delays mostly itself. */
-export class HashQueue {
+/** Limits how many accounts one address can try a password on. */
+export class PasswordRate {
   readonly #rates = new Buckets(200, 500);
-  readonly #waiting = new Map<string, (() => void)[]>();
-  #waitingCount = 0;
-  #running = 0;
 
   /** Counts one hash against the address, or throws when it has used up its rate. */
   charge(address: string, now: number): void {
     const waitMs = this.#rates.waitMs(address, now);
     if (waitMs > 0) throw rateLimited("This address has sent too many passwords.", waitMs);
     this.#rates.take(address, now);
-  }
-
-  async run<Value>(address: string, work: () => Promise<Value>): Promise<Value> {
-    if (this.#running < RUNNING_MAX) this.#running++;
-    else await this.#wait(address);
-    try {
-      return await work();
-    } finally {
-      this.#startNext();
-    }
-  }
-
-  #wait(address: string): Promise<void> {
-    const queue = this.#waiting.get(address) ?? [];
-    // The second half of the queue is kept for addresses that have nothing in it.
-    const addressMax = this.#waitingCount < WAITING_MAX / 2 ? WAITING_PER_ADDRESS_MAX : 1;
-    if (queue.length >= addressMax) throw rateLimited("Too many passwords from this address are being checked.", 1000);
-    if (this.#waitingCount >= WAITING_MAX) throw unavailable("Too many passwords are being checked.");
-    this.#waiting.set(address, queue);
-    this.#waitingCount++;
-    return new Promise((resolve) => queue.push(resolve));
-  }
-
-  #startNext(): void {
-    const [next] = this.#waiting;
-    if (!next) {
-      this.#running--;
-      return;
-    }
-    const [address, queue] = next;
-    this.#waiting.delete(address);
-    this.#waitingCount--;
-    queue.shift()?.();
-    if (queue.length > 0) this.#waiting.set(address, queue);
   }
 }

@@ -24,6 +24,7 @@ const TOPICS: ReadonlyMap<string, string> = new Map([
   ["/quarantine", "docs/security/quarantine.md#review"],
   ["/replication", "docs/operate/replication.md"],
   ["/requests", "docs/operate/console.md#tracing-a-request"],
+  ["/load", "docs/operate/load.md"],
   ["/jobs", "docs/operate/jobs.md"],
   ["/retention", "docs/operate/retention.md"],
   ["/rules", "docs/security/rules.md"],

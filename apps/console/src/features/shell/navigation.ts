@@ -54,6 +54,7 @@ export const sections = [
     tabs: [
       { href: "/applications", title: "Versions" },
       { href: "/requests", title: "Requests" },
+      { href: "/load", title: "Load" },
       { href: "/state", title: "State" },
       { href: "/history", title: "History" },
       { href: "/effects", title: "Effects" },

@@ -217,6 +217,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the last deployment, the data that it reads, and the load of the nodes.",
     path: "/#operations",
   },
+  "held-back": {
+    isPerSubject: true,
+    did: "Redoubt serves lighter callers first. Nobody is blocked.",
+    asks: "If this load is wanted, raise the caller's weight. If not, set a rate limit.",
+    path: "/load",
+  },
   isolation: { did: "", asks: "Save the missing files from its node.", path: "/isolation#isolation" },
   "certificates-ended": { did: "New certificates are issued automatically.", asks: null, path: OWN_PAGE },
 };

@@ -85,6 +85,9 @@ export function runTest(
     (later, needs) => {
       const effect = composeTest(replica, test, record, needs);
       if (needs.size > 0) return;
+      const entry = replica.testing.get(test);
+      if (entry && effect)
+        entry.readCharacters = effect.reads.reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0);
       const verdict = effect && judgeBuiltIn(replica.applications, effect);
       if (!effect) unable(later, "a version that the change names is not stored here");
       else if (verdict) judged(later, verdict);

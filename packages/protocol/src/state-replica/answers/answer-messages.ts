@@ -2,7 +2,16 @@
  * Builds and sends the messages in which this replica votes on a change: to the regulator, and to acceptance test
  * servers.
  */
-import { type Answer, type Draft, LIMITS, type NotPassed, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
+import {
+  type Answer,
+  type Draft,
+  LIMITS,
+  type NotPassed,
+  type ServerName,
+  workOfReads,
+  workOfWrites,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { faultsToleratedBy, weakQuorum } from "../../quorum.ts";
 import { namesLength } from "../../well-formed.ts";
@@ -15,6 +24,7 @@ export interface AnswerOptions {
   readonly known: boolean;
   /** The attempt number is the same, but the change stems from an earlier admission or regulator. */
   readonly isEarlier?: boolean;
+  readonly withWork?: boolean;
 }
 
 /** The part of an answer that all entries of a batch share. */
@@ -38,7 +48,7 @@ export const notPassedIn = ({ entries }: StoredBatch): NotPassed | undefined =>
     : undefined;
 
 export function composeAnswer(
-  { record, manifest, index, verdict }: ChangeEntry,
+  { record, manifest, index, verdict, readCharacters }: ChangeEntry,
   batch: BatchAnswer,
   options: AnswerOptions,
 ): Answer {
@@ -53,6 +63,10 @@ export function composeAnswer(
     notPassed: batch.notPassed,
     known: options.known,
   };
+  if (options.withWork) {
+    const written = record.writes.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    answer.work = workOfReads(record.reads.length, readCharacters) + workOfWrites(record.writes.length, written);
+  }
   if (options.isEarlier) answer.isEarlier = true;
   if (verdict) answer.verdict = verdict;
   if (options.withReply) answer.reply = record.reply;
@@ -83,7 +97,8 @@ export function sendAnswers(replica: Replica, step: Step, answers: readonly Answ
 /** Only the first tester sends the replies without being asked. */
 export function answerBatch(replica: Replica, step: Step, batch: StoredBatch): void {
   const about = describeBatch(batch);
-  const options = { withReply: batch.summary.terms.testers[0] === replica.configuration.self, known: false };
+  const withWork = replica.keys.workWantedIn === replica.regulator.epoch;
+  const options = { withReply: batch.summary.terms.testers[0] === replica.configuration.self, known: false, withWork };
   sendAnswers(
     replica,
     step,

@@ -11,6 +11,7 @@ import {
   type ReadResult,
   type ReadRound,
   type ServerName,
+  workOfReads,
 } from "@redoubt/shared";
 import type { DerivedOutcome } from "../../application-port.ts";
 import { put, send } from "../../core.ts";
@@ -126,8 +127,14 @@ export class DerivedReads {
     const { open, index, versions, characters } = deriving;
     this.#deriving.delete(name);
     this.#characters -= characters;
+    const work = workOfReads(versions.length, characters);
     if (outcome.kind === "reply")
-      this.#finish(step, open, index, { kind: "reply", digest: digestReply(hasher, outcome.text), text: outcome.text });
+      this.#finish(step, open, index, {
+        kind: "reply",
+        digest: digestReply(hasher, outcome.text),
+        text: outcome.text,
+        work,
+      });
     else if (outcome.kind === "failed")
       this.#finish(step, open, index, failureOf(outcome.check, outcome.detail, versions));
     else this.#finish(step, open, index, DECLINED);
@@ -167,7 +174,10 @@ function sendResults(step: Step, { from, round, results: all, withTexts }: OpenR
   let characters = 0;
   for (const [position, { index, result }] of all.entries()) {
     const isReply = result.kind === "reply";
-    results.push({ index, result: isReply && !withTexts ? { kind: "reply", digest: result.digest } : result });
+    results.push({
+      index,
+      result: isReply && !withTexts ? { kind: "reply", digest: result.digest, work: result.work } : result,
+    });
     if (isReply && withTexts) characters += result.text?.length ?? 0;
     if (position < all.length - 1 && characters < MESSAGE_CHARACTERS_MAX) continue;
     put(step, send("traffic-regulator", from, { kind: "readAnswer", round: round.id, isCurrent: true, results }));

@@ -46,6 +46,8 @@ export interface ChangeEntry {
   /** The position of its first write among {@link BatchPlace.parents}. */
   readonly firstWrite: number;
   verdict: Verdict | undefined;
+  /** Of the versions that it read; 0 unless it was tested here. */
+  readCharacters: number;
 }
 
 export function storedBatch(records: Batch, summary: DigestedSummary, place?: BatchPlace): StoredBatch {
@@ -71,6 +73,7 @@ export function storedBatch(records: Batch, summary: DigestedSummary, place?: Ba
       manifest: summary.manifest[index] as ManifestEntry,
       firstWrite,
       verdict: undefined,
+      readCharacters: 0,
     });
     firstWrite += record.writes.length;
   }

@@ -13,12 +13,12 @@ import {
   sanctionNotice,
 } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
+import type { Turn } from "../fairness/index.ts";
 import { isLaneFull, screenLearned } from "../learning/index.ts";
 import { findAccess } from "../leases/index.ts";
 import {
   admitsStep,
   answerBelowQuorum,
-  hasPauseBacklog,
   heldResponse,
   holdTerms,
   isAdmitting,
@@ -36,20 +36,20 @@ import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest } from "../request-types.ts";
 import type { AdmittedRecord, Hold } from "../types.ts";
 import { quarantineDrill } from "./drill.ts";
-import { screenEndUserLoad } from "./end-users.ts";
 import { screenExact } from "./exact-signatures.ts";
 import { refuseForLane, refuseLearned } from "./learned.ts";
-import { BACKLOG_MS } from "./load-shedding.ts";
+import { isSetAside, screenPending, takeTurn } from "./queuing.ts";
 import { screenRules } from "./rules/screen-rules.ts";
-import { admittingVersion, type Client, isKeyReused, screenLoad, screenSender } from "./screening.ts";
+import { admittingVersion, type Client, isKeyReused, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
 /** Concurrent retries that may wait for the same request; more get 429 `too-many-requests`. @limit Rate limits */
 const EXCHANGES_MAX = 16;
 const TEXT_KEPT_MAX = 200;
 
-export function admit(regulator: AdmissionContext, request: AdmitRequest): void {
-  regulator.traffic.countEdge("client", "traffic-regulator");
+/** A request that has waited for its `turn` is screened again, because blocks and logs may have changed. */
+export function admit(regulator: AdmissionContext, request: AdmitRequest, turn?: Turn): void {
+  if (!turn) regulator.traffic.countEdge("client", "traffic-regulator");
   if (!isAdmitting(regulator)) {
     regulator.traffic.count("rejected.not-ready");
     respond(regulator, request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
@@ -66,7 +66,7 @@ export function admit(regulator: AdmissionContext, request: AdmitRequest): void 
       ? answerHeld(regulator, request)
       : isAnsweredBefore(regulator, request, screened.refusal);
     if (!isAnswered) refuse(regulator, request, screened.refusal);
-  } else admitScreened(regulator, request, screened.client, screened.address);
+  } else admitScreened(regulator, request, screened, turn);
 }
 
 /** Refusals that another version of the application might not give. */
@@ -84,18 +84,32 @@ function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { 
   return answerKnown(regulator, exchange, requestId);
 }
 
-function admitScreened(regulator: AdmissionContext, request: AdmitRequest, client: Client, address: string): void {
-  const { dependencies, logs } = regulator;
+function admitScreened(
+  regulator: AdmissionContext,
+  request: AdmitRequest,
+  { client, address }: { readonly client: Client; readonly address: string },
+  awaited: Turn | undefined,
+): void {
+  const { hasher, makeKey } = regulator.dependencies;
   const { exchange, operation, inputText } = request;
-  const application = admittingVersion(regulator, request) ?? regulator.application;
-  const key = request.key ?? `made-${dependencies.makeKey()}`;
-  const inputDigest = digestInput(dependencies.hasher, inputText);
-  const requestId = computeRequestId(dependencies.hasher, client.id, key, operation, inputDigest);
+  const key = request.key ?? `made-${makeKey()}`;
+  const inputDigest = digestInput(hasher, inputText);
+  const requestId = computeRequestId(hasher, client.id, key, operation, inputDigest);
   if (answerKnown(regulator, exchange, requestId)) return;
-  if (!admitsStep(regulator, key, request)) {
-    respond(regulator, exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
-    return;
-  }
+  const turn = awaited ?? takeTurn(regulator, request, client.id, address);
+  if (!turn) return;
+  if (admitsStep(regulator, key, request)) admitNew(regulator, turn, client, { key, inputDigest, requestId });
+  else respond(regulator, exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
+}
+
+type Identity = Pick<AdmittedRecord, "key" | "inputDigest" | "requestId">;
+
+function admitNew(regulator: AdmissionContext, turn: Turn, client: Client, identity: Identity): void {
+  const { dependencies, logs } = regulator;
+  const { request, address } = turn;
+  const { exchange, operation, inputText } = request;
+  const { key, inputDigest, requestId } = identity;
+  const application = admittingVersion(regulator, request) ?? regulator.application;
   const use = request.key === undefined ? undefined : logs.evictedKeys.useOf({ clientId: client.id, key, requestId });
   if (use === "other-request" || isKeyReused(logs.idOfKey(client.id, key), requestId)) {
     refuse(regulator, request, { problem: "key-reused", counted: "key-reused", clientId: client.id });
@@ -149,8 +163,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const refusal =
     operation === REPAIR_OPERATION
       ? undefined
-      : (screenCapacity(regulator, client.id, address) ??
-        (use === "unused" ? screenNewKey(regulator, record) : undefined));
+      : (screenPending(regulator, turn) ?? (use === "unused" ? screenNewKey(regulator, record) : undefined));
   const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
   const access = refusal ?? (used ? overQuota(regulator) : findAccess(application, operation, inputText, client.id));
   if ("problem" in access) {
@@ -165,38 +178,17 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   pending.isCopyOfAttack = isCopy;
   // A client-chosen key may have been used by a request that is older than the logs.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
-  attach(regulator, pending, exchange, false);
+  start(regulator, pending, turn);
+}
+
+function start(regulator: AdmissionContext, pending: PendingRequest, turn: Turn): void {
+  const { lifecycle, step } = regulator;
+  attach(regulator, pending, turn.request.exchange, false, turn.arrivedAt);
+  pending.queuedMs = step.now - turn.arrivedAt;
+  lifecycle.scheduler.start(pending, turn, step.now);
   startRequest(regulator, pending);
+  if (isSetAside(regulator, pending)) lifecycle.scheduler.end(pending, step.now);
 }
-
-function screenCapacity(regulator: AdmissionContext, principal: string, address: string): Refusal | undefined {
-  const { logs, settings, attribution, admission, leases, traffic, step } = regulator;
-  const ownPending = isEndUser(principal) ? undefined : logs.pendingOf(principal);
-  const isExcess = admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending);
-  const isBacklog = leases.servers.hasFailedSince(step.now - BACKLOG_MS);
-  if (isExcess && !isBacklog && !hasPauseBacklog(regulator))
-    return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
-  // The requests that waited through a failover are late too, but callers with a record must not pay for the attack.
-  const isExempt = isBacklog && hasRecord(attribution, principal, step.wall);
-  const capacity = isExempt ? Infinity : attribution.lateness.admissionControl.capacity;
-  const pendingMax = Math.min(settings.pendingRequestsMax, capacity);
-  const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
-  return (
-    ofEndUser ??
-    screenLoad({
-      pending: logs.counts.L3,
-      pendingMax,
-      pendingOfClient: logs.pendingOf(principal),
-      pendingOfClientMax: settings.pendingRequestsPerClientMax,
-    })
-  );
-}
-
-const hasRecord = (
-  { standings, inGoodStanding }: AdmissionContext["attribution"],
-  principal: string,
-  wall: number,
-): boolean => (isEndUser(principal) ? standings.of(principal, wall) === "established" : inGoodStanding.has(principal));
 
 /** End users may fill this part of the key index; the rest is kept for clients with a key. */
 const END_USERS_SHARE_OF_KEYS = 0.75;
@@ -266,8 +258,14 @@ function noteReplay(regulator: AdmissionContext, requestId: RequestId, status: n
   noteById(regulator, requestId, { kind: "answered", status, exchanges: 1, repeated: 1, because: "logged" });
 }
 
-function attach(regulator: AdmissionContext, pending: PendingRequest, exchange: string, repeated: boolean): void {
-  const expiresAt = regulator.step.now + regulator.settings.clientDeadlineMs;
+function attach(
+  regulator: AdmissionContext,
+  pending: PendingRequest,
+  exchange: string,
+  repeated: boolean,
+  arrivedAt = regulator.step.now,
+): void {
+  const expiresAt = arrivedAt + regulator.settings.clientDeadlineMs;
   pending.exchanges.push({ exchange, repeated, expiresAt });
   regulator.logs.exchanges.set(exchange, pending);
 }

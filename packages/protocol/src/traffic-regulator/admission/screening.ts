@@ -133,21 +133,6 @@ export function screenText(application: RegulatedApplication, request: AdmitRequ
   return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
 }
 
-export interface Load {
-  readonly pending: number;
-  readonly pendingMax: number;
-  readonly pendingOfClient: number;
-  readonly pendingOfClientMax: number;
-}
-
-/** Enforces the limits on pending requests. */
-export function screenLoad(load: Load): Refusal | undefined {
-  if (load.pendingOfClient >= load.pendingOfClientMax)
-    return { problem: "too-many-requests", counted: "client-limit", retryAfterSeconds: 1 };
-  if (load.pending >= load.pendingMax) return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
-  return undefined;
-}
-
 /** True if the client has already used this key for a different request. */
 export const isKeyReused = (known: RequestId | undefined, requestId: RequestId): boolean =>
   known !== undefined && known !== requestId;

@@ -4,7 +4,6 @@ import type { LifecycleContext } from "../lifecycle/index.ts";
 import type { CompileExpression } from "../rule-language.ts";
 import { AttackSpellings } from "./attack-spellings.ts";
 import { InvalidRequestLimiter } from "./invalid-requests.ts";
-import { LoadShedding } from "./load-shedding.ts";
 import { RuleLane } from "./rules/rule-lane.ts";
 import { RuleSet } from "./rules/rule-set.ts";
 import { ClientDirectory } from "./screening.ts";
@@ -12,7 +11,6 @@ import { ClientDirectory } from "./screening.ts";
 export interface AdmissionState {
   readonly clients: ClientDirectory;
   readonly unqualified: InvalidRequestLimiter;
-  readonly shedding: LoadShedding;
   readonly rules: RuleSet;
   readonly ruleLane: RuleLane;
   readonly spellings: AttackSpellings;
@@ -26,7 +24,6 @@ export interface AdmissionContext extends LifecycleContext {
 export const createAdmissionState = (compile: CompileExpression | undefined): AdmissionState => ({
   clients: new ClientDirectory(),
   unqualified: new InvalidRequestLimiter(),
-  shedding: new LoadShedding(),
   rules: new RuleSet(compile),
   ruleLane: new RuleLane(),
   spellings: new AttackSpellings(),

@@ -48,6 +48,8 @@ export class LeaseMoves {
   current: Move | undefined;
   /** When each overloaded holder became overloaded. */
   readonly overloadedSince = new Map<ServerName, number>();
+  /** Requests in the fair queue, which count towards the load of every busy holder. */
+  queued = 0;
   notBefore = 0;
   pauseMs = PAUSE_MS;
   readonly rules: OverloadRules;
@@ -132,7 +134,12 @@ function findOverloaded({
   let found: Domain | undefined;
   for (const domain of placement.domains) {
     const holder = servers.get(domain.holder);
-    if (!holder || holder.running.size < running || !domain.settled || domain.epoch <= epoch) {
+    if (
+      !holder?.running.size ||
+      holder.running.size + moves.queued < running ||
+      !domain.settled ||
+      domain.epoch <= epoch
+    ) {
       moves.overloadedSince.delete(domain.holder);
       continue;
     }

@@ -33,5 +33,10 @@ function membersOf({ wanted, leases: { placement } }: LeasesContext): ReadonlySe
 export function sendTicketKey(regulator: LeasesContext, member: ServerName): void {
   regulator.leases.keySentAt.set(member, regulator.step.now);
   const key = regulator.leases.keys.of(member);
-  sendTo(regulator, "state-replica", member, { kind: "ticketKey", regulatorEpoch: regulator.epoch, key });
+  sendTo(regulator, "state-replica", member, {
+    kind: "ticketKey",
+    regulatorEpoch: regulator.epoch,
+    key,
+    wantsWork: true,
+  });
 }

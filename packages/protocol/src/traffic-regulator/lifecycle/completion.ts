@@ -16,6 +16,7 @@ import { endQuarantined } from "./quarantining.ts";
 import { endFailedRead } from "./reads/failures.ts";
 import { attestedFollows } from "./release/release.ts";
 import { contentTypeOf, splitReply } from "./release/reply-content.ts";
+import { measure } from "./release/work.ts";
 import type { LifecycleContext } from "./state.ts";
 import { noteRelease } from "./timeouts/quorum.ts";
 
@@ -25,6 +26,7 @@ export function enterEnded(regulator: LifecycleContext, request: PendingRequest)
   const { ending, current } = request;
   for (const digest of request.awaited) regulator.lifecycle.ancestors.forget(digest, request);
   request.awaited = [];
+  regulator.lifecycle.scheduler.end(request, regulator.step.now, measure(request));
   regulator.attribution.shadows.drop(request);
   regulator.logs.traces.keep(request.requestId, request.trace);
   clearSuspicion(regulator, request);
@@ -64,7 +66,7 @@ function endVerified(
   considerAudit(regulator, request, ending.changeDigest);
   // Derived reads go on while writes are stuck, and must not hide that.
   if (ending.by !== "replicas") noteRelease(regulator);
-  if (!request.internal) regulator.traffic.answered(regulator.step.now - request.arrivedAt);
+  if (!request.internal) regulator.traffic.answered(regulator.step.now - request.arrivedAt + request.queuedMs);
   if (request.current) regulator.lifecycle.adaptiveTimeout.took(regulator.step.now - request.current.startedAt);
   noteInTime(regulator, request);
   publish(regulator, {

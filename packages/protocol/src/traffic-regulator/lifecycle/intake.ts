@@ -53,6 +53,7 @@ export function makePending(
     home: access.home,
     deadlineMs: application.deadlineMsOf(record.operation),
     arrivedAt: regulator.step.now,
+    queuedMs: 0,
     trace: new RequestTrace(record.address, regulator.step.wall, regulator.step.now),
     exchanges: [],
     replies: new Map(),

@@ -4,6 +4,7 @@ import type { RequestId } from "@redoubt/shared";
 import { AdaptiveTimeout } from "../../adaptive-timeout.ts";
 import type { AttributionState } from "../attribution/index.ts";
 import type { BaseContext } from "../context.ts";
+import { Scheduler } from "../fairness/index.ts";
 import type { LearningState } from "../learning/index.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestLogs } from "../logs/index.ts";
@@ -21,6 +22,7 @@ import { FIRST_RETRY_MS } from "./timeouts/timers.ts";
 export interface LifecycleState {
   readonly genesis: GenesisProgress;
   readonly quota: KeyQuota;
+  readonly scheduler: Scheduler<PendingRequest>;
   readonly quorum: QuorumWatch;
   readonly retests: Retests;
   readonly ancestors: Ancestors<PendingRequest>;
@@ -56,9 +58,10 @@ export interface LifecycleContext extends BaseContext {
   readonly logs: RequestLogs;
 }
 
-export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
+export const createLifecycleState = (quota: KeyQuota, windowScale: number | undefined): LifecycleState => ({
   genesis: new GenesisProgress(),
   quota,
+  scheduler: new Scheduler(windowScale),
   quorum: new QuorumWatch(),
   retests: new Retests(),
   ancestors: new Ancestors(),

@@ -44,8 +44,6 @@ export class RequestLogs {
   /** Client and idempotency key → request ID, for L1 and L3. Distinguishes a reused key from a retry. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
-  readonly #pendingOfAddress = new Map<string, number>();
-  #pendingOfEndUsers = 0;
   #malformedBytes = 0;
   #unqualifiedCount = 0;
 
@@ -86,26 +84,12 @@ export class RequestLogs {
     return this.#pendingOfClient.get(clientId) ?? 0;
   }
 
-  /** Requests in L3 of all end users, and of those at one address. */
-  pendingOfEndUsers(address: string): { readonly total: number; readonly ofAddress: number } {
-    return { total: this.#pendingOfEndUsers, ofAddress: this.#pendingOfAddress.get(address) ?? 0 };
-  }
-
-  #countEndUser({ record: { clientId, address } }: PendingRequest, change: number): void {
-    if (!isEndUser(clientId)) return;
-    this.#pendingOfEndUsers += change;
-    const count = (this.#pendingOfAddress.get(address) ?? 0) + change;
-    if (count > 0) this.#pendingOfAddress.set(address, count);
-    else this.#pendingOfAddress.delete(address);
-  }
-
   /** → L3. */
   admit(request: PendingRequest): void {
     const { requestId, clientId, key } = request.record;
     assert(this.which(requestId) === undefined, "a request id is in one log only");
     this.#pending.set(requestId, request);
     this.#pendingOfClient.set(clientId, this.pendingOf(clientId) + 1);
-    this.#countEndUser(request, 1);
     this.#keys.set(nameOfKey(clientId, key), requestId);
   }
 
@@ -205,7 +189,6 @@ export class RequestLogs {
     const left = this.pendingOf(clientId) - 1;
     if (left > 0) this.#pendingOfClient.set(clientId, left);
     else this.#pendingOfClient.delete(clientId);
-    this.#countEndUser(pending, -1);
     return pending;
   }
 

@@ -82,6 +82,7 @@ export interface Vote {
   readonly reads?: readonly VersionReference[];
   /** The change stems from an earlier admission of the request. */
   readonly isEarlier?: boolean;
+  readonly work?: number | undefined;
 }
 
 /** What one designated acceptance test server found (basic profile). */
@@ -188,6 +189,8 @@ export type Completion =
       readonly changeDigest: Digest;
       /** `replicas`: a derived read, whose `changeDigest` is its read point. */
       readonly by: "all-members" | "masters" | "replicas";
+      /** Of a derived read. */
+      readonly work?: number;
     }
   | { readonly kind: "readFailed"; readonly failure: ReadFailure }
   | { readonly kind: "closed" }
@@ -215,6 +218,8 @@ export interface PendingRequest {
   readonly deadlineMs: number;
   /** Monotonic; negative after a restart means "before it". */
   readonly arrivedAt: number;
+  /** How long it waited in the fair queue before that. */
+  queuedMs: number;
   /** Its history, for administrators. */
   readonly trace: RequestTrace;
   /** Exchanges that wait for the answer; `repeated` ones get `Idempotent-Replayed`. */

@@ -18,6 +18,7 @@ import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
 import { applicationFindings } from "./application-findings.ts";
+import { loadFindings } from "./load-findings.ts";
 import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
@@ -143,8 +144,9 @@ export class Monitoring {
     this.#resources.poll(nowMs);
     longActions.poll(nowMs);
     const { findings, databases } = this.#resources;
+    const heldBack = loadFindings(this.#parts.registry.server(this.#parts.regulator.name)?.health?.operations);
     this.#findingIncidents.update(
-      [...findings, ...databases.recovering, ...this.#ofApplication, ...longActions.findings],
+      [...findings, ...databases.recovering, ...this.#ofApplication, ...heldBack, ...longActions.findings],
       nowMs,
     );
     if (!this.#isOpen) {

@@ -19,6 +19,7 @@ const RESOLUTIONS: Readonly<Record<string, string>> = {
   "action-stuck": "the action has continued or ended",
   "webhooks-refused": "no further webhook has been refused",
   "operation-slow": "the slowdown is no longer measured",
+  "held-back": "nobody is being held back any more",
   "index-build-failed": "another deployment followed, or a day has passed",
   "restart-unsafe": "the process can be restarted again",
 };

@@ -1,7 +1,7 @@
 /** Decides whether one rule matches a request. The regulator enforces with it, and the manager backtests with it. */
 import { isSystemPrincipal, type RuleRate } from "@redoubt/shared";
 import type { CompiledExpression, ExpressionError, Guard, RuleRequest, RuleScope } from "../../rule-language.ts";
-import { RateLimiter } from "./rate-limiter.ts";
+import { RateLimiter } from "../../fairness/index.ts";
 
 export interface RuleMatch {
   readonly isMatch: boolean;

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { VerifiedInputs } from "../../logs/verified-inputs.ts";
 import { application, configurationOf, Stage } from "../../stage.test-support.ts";
 import type { AdmittedRecord } from "../../types.ts";
-import { RateLimiter } from "./rate-limiter.ts";
+import { RateLimiter } from "../../fairness/index.ts";
 
 const MANAGER = "configuration-manager-1";
 const A = { object: "a" };

@@ -1,7 +1,7 @@
 /** How the regulator handles late attempts. Scripted node agents supply the CPU readings. */
 import { expect, test } from "vitest";
 import { computing, crowded, type Dispatched, idling, Stage, starving, stopped } from "../../stage.test-support.ts";
-import { AdmissionControl } from "./admission-control.ts";
+import { OverloadWatch } from "./overload-watch.ts";
 import { AttemptTimeouts } from "./attempt-timeouts.ts";
 
 function passAlive(stage: Stage, ms: number): void {
@@ -124,17 +124,17 @@ test("timeouts follow an operation's latency, between its deadline and a ceiling
 });
 
 test("consecutive late servers are replaced with back-off, unless a request was served", () => {
-  const admissionControl = new AdmissionControl();
+  const overloadWatch = new OverloadWatch();
   const replacedAt: number[] = [];
-  for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.mayReplace(now)) replacedAt.push(now);
+  for (let now = 0; now <= 120_000; now += 1_000) if (overloadWatch.mayReplace(now)) replacedAt.push(now);
   expect(replacedAt.length).toBeLessThanOrEqual(7);
-  admissionControl.served();
-  expect(admissionControl.mayReplace(121_000)).toBe(true);
+  overloadWatch.served();
+  expect(overloadWatch.mayReplace(121_000)).toBe(true);
 });
 
 test("a previous regulator's overload ends once no request has been late for half a minute", () => {
-  const admissionControl = new AdmissionControl();
+  const overloadWatch = new OverloadWatch();
   const overAt: number[] = [];
-  for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.isOver(now)) overAt.push(now);
+  for (let now = 0; now <= 120_000; now += 1_000) if (overloadWatch.isOver(now)) overAt.push(now);
   expect(overAt).toEqual([30_000]);
 });

@@ -7,7 +7,7 @@ import { put } from "../../../core.ts";
 import { isPrimary } from "../../context.ts";
 import { type PendingRequest, reportEvent } from "../../logs/index.ts";
 import type { AttributionContext } from "../state.ts";
-import { AdmissionControl } from "./admission-control.ts";
+import { OverloadWatch } from "./overload-watch.ts";
 import { AttemptTimeouts } from "./attempt-timeouts.ts";
 import { hasSpareCpu, judgeLateness, type Lateness, type ProcessorUse } from "./judgement.ts";
 import { type ProcessName, ProcessorReadings } from "./readings.ts";
@@ -15,7 +15,7 @@ import { type ProcessName, ProcessorReadings } from "./readings.ts";
 export class LatenessWatch {
   readonly readings = new ProcessorReadings();
   readonly attemptTimeouts = new AttemptTimeouts();
-  readonly admissionControl = new AdmissionControl();
+  readonly overloadWatch = new OverloadWatch();
   /** Recent lag of the regulator's own periodic maintenance. */
   ownLagMs = 0;
 }
@@ -53,7 +53,7 @@ export interface LateWork {
 /** Returns undefined while a reading is outstanding; call again shortly. */
 export function judgeLate(regulator: AttributionContext, process: ProcessName, work: LateWork): Lateness | undefined {
   const { now } = regulator.step;
-  const { readings, admissionControl, ownLagMs } = regulator.attribution.lateness;
+  const { readings, overloadWatch, ownLagMs } = regulator.attribution.lateness;
   const newestAt = readings.newestAt(process) ?? Number.NEGATIVE_INFINITY;
   if (now - newestAt > FRESH_MS) {
     probeCpu(regulator, process, FRESH_MS);
@@ -63,7 +63,7 @@ export function judgeLate(regulator: AttributionContext, process: ProcessName, w
   const { startedAt, limitMs, isOvertaken } = work;
   const judgement = judgeLateness({ use, ownLagMs, elapsedMs: now - startedAt, limitMs, isOvertaken });
   // Servers that are late one after another are unlikely to be all at fault, so replacements are rate-limited.
-  return judgement === "stood-still" && !admissionControl.mayReplace(now) ? "starved" : judgement;
+  return judgement === "stood-still" && !overloadWatch.mayReplace(now) ? "starved" : judgement;
 }
 
 /** Judges by the readings at hand, and asks for another. For decisions that blame nobody. */
@@ -79,12 +79,12 @@ export function isStarved(regulator: AttributionContext, process: ProcessName, w
 
 /** Records a request that is late through nobody's fault. */
 export function noteStarved(regulator: AttributionContext, { record, internal }: PendingRequest): void {
-  const { admissionControl } = regulator.attribution.lateness;
+  const { overloadWatch } = regulator.attribution.lateness;
   regulator.traffic.count("starved");
   // No client waits for internal requests, and their names mean nothing to operators.
   if (internal) return;
-  if (admissionControl.late(record.operation, regulator.logs.counts.L3, regulator.step.now))
-    reportEvent(regulator, { kind: "machineSlow", operations: [...admissionControl.operations] });
+  if (overloadWatch.late(record.operation, regulator.step.now))
+    reportEvent(regulator, { kind: "machineSlow", operations: [...overloadWatch.operations] });
 }
 
 /** A request was answered. */
@@ -92,7 +92,7 @@ export function noteInTime(
   { attribution: { lateness }, step: { now } }: AttributionContext,
   { current, record, deadlineMs }: PendingRequest,
 ): void {
-  lateness.admissionControl.served();
+  lateness.overloadWatch.served();
   if (!current) return;
   lateness.attemptTimeouts.took(record.applicationVersion, record.operation, deadlineMs, now - current.startedAt);
 }
@@ -103,9 +103,9 @@ export function maintainLateness(regulator: AttributionContext, dueAt: number): 
   const { now } = regulator.step;
   const lagMs = dueAt > 0 ? now - dueAt : 0;
   lateness.ownLagMs = Math.max(lagMs, LAG_KEPT_SHARE * lateness.ownLagMs);
-  if (isPrimary(regulator) && lateness.admissionControl.isOver(now)) {
-    reportEvent(regulator, { kind: "machineSlowOver", operations: [...lateness.admissionControl.operations] });
-    lateness.admissionControl.operations.clear();
+  if (isPrimary(regulator) && lateness.overloadWatch.isOver(now)) {
+    reportEvent(regulator, { kind: "machineSlowOver", operations: [...lateness.overloadWatch.operations] });
+    lateness.overloadWatch.operations.clear();
   }
 }
 

@@ -4,6 +4,7 @@ import { digestReply } from "../../../digests.ts";
 import { noteMisbehaviour } from "../../attribution/index.ts";
 import { note, type PendingRequest } from "../../logs/index.ts";
 import { advance } from "../advance.ts";
+import { attestedWork } from "../release/work.ts";
 import type { LifecycleContext } from "../state.ts";
 import { isReading } from "./queue.ts";
 import { type AttestedResult, attestedResult, isConfirmed } from "./results.ts";
@@ -92,7 +93,9 @@ function release(regulator: LifecycleContext, round: Round, read: OpenRead, resu
   if (result.kind === "reply") {
     accuseDissenters(regulator, round, read, result.digest);
     regulator.traffic.count("derived-reads");
-    request.ending = { kind: "reply", reply: result.text, changeDigest: round.point, by: "replicas" };
+    const replies = [...read.results.values()].filter((each) => each.kind === "reply");
+    const work = attestedWork(replies, round.domain.faultsTolerated);
+    request.ending = { kind: "reply", reply: result.text, changeDigest: round.point, by: "replicas", work };
   } else request.ending = { kind: "readFailed", failure: result };
   advance(regulator, request, "released");
 }

@@ -4,7 +4,7 @@ import { weakQuorum } from "../../../quorum.ts";
 import type { Domain } from "../../leases/index.ts";
 import type { OpenRead, Round } from "./state.ts";
 
-export type AttestedResult = ReadFailure | Required<Extract<ReadResult, { kind: "reply" }>>;
+export type AttestedResult = ReadFailure | (Extract<ReadResult, { kind: "reply" }> & { readonly text: string });
 
 /** Correct members may word a failure differently, for example a timeout and a lack of memory. */
 function areEqual(one: AttestedResult, other: ReadResult): boolean {

@@ -88,11 +88,11 @@ function takeAnswer(regulator: LifecycleContext, from: Sender, message: Answer):
 }
 
 function voteOf(message: Answer, before: Vote | undefined): Vote {
-  const { changeDigest, replyDigest, index, follows, durable, reads } = message;
+  const { changeDigest, replyDigest, index, follows, durable, reads, work = before?.work } = message;
   const earlier = before?.changeDigest === changeDigest ? before : undefined;
   const verdict = message.verdict ?? earlier?.verdict;
   const notPassed = message.notPassed ?? earlier?.notPassed;
-  const vote: Draft<Vote> = { changeDigest, replyDigest, index, notPassed, follows, durable };
+  const vote: Draft<Vote> = { changeDigest, replyDigest, index, notPassed, follows, durable, work };
   if (message.isEarlier || earlier?.isEarlier) vote.isEarlier = true;
   if (verdict) vote.verdict = verdict;
   const kept = reads && reads.length <= READS_MAX ? reads : before?.reads;

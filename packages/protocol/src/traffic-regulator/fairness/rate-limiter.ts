@@ -15,7 +15,7 @@ export class RateLimiter {
   #older = new Map<string, number>();
   #origin: number | undefined;
 
-  constructor({ limit, seconds }: RuleRate) {
+  constructor({ limit, seconds }: Pick<RuleRate, "limit" | "seconds">) {
     this.#limit = limit;
     this.#periodMs = seconds * 1_000;
   }

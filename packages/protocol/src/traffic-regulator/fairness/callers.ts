@@ -1,0 +1,203 @@
+/**
+ * Tracks the recent callers and decides which are heavy (ADR 0051). That depends on their demand, the cost of their unanswered
+ * requests, because the usage of a caller that is held back falls and its demand does not.
+ */
+import {
+  type CallerClass,
+  CLASS_WEIGHTS,
+  callerClasses,
+  HEAVIEST_REPORTED_MAX,
+  type LoadReport,
+} from "@redoubt/shared";
+import { Policies } from "./policies.ts";
+import { Streak, USAGE_MS, Usage } from "./usage.ts";
+
+/** A caller is heavy if its demand is this many times that of another active caller. @limit Rate limits */
+const HEAVY_RATIO = 6;
+/** The average demand, in cost units, below which nobody is heavy. @limit Rate limits */
+const HEAVY_DEMAND_MIN = 20;
+/** A demand of this many times the threshold counts at once, before the average has risen. */
+const BURST_FACTOR = 4;
+const AVERAGE_MS = 1_500;
+/** How long a caller counts as active after its last reply. @limit Rate limits */
+const ACTIVE_MS = 1_000;
+/** How long an account stays in the class of new accounts while that class is busy. @limit Rate limits */
+const STAYS_NEW_MS = 3_600_000;
+/** Above this number, callers without requests in progress are forgotten. */
+const CALLERS_MAX = 20_000;
+const DECAY_EVERY_MS = 1_000;
+
+/** A caller, or a class of them. */
+class Party extends Usage {
+  weight = 1;
+  /** Of a class: without its heavy callers. */
+  demand = 0;
+  averageDemand = 0;
+  isHeavy = false;
+  /** What its requests have cost recently beyond their input, by operation. */
+  readonly costs = new Map<string, number>();
+
+  judge(lightest: number): void {
+    const threshold = this.weight * Math.max(HEAVY_DEMAND_MIN, HEAVY_RATIO * lightest);
+    this.isHeavy = Math.max(this.averageDemand, this.demand / BURST_FACTOR) >= threshold * (this.isHeavy ? 0.5 : 1);
+  }
+}
+
+export class Caller extends Party {
+  group: Party;
+  readonly seenAt: number;
+  activeAt: number;
+  running = 0;
+  /** The cost of its latest request. */
+  latestCost = 1;
+
+  constructor(principal: string, group: Party, now: number) {
+    super(principal);
+    this.group = group;
+    this.seenAt = now;
+    this.activeAt = now;
+  }
+
+  get class(): CallerClass {
+    return this.group.name as CallerClass;
+  }
+
+  /** Anybody can have any number of such identities. */
+  get isUnproven(): boolean {
+    return this.class === "anonymous" || this.class === "new";
+  }
+
+  get isHeldBack(): boolean {
+    return this.isHeavy || this.group.isHeavy;
+  }
+}
+
+export class Callers {
+  readonly policies = new Policies();
+  readonly #classes = Object.fromEntries(callerClasses.map((name) => [name, new Party(name)])) as Record<
+    CallerClass,
+    Party
+  >;
+  readonly #callers = new Map<string, Caller>();
+  readonly #active = new Set<Caller>();
+  readonly #operations = new Map<string, Usage>();
+  readonly #newAccountsBusy = new Streak();
+  #decayedAt: number | undefined;
+  /** The time that the usage covers, decayed like it. */
+  #usageMs = 0;
+
+  of(principal: string, callerClass: CallerClass, now: number): Caller {
+    const group = this.#classes[callerClass];
+    let caller = this.#callers.get(principal);
+    if (!caller) {
+      caller = new Caller(principal, group, now);
+      this.#callers.set(principal, caller);
+    }
+    // Otherwise a flood would establish its own accounts.
+    const staysNew = caller.class === "new" && this.#newAccountsBusy.isOn(now) && now - caller.seenAt < STAYS_NEW_MS;
+    if (!staysNew) caller.group = group;
+    caller.weight = this.policies.weightOf("caller", principal) ?? 1;
+    caller.group.weight = this.policies.weightOf("class", caller.class) ?? CLASS_WEIGHTS[caller.class];
+    return caller;
+  }
+
+  /** @param name one of the contract's */
+  operation(name: string): Usage {
+    let usage = this.#operations.get(name);
+    if (!usage) {
+      usage = new Usage(name);
+      this.#operations.set(name, usage);
+    }
+    return usage;
+  }
+
+  addDemand(caller: Caller, cost: number, now: number): void {
+    if (!this.#active.has(caller)) {
+      caller.averageDemand *= Math.exp(
+        (caller.activeAt + ACTIVE_MS - Math.max(now, caller.activeAt + ACTIVE_MS)) / AVERAGE_MS,
+      );
+      caller.isHeavy &&= caller.averageDemand >= HEAVY_DEMAND_MIN / 2;
+      this.#active.add(caller);
+    }
+    caller.demand += cost;
+    caller.latestCost = Math.abs(cost);
+    caller.activeAt = now;
+  }
+
+  /** Samples the demands, `elapsedMs` after the last sample, and decides who is heavy. */
+  judge(now: number, elapsedMs: number): void {
+    const share = 1 - Math.exp(-elapsedMs / AVERAGE_MS);
+    let [lightest, lightestProven] = [Infinity, Infinity];
+    for (const caller of this.#active) {
+      if (caller.running + caller.waiting === 0 && now - caller.activeAt > ACTIVE_MS) {
+        this.#active.delete(caller);
+        continue;
+      }
+      caller.averageDemand += (caller.demand - caller.averageDemand) * share;
+      if (caller.class === "system") continue;
+      const demand = Math.max(caller.averageDemand, caller.demand, caller.latestCost) / caller.weight;
+      // The members of a flood are each light, but must not get others held back.
+      if (!caller.group.isHeavy) lightest = Math.min(lightest, demand);
+      if (!caller.isUnproven) lightestProven = Math.min(lightestProven, demand);
+    }
+    for (const caller of this.#active)
+      caller.judge(caller.class === "client" || caller.class === "system" ? lightestProven : lightest);
+    this.#judgeClasses(share, now);
+  }
+
+  #judgeClasses(share: number, now: number): void {
+    const { anonymous, new: newAccounts, system } = this.#classes;
+    const demands = new Map<Party, number>();
+    let ofNewAccounts = 0;
+    for (const { group, demand, isHeavy } of this.#active) {
+      if (!isHeavy && group !== system) demands.set(group, (demands.get(group) ?? 0) + demand);
+      if (group === newAccounts) ofNewAccounts += Math.min(demand, HEAVY_DEMAND_MIN / 2);
+    }
+    if (ofNewAccounts >= 2 * HEAVY_DEMAND_MIN) this.#newAccountsBusy.note(now);
+    for (const group of Object.values(this.#classes)) {
+      group.demand = demands.get(group) ?? 0;
+      group.averageDemand += (group.demand - group.averageDemand) * share;
+    }
+    for (const group of [anonymous, newAccounts]) {
+      const others = [...demands.keys()].filter((other) => other !== group);
+      group.judge(Math.min(...others.map(({ averageDemand, weight }) => averageDemand / weight)));
+    }
+  }
+
+  /** Ages the usage, and forgets idle callers. */
+  decay(now: number): void {
+    this.#decayedAt ??= now;
+    const elapsedMs = now - this.#decayedAt;
+    if (elapsedMs < DECAY_EVERY_MS) return;
+    const factor = Math.exp(-elapsedMs / USAGE_MS);
+    this.#decayedAt = now;
+    this.#usageMs = (this.#usageMs + elapsedMs) * factor;
+    for (const usage of [...Object.values(this.#classes), ...this.#operations.values()]) usage.decay(factor);
+    for (const caller of this.#callers.values()) {
+      caller.decay(factor);
+      const isOld = now - caller.activeAt > 2 * USAGE_MS && caller.refused < 1;
+      if ((!isOld && this.#callers.size <= CALLERS_MAX) || caller.running + caller.waiting > 0) continue;
+      this.#callers.delete(caller.name);
+      this.#active.delete(caller);
+    }
+  }
+
+  report(now: number): LoadReport {
+    const seconds = Math.max(1, (this.#usageMs + now - (this.#decayedAt ?? now)) / 1_000);
+    const heaviest = <Each extends Usage>(all: Iterable<Each>): Each[] =>
+      [...all]
+        .filter(({ requests, refused, waiting }) => requests + refused + waiting >= 0.1)
+        .sort(
+          (one, other) => Number(other.heldBack.isOn(now)) - Number(one.heldBack.isOn(now)) || other.cost - one.cost,
+        )
+        .slice(0, HEAVIEST_REPORTED_MAX);
+    return {
+      classes: Object.values(this.#classes).map((group) => group.figures(seconds, now)),
+      callers: heaviest(this.#callers.values()).map((caller) => ({
+        class: caller.class,
+        ...caller.figures(seconds, now),
+      })),
+      operations: heaviest(this.#operations.values()).map((usage) => usage.figures(seconds, now)),
+    };
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * Bounds the work in flight, and measures how much of the cluster's time each request takes. The ordinary window is wide, so
+ * that batches are full. Heavy callers share a narrow one, because no later stage can let a light request overtake theirs.
+ */
+
+/** Cost units in flight, or a quarter of a second's work if that is more. @limit Rate limits */
+const WINDOW_COST = 512;
+const WINDOW_MS = 250;
+/** Requests that may be in flight whatever they cost. @limit Rate limits */
+const WINDOW_REQUESTS = 16;
+/** Cost units that all heavy callers together may have in flight. @limit Rate limits */
+const HEAVY_WINDOW_COST = 24;
+/** When the others have much in flight, heavy callers may have this share of it. */
+const HEAVY_SHARE = 0.25;
+/** The longest pause after a large request of a heavy caller, as a multiple of its duration. */
+const PAUSE_FACTOR = 2;
+const PAUSE_MAX_MS = 1_000;
+/** Time of the whole cluster that counts as one cost unit. @limit Rate limits */
+const UNIT_MS = 2;
+/** One slow reply may be chance, or a server's doing, so its time counts for at most this multiple of the estimate. */
+const SURPRISE_MAX = 4;
+const RATE_MS = 1_000;
+
+export interface Seat {
+  readonly cost: number;
+  /** What it takes of the heavy callers' window; 0 in the ordinary one. */
+  readonly heavyCost: number;
+  readonly startedAt: number;
+  /** Both running totals of {@link InFlight} at its start. */
+  readonly msPerUnit: number;
+  readonly ordinaryMs: number;
+}
+
+export class InFlight {
+  /** Heavy callers start nothing before this time. */
+  pausedUntil = Number.NEGATIVE_INFINITY;
+  /** The last reply, or the last start while nothing was in flight. */
+  progressAt = Number.NEGATIVE_INFINITY;
+  readonly #ordinary = { requests: 0, cost: 0 };
+  readonly #heavy = { requests: 0, cost: 0 };
+  #cost = 0;
+  #at = 0;
+  /** Elapsed time, divided among the cost in flight. */
+  #msPerUnit = 0;
+  /** The time that ordinary requests have spent in flight, added up. */
+  #ordinaryMs = 0;
+  /** Cost units completed per millisecond. */
+  #rate = 0;
+  /** The shortest latencies so far, which are those of the network and the disks. */
+  readonly #fastestMs = { read: Infinity, write: Infinity };
+  readonly #scale: number;
+
+  constructor(scale: number) {
+    this.#scale = scale;
+  }
+
+  get isEmpty(): boolean {
+    return this.#ordinary.requests + this.#heavy.requests === 0;
+  }
+
+  get hasRoom(): boolean {
+    const { requests, cost } = this.#ordinary;
+    return (
+      requests < this.#scale * WINDOW_REQUESTS || cost < this.#scale * Math.max(WINDOW_COST, this.#rate * WINDOW_MS)
+    );
+  }
+
+  hasRoomForHeavy(heavyCost: number, now: number): boolean {
+    return now >= this.pausedUntil && (this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= this.#heavyWindow);
+  }
+
+  /** It grows over slow links, where requests in flight do not wait for each other. */
+  get #heavyWindow(): number {
+    const roundTripMs = Math.min(this.#fastestMs.read, this.#fastestMs.write, WINDOW_MS);
+    return this.#scale * Math.max(HEAVY_WINDOW_COST, HEAVY_SHARE * this.#ordinary.cost, 1.5 * this.#rate * roundTripMs);
+  }
+
+  add(cost: number, heavyCost: number, now: number): Seat {
+    this.#advance(now);
+    if (this.isEmpty) this.progressAt = now;
+    const seat = { cost, heavyCost, startedAt: now, msPerUnit: this.#msPerUnit, ordinaryMs: this.#ordinaryMs };
+    this.#count(seat, 1);
+    return seat;
+  }
+
+  /** Counts a running request against the heavy callers' window from now on. */
+  makeHeavy(seat: Seat, heavyCost: number, now: number): Seat {
+    const moved = { ...seat, heavyCost };
+    this.remove(seat, now);
+    this.#count(moved, 1);
+    return moved;
+  }
+
+  remove(seat: Seat, now: number): void {
+    this.#advance(now);
+    this.#count(seat, -1);
+  }
+
+  /** Call after {@link remove} for a request that was answered at its first attempt. Returns its cost by size or by time. */
+  answered(seat: Seat, sizeCost: number, kind: "read" | "write", now: number): number {
+    const tookMs = Math.max(0.001, now - seat.startedAt);
+    this.#fastestMs[kind] = Math.min(this.#fastestMs[kind], tookMs);
+    const ownMs = seat.cost * (this.#msPerUnit - seat.msPerUnit) * (1 - (2 * this.#fastestMs[kind]) / tookMs);
+    const cost = Math.max(sizeCost, Math.min(ownMs / UNIT_MS, SURPRISE_MAX * seat.cost));
+    this.#rate += sizeCost / RATE_MS;
+    this.progressAt = now;
+    // It cannot be split, so the others get as much time without it as they have spent beside it.
+    if ((seat.heavyCost * cost) / seat.cost > this.#heavyWindow / 2)
+      this.pausedUntil = now + Math.min(this.#ordinaryMs - seat.ordinaryMs, PAUSE_FACTOR * tookMs, PAUSE_MAX_MS);
+    return cost;
+  }
+
+  #count({ cost, heavyCost }: Seat, sign: number): void {
+    const window = heavyCost > 0 ? this.#heavy : this.#ordinary;
+    window.requests += sign;
+    window.cost += sign * (heavyCost || cost);
+    this.#cost += sign * cost;
+  }
+
+  #advance(now: number): void {
+    const elapsedMs = now - this.#at;
+    if (elapsedMs <= 0) return;
+    this.#at = now;
+    if (!this.isEmpty) this.#msPerUnit += elapsedMs / this.#cost;
+    this.#ordinaryMs += elapsedMs * this.#ordinary.requests;
+    this.#rate *= Math.exp(-elapsedMs / RATE_MS);
+  }
+}

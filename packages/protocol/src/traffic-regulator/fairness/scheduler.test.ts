@@ -1,0 +1,100 @@
+import type { CallerClass, LoadPolicy } from "@redoubt/shared";
+import { expect, test } from "vitest";
+import { Scheduler, type Turn } from "./scheduler.ts";
+
+interface Load {
+  name: string;
+  class: CallerClass;
+  connections: number;
+  /** How long each request occupies the cluster. */
+  ms: number;
+  thinkMs?: number;
+  /** Each connection is a caller of its own, and counts as established after three replies. */
+  isMany?: boolean;
+  /** The replicas count nothing, as for a slow handler. */
+  isSmall?: boolean;
+}
+
+/** Ten seconds of a cluster that serves one request at a time, in order. The figures are of the second half. */
+function run(loads: Load[], policies: LoadPolicy[] = []) {
+  const scheduler = new Scheduler<Turn>();
+  scheduler.callers.policies.configure(policies);
+  const seen = new Map(loads.map((load) => [load, { times: [] as number[], shed: 0 }]));
+  const all = loads.flatMap((load) => Array.from({ length: load.connections }, () => ({ load, replies: 0 })));
+  const due = new Map([[0, [...all.keys()]]]);
+  const connectionOf = ({ request }: Turn) => all[Number(request.exchange)] as (typeof all)[number];
+  const again = ({ request }: Turn, at: number) => due.set(at, [...(due.get(at) ?? []), Number(request.exchange)]);
+  const running: { turn: Turn; endsAt: number }[] = [];
+  let now = 0;
+  const start = (turn: Turn) => {
+    scheduler.start(turn, turn, now);
+    running.push({ turn, endsAt: (running.at(-1)?.endsAt ?? now) + connectionOf(turn).load.ms });
+  };
+  const figuresOf = (turn: Turn) => seen.get(connectionOf(turn).load) as { times: number[]; shed: number };
+  const shed = (turn: Turn) => {
+    figuresOf(turn).shed++;
+    again(turn, now + 200);
+  };
+  const send = (index: number) => {
+    const { load, replies } = all[index] as (typeof all)[number];
+    const request = { exchange: `${index}`, address: "", operation: "any", inputText: "" };
+    const of = load.class === "new" && replies >= 3 ? "established" : load.class;
+    const turn = scheduler.arrive(request, load.isMany ? `${load.name}${index}` : load.name, of, `${index}`, now);
+    if (scheduler.mayStart(turn, now)) start(turn);
+    else scheduler.enqueue(turn, 1_000, now).forEach(shed);
+  };
+  const end = (turn: Turn) => {
+    const { ms, isSmall, thinkMs = 0 } = connectionOf(turn).load;
+    scheduler.end(turn, now, { work: isSmall ? 0 : 1_000 * (ms - 1), replyCharacters: 0, kind: "read" });
+    connectionOf(turn).replies++;
+    if (now >= 5_000) figuresOf(turn).times.push(now - turn.arrivedAt);
+    again(turn, now + thinkMs);
+  };
+  for (; now < 10_000; now++) {
+    if (running[0]?.endsAt === now) end(running.shift()?.turn as Turn);
+    due.get(now)?.forEach(send);
+    if (scheduler.isReviewDue(now))
+      scheduler.review(now, { waitMaxMs: 8_000, hasBacklog: false, isSetAside: () => false }).forEach(shed);
+    for (let turn = scheduler.next(now); turn; turn = scheduler.next(now)) start(turn);
+  }
+  const figures = [...seen].map(([{ ms }, { times, shed }]) => ({
+    slowestMs: Math.max(...times),
+    share: (times.length * ms) / 5_000,
+    shed,
+  }));
+  return { figures, report: scheduler.callers.report(now) };
+}
+
+const ann: Load = { name: "ann", class: "established", connections: 1, ms: 2, thinkMs: 50 };
+
+test.each<Load>([
+  { name: "a crawler", class: "anonymous", connections: 60, ms: 20 },
+  { name: "an established user", class: "established", connections: 30, ms: 40 },
+  { name: "many established users", class: "established", connections: 30, ms: 30, isMany: true },
+  { name: "a client with cheap requests", class: "client", connections: 1_500, ms: 2 },
+  { name: "a caller of a slow handler", class: "client", connections: 20, ms: 40, isSmall: true },
+  { name: "many addresses", class: "anonymous", connections: 1_500, ms: 2, isMany: true },
+  { name: "new accounts that would establish themselves", class: "new", connections: 500, ms: 2, isMany: true },
+])("beside $name, a light caller hardly waits; alone, that load gets the whole cluster", (load) => {
+  const { figures, report } = run([ann, load]);
+  const [light, heavy] = figures;
+  expect(light?.slowestMs).toBeLessThanOrEqual(45);
+  expect(light?.shed).toBe(0);
+  expect(heavy?.share).toBeGreaterThan(0.5);
+  const heldBack = report.callers.filter(({ heldBackSeconds }) => heldBackSeconds > 0).map(({ name }) => name);
+  expect([heldBack[0], heldBack.includes("ann")]).toEqual([expect.stringContaining(load.name), false]);
+  expect(run([load]).figures[0]?.share).toBeGreaterThan(0.98);
+});
+
+test("an anonymous caller cannot get a client with a key held back", () => {
+  const { report } = run([
+    { ...ann, class: "anonymous" },
+    { name: "shop", class: "client", connections: 100, ms: 2 },
+  ]);
+  expect(report.callers[0]).toMatchObject({ name: "shop", heldBackSeconds: 0, waiting: 0 });
+});
+
+test("a weight of three gives three times the share", () => {
+  const loads = ["a", "b"].map((name): Load => ({ name, class: "client", connections: 100, ms: 10 }));
+  expect(run(loads, [{ scope: "caller", name: "a", weight: 3 }]).figures[0]?.share).toBeCloseTo(0.75, 1);
+});
