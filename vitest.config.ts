@@ -2,12 +2,24 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./tooling/test/long-tests.mjs";
 
+/** These replace modules with `vi.mock`, which is reliable only if no other file shares them. */
+const MOCKING_TESTS = [
+  "apps/cluster/src/configuration-manager/cluster/jobs/interruptions.test.ts",
+  "apps/cluster/src/traffic-regulator/end-users/gate.test.ts",
+  "apps/console/src/server/first-administrator.test.ts",
+];
+const ALL_TESTS = ["{apps,packages,examples,bench,tooling,e2e}/**/*.test.{ts,tsx}"];
+
 /** What takes minutes is run by `npm run test:full` alone, which sets REDOUBT_LONG_TESTS. Unit tests read every workspace package from its sources (the "source" export condition), so no build is needed first. */
 export default defineConfig({
   resolve: { conditions: ["source"] },
   ssr: { resolve: { conditions: ["source", "node", "default"] } },
   test: {
-    include: ["{apps,packages,examples,bench,tooling,e2e}/**/*.test.{ts,tsx}"],
+    projects: [
+      // Files of one thread share their modules, because loading them again for each file takes longer than most tests.
+      { extends: true, test: { name: "shared", include: ALL_TESTS, exclude: MOCKING_TESTS, isolate: false } },
+      { extends: true, test: { name: "isolated", include: MOCKING_TESTS } },
+    ],
     exclude: [
       ...(process.env.REDOUBT_LONG_TESTS ? [] : [...ATTACK_TESTS, ...SLOW_UNIT_TESTS]),
       "tooling/lint/fixtures/**",
@@ -22,9 +34,6 @@ export default defineConfig({
     // Some hooks bundle an application or start a database, beside other test files.
     hookTimeout: 60_000,
     pool: "threads",
-    // Files of one thread share their modules: loading them again for each of 260 files takes longer than most tests. No module here keeps
-    // state that a test changes.
-    isolate: false,
     // Left to itself vitest takes one core fewer than there are: of two, half.
     maxWorkers: Math.max(2, availableParallelism() - 1),
   },

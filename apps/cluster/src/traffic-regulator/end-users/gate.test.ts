@@ -154,7 +154,7 @@ describe("guessing", () => {
       if (status === 200) finished.push(name);
       return status;
     };
-    const flood = Array.from({ length: 100 }, (_, count) => register(`m${count}`, "203.0.113.1"));
+    const flood = Array.from({ length: 234 }, (_, count) => register(`m${count}`, "203.0.113.1"));
     expect(await register("ann", "192.0.2.1")).toBe(200);
     expect((await Promise.all(flood)).filter((status) => status === 429)).toHaveLength(34);
     expect(finished.indexOf("ann")).toBeLessThan(33);

@@ -92,6 +92,7 @@ export function advanceQueue(
     const turns = scheduler.review(now, {
       waitMaxMs: WAIT_SHARE * settings.clientDeadlineMs,
       hasBacklog: leases.servers.hasFailedSince(now - BACKLOG_MS) || hasPauseBacklog(regulator),
+      isMachineSlow: regulator.attribution.lateness.overloadWatch.isFound,
       isSetAside: (request) => isSetAside(regulator, request),
     });
     shed(regulator, turns);

@@ -136,21 +136,23 @@ test("fresh accounts that go on to other operations cost no further server, and 
 });
 
 test("the backlog after a discarded server is not shed, but a later one is", () => {
-  const site = guarded();
-  const refusedOfBurst = (): number => {
-    site.call({ as: "old" });
-    site.work(500);
-    const exchanges = fresh(300).map((as, index) =>
-      site.send({ as, operation: "get", address: `203.0.113.${index % 100}` }),
-    );
-    const refused = statusesOf(site, exchanges).filter((status) => status === 503).length;
-    site.work(30_000);
-    return refused;
+  const refusedOfBurst = (afterMs: number): number => {
+    const site = guarded();
+    site.work(afterMs);
+    const before = site.dispatches.length;
+    const exchanges = Array.from({ length: 800 }, () => site.send({ as: "old", operation: "get" }));
+    site.pass(100);
+    for (const dispatched of site.dispatches.slice(before, before + 5)) {
+      site.answerAll(dispatched);
+      site.pass(200);
+    }
+    return statusesOf(site, exchanges).filter((status) => status === 429).length;
   };
-  expect([refusedOfBurst(), refusedOfBurst()]).toEqual([0, 44]);
+  expect(refusedOfBurst(0)).toBe(0);
+  expect(refusedOfBurst(30_000)).toBeGreaterThan(250);
 });
 
-test("when the backlog of a failover looks like an overload, only callers with a record are still admitted", () => {
+test("when the backlog of a failover looks like an overload, nobody is refused", () => {
   const site = guarded();
   site.call({ as: { client: "alice" }, operation: "get" });
   site.processor = starving;
@@ -161,7 +163,7 @@ test("when the backlog of a failover looks like an overload, only callers with a
     site.pass(200);
   }
   expect(site.factsOf("machineSlow")).toHaveLength(1);
-  expect(statusesOf(site, [read("new", 20), read("old", 21)])).toEqual([503, undefined]);
-  const keyed = ["bob", "alice"].map((client) => site.send({ as: { client }, operation: "get" }));
-  expect(statusesOf(site, keyed)).toEqual([503, undefined]);
+  const exchanges = [read("new", 20), read("old", 21), site.send({ as: { client: "alice" }, operation: "get" })];
+  site.work(500);
+  expect(statusesOf(site, exchanges)).toEqual([200, 200, 200]);
 });

@@ -86,6 +86,10 @@ export class Callers {
   /** The time that the usage covers, decayed like it. */
   #usageMs = 0;
 
+  get isEmpty(): boolean {
+    return this.#callers.size === 0;
+  }
+
   of(principal: string, callerClass: CallerClass, now: number): Caller {
     const group = this.#classes[callerClass];
     let caller = this.#callers.get(principal);
@@ -113,9 +117,7 @@ export class Callers {
 
   addDemand(caller: Caller, cost: number, now: number): void {
     if (!this.#active.has(caller)) {
-      caller.averageDemand *= Math.exp(
-        (caller.activeAt + ACTIVE_MS - Math.max(now, caller.activeAt + ACTIVE_MS)) / AVERAGE_MS,
-      );
+      caller.averageDemand *= Math.exp(-Math.max(0, now - caller.activeAt - ACTIVE_MS) / AVERAGE_MS);
       caller.isHeavy &&= caller.averageDemand >= HEAVY_DEMAND_MIN / 2;
       this.#active.add(caller);
     }

@@ -36,6 +36,8 @@ export class InFlight {
   pausedUntil = Number.NEGATIVE_INFINITY;
   /** The last reply, or the last start while nothing was in flight. */
   progressAt = Number.NEGATIVE_INFINITY;
+  /** The window then follows the measured rate alone. */
+  isMachineSlow = false;
   readonly #ordinary = { requests: 0, cost: 0 };
   readonly #heavy = { requests: 0, cost: 0 };
   #cost = 0;
@@ -60,9 +62,8 @@ export class InFlight {
 
   get hasRoom(): boolean {
     const { requests, cost } = this.#ordinary;
-    return (
-      requests < this.#scale * WINDOW_REQUESTS || cost < this.#scale * Math.max(WINDOW_COST, this.#rate * WINDOW_MS)
-    );
+    const costMax = Math.max(this.isMachineSlow ? 0 : WINDOW_COST, this.#rate * WINDOW_MS);
+    return requests < this.#scale * WINDOW_REQUESTS || cost < this.#scale * costMax;
   }
 
   hasRoomForHeavy(heavyCost: number, now: number): boolean {

@@ -51,6 +51,7 @@ export interface Conditions<Key> {
   readonly waitMaxMs: number;
   /** A failover or a pause has left a backlog, which is no sign of overload. */
   readonly hasBacklog: boolean;
+  readonly isMachineSlow?: boolean;
   /** True for a request that now waits for something else, such as the suspect lane. */
   readonly isSetAside: (key: Key) => boolean;
 }
@@ -209,11 +210,12 @@ export class Scheduler<Key> {
   }
 
   isReviewDue(now: number): boolean {
-    return now >= this.#reviewedAt + REVIEW_MS;
+    return now >= this.#reviewedAt + REVIEW_MS && !this.callers.isEmpty;
   }
 
   /** Decides anew who is heavy, and returns the requests that are shed. */
-  review(now: number, { waitMaxMs, hasBacklog, isSetAside }: Conditions<Key>): Turn[] {
+  review(now: number, { waitMaxMs, hasBacklog, isMachineSlow = false, isSetAside }: Conditions<Key>): Turn[] {
+    this.#inFlight.isMachineSlow = isMachineSlow;
     for (const key of this.#running.keys()) if (isSetAside(key)) this.end(key, now);
     const isServing = !this.isStalled(now);
     // The demand that builds up during a stall stays out of the averages.

@@ -50,8 +50,8 @@ test("consecutive late requests are one overload event, and fewer are admitted u
   const requests = Array.from({ length: 20 }, (_, index) => stage.admit("alice", { object: `a${index}` }));
   passAlive(stage, 3_000);
   expect(stage.factsOf("machineSlow")).toMatchObject([{ operations: ["put"] }]);
-  const refused = stage.responses.get(stage.admit("bob", { object: "b" }));
-  expect(refused).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
+  requests.push(stage.admit("bob", { object: "b" }));
+  expect(stage.core.logs.L3).toBe(20);
   expect(stage.factsOf("discardServer")).toEqual([]);
   stage.processor = idling;
   for (let next = 0; next < stage.dispatches.length; next++) stage.answerAll(stage.dispatches[next] as Dispatched);
