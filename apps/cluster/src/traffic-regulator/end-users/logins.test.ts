@@ -11,15 +11,20 @@ afterEach(() => void vi.useRealTimers());
 /** A login from HOME behind wrong ones from many addresses. */
 async function behind(guesses: number, account: string, isRight: boolean) {
   const logins = new Logins(new HashQueue(), Date.now);
+  const hashing: (() => void)[] = [];
   const check = (name: string, address: string, outcome: boolean) =>
     logins
-      .check(name, address, () => new Promise((resolve) => setTimeout(resolve, HASH_MS, outcome)))
+      .check(name, address, () => new Promise((resolve) => hashing.push(() => resolve(outcome))))
       .catch((error) => error.answer.status);
   logins.succeeded("ann", HOME);
   for (let index = 0; index < guesses; index++) void check(`guess ${index}`, `address ${index}`, false);
   const startedAt = Date.now();
   const ended = check(account, HOME, isRight).then((outcome) => ({ outcome, ms: Date.now() - startedAt }));
-  await vi.runAllTimersAsync();
+  while (hashing.length > 0) {
+    await vi.advanceTimersByTimeAsync(HASH_MS);
+    for (const finish of hashing.splice(0)) finish();
+    await vi.advanceTimersByTimeAsync(0);
+  }
   return ended;
 }
 

@@ -37,7 +37,11 @@ class Party extends Usage {
   /** What its requests have cost recently beyond their input, by operation. */
   readonly costs = new Map<string, number>();
 
-  judge(lightest: number): void {
+  /** The demand that it was last compared with. */
+  #lightest = Infinity;
+
+  judge(lightest = this.#lightest): void {
+    this.#lightest = lightest;
     const threshold = this.weight * Math.max(HEAVY_DEMAND_MIN, HEAVY_RATIO * lightest);
     this.isHeavy = Math.max(this.averageDemand, this.demand / BURST_FACTOR) >= threshold * (this.isHeavy ? 0.5 : 1);
   }
@@ -67,10 +71,16 @@ export class Caller extends Party {
     return this.class === "anonymous" || this.class === "new";
   }
 
+  get level(): number {
+    return Math.max(this.averageDemand, this.demand, this.latestCost) / this.weight;
+  }
+
   get isHeldBack(): boolean {
     return this.isHeavy || this.group.isHeavy;
   }
 }
+
+const lighterOf = (one: Caller | undefined, other: Caller): Caller => (one && one.level <= other.level ? one : other);
 
 export class Callers {
   readonly policies = new Policies();
@@ -82,6 +92,9 @@ export class Callers {
   readonly #active = new Set<Caller>();
   readonly #operations = new Map<string, Usage>();
   readonly #newAccountsBusy = new Streak();
+  /** At the last sample: of all active callers, and of the established users and clients. */
+  #lightest: Caller | undefined;
+  #lightestProven: Caller | undefined;
   #decayedAt: number | undefined;
   /** The time that the usage covers, decayed like it. */
   #usageMs = 0;
@@ -124,12 +137,23 @@ export class Callers {
     caller.demand += cost;
     caller.latestCost = Math.abs(cost);
     caller.activeAt = now;
+    if (caller.isHeavy) return;
+    caller.group.demand += cost;
+    // A burst could fill the wide window before the next sample.
+    this.#judgeCaller(caller);
+    if (caller.isUnproven && !caller.group.isHeavy) caller.group.judge();
+  }
+
+  #judgeCaller(caller: Caller): void {
+    const lightest = caller.class === "client" || caller.class === "system" ? this.#lightestProven : this.#lightest;
+    caller.judge(lightest?.level ?? Infinity);
   }
 
   /** Samples the demands, `elapsedMs` after the last sample, and decides who is heavy. */
   judge(now: number, elapsedMs: number): void {
     const share = 1 - Math.exp(-elapsedMs / AVERAGE_MS);
-    let [lightest, lightestProven] = [Infinity, Infinity];
+    this.#lightest = undefined;
+    this.#lightestProven = undefined;
     for (const caller of this.#active) {
       if (caller.running + caller.waiting === 0 && now - caller.activeAt > ACTIVE_MS) {
         this.#active.delete(caller);
@@ -137,13 +161,11 @@ export class Callers {
       }
       caller.averageDemand += (caller.demand - caller.averageDemand) * share;
       if (caller.class === "system") continue;
-      const demand = Math.max(caller.averageDemand, caller.demand, caller.latestCost) / caller.weight;
       // The members of a flood are each light, but must not get others held back.
-      if (!caller.group.isHeavy) lightest = Math.min(lightest, demand);
-      if (!caller.isUnproven) lightestProven = Math.min(lightestProven, demand);
+      if (!caller.group.isHeavy) this.#lightest = lighterOf(this.#lightest, caller);
+      if (!caller.isUnproven) this.#lightestProven = lighterOf(this.#lightestProven, caller);
     }
-    for (const caller of this.#active)
-      caller.judge(caller.class === "client" || caller.class === "system" ? lightestProven : lightest);
+    for (const caller of this.#active) this.#judgeCaller(caller);
     this.#judgeClasses(share, now);
   }
 

@@ -21,6 +21,8 @@ const KEPT_PER_CALLER = 8;
 const SHED_AFTER_MS = 1_000;
 /** The share of a full queue that heavy callers keep. */
 const HEAVY_PLACES = 1 / 16;
+/** What a caller's concurrent requests count for at least, until one of its requests has been measured. */
+const UNMEASURED_COST = 16;
 const REVIEW_MS = 50;
 /** Without a reply for this long, requests are waiting for a failover and not for each other. */
 const STALL_MS = 500;
@@ -91,7 +93,9 @@ export class Scheduler<Key> {
   }
 
   #demandOf(turn: Turn): number {
-    return estimateOf(turn) / (this.callers.policies.weightOf("operation", turn.request.operation) ?? 1);
+    const { costs, running } = turn.caller;
+    const cost = Math.max(estimateOf(turn), running > 0 && costs.size === 0 ? UNMEASURED_COST : 0);
+    return cost / (this.callers.policies.weightOf("operation", turn.request.operation) ?? 1);
   }
 
   #heavyCostOf(turn: Turn): number {

@@ -3,7 +3,7 @@
  * request ID is in exactly one at a time, and the caller journals every change. The logs are bounded in entries and
  * bytes. An evicted ID is added to the `seen` filter, so a retry of it is checked with the masters.
  */
-import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
+import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import type { InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { EventOutbox } from "./event-outbox.ts";
