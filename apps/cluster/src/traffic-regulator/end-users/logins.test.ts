@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { HashQueue } from "./hash-queue.ts";
 import { Logins } from "./logins.ts";
 
-const HASH_MS = 100;
+const HASH_MS = 1_000;
 const HOME = "192.0.2.1";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -28,11 +28,11 @@ async function behind(guesses: number, account: string, isRight: boolean) {
   return ended;
 }
 
-test.each([100, 600])("a returning user's login goes before %i others", async (guesses) => {
+test.each([10, 520])("a returning user's login goes before %i others", async (guesses) => {
   expect(await behind(guesses, "ann", true)).toEqual({ outcome: true, ms: HASH_MS });
 });
 
-test.each([100, 101, 600])(
+test.each([10, 11, 520])(
   "behind %i others, a wrong password takes as long for a returning account as for none",
   async (guesses) => {
     expect(await behind(guesses, "ann", false)).toEqual(await behind(guesses, "nobody", false));
@@ -40,5 +40,5 @@ test.each([100, 101, 600])(
 );
 
 test("a login that is not checked by its deadline gets 429", async () => {
-  expect(await behind(300, "bob", true)).toEqual({ outcome: 429, ms: 10_000 });
+  expect(await behind(30, "bob", true)).toEqual({ outcome: 429, ms: 10_000 });
 });

@@ -20,6 +20,8 @@ class Branch<Item> {
   clock = 0;
   /** Its turn, on its parent's clock. */
   finish = 0;
+  /** The virtual time that its next item takes. */
+  step = 0;
 
   constructor(share: Share) {
     this.share = share;
@@ -30,7 +32,8 @@ class Branch<Item> {
   }
 
   schedule(child: Branch<Item>, cost: number): void {
-    child.finish = this.clock + cost / child.share.weight;
+    child.step = cost / child.share.weight;
+    child.finish = this.clock + child.step;
     this.order.splice(this.order.findLastIndex(({ finish }) => finish <= child.finish) + 1, 0, child);
   }
 
@@ -100,14 +103,17 @@ export class FairQueue<Item> {
     let heaviest: Branch<Item> | undefined;
     let most = 0;
     for (const child of branch.order) {
-      const work = (child.size * this.#costOf(child.next as Item)) / child.share.weight;
+      const work = child.size * child.step;
       if (work < most) continue;
       most = work;
       heaviest = child;
     }
     if (!heaviest) return branch.items.pop();
     const item = this.#evict(heaviest);
-    if (heaviest.size === 0) branch.dropEmpty();
+    if (heaviest.size === 0) {
+      branch.byName.delete(heaviest.share.name);
+      branch.order.splice(branch.order.lastIndexOf(heaviest), 1);
+    }
     return item;
   }
 

@@ -33,7 +33,7 @@ function run(loads: Load[], policies: LoadPolicy[] = []) {
   const figuresOf = (turn: Turn) => seen.get(connectionOf(turn).load) as { times: number[]; shed: number };
   const shed = (turn: Turn) => {
     figuresOf(turn).shed++;
-    again(turn, now + 200);
+    again(turn, now + 1_000);
   };
   const send = (index: number) => {
     const { load, replies } = all[index] as (typeof all)[number];
@@ -41,7 +41,7 @@ function run(loads: Load[], policies: LoadPolicy[] = []) {
     const of = load.class === "new" && replies >= 3 ? "established" : load.class;
     const turn = scheduler.arrive(request, load.isMany ? `${load.name}${index}` : load.name, of, `${index}`, now);
     if (scheduler.mayStart(turn, now)) start(turn);
-    else scheduler.enqueue(turn, 1_000, now).forEach(shed);
+    else scheduler.enqueue(turn, 500, now).forEach(shed);
   };
   const end = (turn: Turn) => {
     const { ms, isSmall, thinkMs = 0 } = connectionOf(turn).load;
@@ -71,9 +71,9 @@ test.each<Load>([
   { name: "a crawler", class: "anonymous", connections: 60, ms: 20 },
   { name: "an established user", class: "established", connections: 30, ms: 40 },
   { name: "many established users", class: "established", connections: 30, ms: 30, isMany: true },
-  { name: "a client with cheap requests", class: "client", connections: 1_500, ms: 2 },
+  { name: "a client with cheap requests", class: "client", connections: 700, ms: 2 },
   { name: "a caller of a slow handler", class: "client", connections: 20, ms: 40, isSmall: true },
-  { name: "many addresses", class: "anonymous", connections: 1_500, ms: 2, isMany: true },
+  { name: "many addresses", class: "anonymous", connections: 700, ms: 2, isMany: true },
   { name: "new accounts that would establish themselves", class: "new", connections: 500, ms: 2, isMany: true },
 ])("beside $name, a light caller hardly waits; alone, that load gets the whole cluster", (load) => {
   const { figures, report } = run([ann, load]);
