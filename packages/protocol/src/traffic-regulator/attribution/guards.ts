@@ -18,7 +18,7 @@ const CALM_PASSES = 8;
 const FAILURES_OF_USER_MAX = 2;
 /** How long an account that is younger than the guard takes the lane, although it is established. @limit Sanctions */
 const NEWCOMER_MS = 3_600_000;
-/** Writes of end users without a record that start with a shadow run, per operation, after an end user's attempt has failed. @limit Sanctions */
+/** Writes of end users who are not established that start with a shadow run, per operation, after an end user's attempt has failed. @limit Sanctions */
 const SAMPLES = 3;
 const GUARDS_MAX = 1_024;
 const REMEMBERED_MAX = 10_000;

@@ -14,7 +14,7 @@ import { isEndUser } from "@redoubt/shared";
 import type { Circuit, CircuitName } from "../../types.ts";
 
 /**
- * Clients in good standing that must fail the same check of one operation for the circuit breaker to open.
+ * Established clients that must fail the same check of one operation for the circuit breaker to open.
  * @limit Circuit breaker
  */
 export const BREAKER_PRINCIPALS = 3;
