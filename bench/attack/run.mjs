@@ -85,6 +85,13 @@ async function countSanctioned(users) {
   return count;
 }
 
+async function regulatorPid() {
+  /** @type {{ nodes: { servers: { component: string, role: string | null, pid: number | null }[] }[] }} */
+  const { nodes } = await cluster.api.cluster.status.query();
+  const servers = nodes.flatMap((node) => node.servers);
+  return Number(servers.find(({ component, role }) => component === "traffic-regulator" && role === "primary")?.pid);
+}
+
 /** @param {string} url */
 async function prepare(url) {
   const [poisoner] = await registerVisitors(url, "poisoner", 1, 29);
@@ -123,8 +130,13 @@ async function measure(url) {
       results.heavy.push(heavyFiguresOf(load.title, { quiet, beside, own }));
     } else if (name === "failing") results.failing = await measureFailing(service);
     else {
-      log("ten times the capacity");
-      results.overload = await measureOverload({ api: cluster.api, users, slugs: slugs.honest, seconds: seconds / 5 });
+      log("ten times the callers that saturate the cluster");
+      results.overload = await measureOverload({
+        pid: await regulatorPid(),
+        users,
+        slugs: slugs.honest,
+        seconds: seconds / 5,
+      });
     }
   }
   return results;

@@ -1,4 +1,5 @@
 /** The fair queue for password hashes (docs/reference/limits.md). Its order never depends on whether an account exists. */
+import { availableParallelism } from "node:os";
 import { FairQueue, Streak } from "@redoubt/protocol";
 import type { PasswordLoad } from "@redoubt/shared";
 import { rateLimited } from "./rejection.ts";
@@ -15,6 +16,8 @@ const NEW_PASSWORD_WAIT_MS = 30_000;
 const YIELD_MS = 1_000;
 /** With this many waiting, hashing would otherwise never stop. */
 const BACKLOG = 8;
+const PAUSE_FACTOR = 2;
+const IS_SMALL_MACHINE = availableParallelism() <= 4;
 /** A full queue refuses after this time, in which a returning login can still succeed. */
 const EVICTED_MS = 1_500;
 const NOTICEABLE_MS = 1_000;
@@ -27,7 +30,8 @@ export type HashKind = keyof typeof WEIGHTS;
 interface Job {
   readonly address: string;
   readonly queuedAt: number;
-  readonly start: () => Promise<void>;
+  /** Resolves with true after a wrong password. */
+  readonly start: () => Promise<boolean>;
   readonly refuse: () => void;
 }
 
@@ -53,7 +57,7 @@ export class HashQueue {
     this.#yieldUntil = performance.now() + YIELD_MS;
   }
 
-  /** Rejects with a 429 if the work has not started by its deadline, or when `signal` aborts. */
+  /** Rejects with a 429 if the work has not started by its deadline, or when `signal` aborts. `false` means a wrong password. */
   run<Value>(kind: HashKind, address: string, work: () => Promise<Value>, signal?: AbortSignal): Promise<Value> {
     const lane = kind === "returning" ? this.#returning : this.#others;
     const { queue } = lane;
@@ -70,7 +74,12 @@ export class HashQueue {
         queuedAt: performance.now(),
         start: () => {
           leave();
-          return work().then(resolve, reject);
+          const result = work();
+          resolve(result);
+          return result.then(
+            (value) => value === false,
+            () => false,
+          );
         },
         refuse: () => {
           leave();
@@ -92,9 +101,9 @@ export class HashQueue {
     });
   }
 
-  /** A backlog then gets half of one thread, where it would take two cores from the others. */
+  /** On a small machine a backlog then gets one thread, which pauses after each wrong password. */
   #isYielding({ queue }: Lane): boolean {
-    return queue.size >= BACKLOG && performance.now() < this.#yieldUntil;
+    return IS_SMALL_MACHINE && queue.size >= BACKLOG && performance.now() < this.#yieldUntil;
   }
 
   #startNext(lane: Lane): void {
@@ -107,9 +116,9 @@ export class HashQueue {
         this.#startNext(lane);
       };
       lane.running++;
-      void job.start().then(() => {
-        const isPaced = this.#isYielding(lane) && lane.running === 1;
-        if (isPaced) setTimeout(end, performance.now() - startedAt).unref();
+      void job.start().then((isWrong) => {
+        const isPaced = isWrong && this.#isYielding(lane) && lane.running === 1;
+        if (isPaced) setTimeout(end, PAUSE_FACTOR * (performance.now() - startedAt)).unref();
         else end();
       });
     }

@@ -71,6 +71,10 @@ export class Caller extends Party {
     return this.class === "anonymous" || this.class === "new";
   }
 
+  get isEndUser(): boolean {
+    return this.isUnproven || this.class === "established";
+  }
+
   get level(): number {
     return Math.max(this.averageDemand, this.demand, this.latestCost) / this.weight;
   }
@@ -145,7 +149,7 @@ export class Callers {
   }
 
   #judgeCaller(caller: Caller): void {
-    const lightest = caller.class === "client" || caller.class === "system" ? this.#lightestProven : this.#lightest;
+    const lightest = caller.isEndUser ? this.#lightest : this.#lightestProven;
     caller.judge(lightest?.level ?? Infinity);
   }
 

@@ -46,6 +46,8 @@ export class InFlight {
   #msPerUnit = 0;
   /** The time that ordinary requests have spent in flight, added up. */
   #ordinaryMs = 0;
+  /** The average number of ordinary requests in flight. */
+  #occupancy = 0;
   /** Cost units completed per millisecond. */
   #rate = 0;
   /** The shortest latencies so far, which are those of the network and the disks. */
@@ -66,14 +68,17 @@ export class InFlight {
     return requests < this.#scale * WINDOW_REQUESTS || cost < this.#scale * costMax;
   }
 
-  hasRoomForHeavy(heavyCost: number, now: number): boolean {
-    return now >= this.pausedUntil && (this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= this.#heavyWindow);
+  /** The more the others wait, the narrower the window of heavy end users. */
+  hasRoomForHeavy(heavyCost: number, isEndUser: boolean, now: number): boolean {
+    const window = this.#heavyWindow(isEndUser ? 1 + 2 * this.#occupancy ** 2 : 1);
+    return now >= this.pausedUntil && (this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= window);
   }
 
   /** It grows over slow links, where requests in flight do not wait for each other. */
-  get #heavyWindow(): number {
+  #heavyWindow(narrowing: number): number {
     const roundTripMs = Math.min(this.#fastestMs.read, this.#fastestMs.write, WINDOW_MS);
-    return this.#scale * Math.max(HEAVY_WINDOW_COST, HEAVY_SHARE * this.#ordinary.cost, 1.5 * this.#rate * roundTripMs);
+    const share = HEAVY_SHARE * (this.#ordinary.cost - HEAVY_WINDOW_COST);
+    return this.#scale * Math.max(HEAVY_WINDOW_COST / narrowing, share, 1.5 * this.#rate * roundTripMs);
   }
 
   add(cost: number, heavyCost: number, now: number): Seat {
@@ -106,7 +111,7 @@ export class InFlight {
     this.#rate += sizeCost / RATE_MS;
     this.progressAt = now;
     // It cannot be split, so the others get as much time without it as they have spent beside it.
-    if ((seat.heavyCost * cost) / seat.cost > this.#heavyWindow / 2)
+    if (this.#heavy.requests === 0 && (seat.heavyCost * cost) / seat.cost > this.#heavyWindow(1) / 4)
       this.pausedUntil = now + Math.min(this.#ordinaryMs - seat.ordinaryMs, PAUSE_FACTOR * tookMs, PAUSE_MAX_MS);
     return cost;
   }
@@ -124,6 +129,8 @@ export class InFlight {
     this.#at = now;
     if (!this.isEmpty) this.#msPerUnit += elapsedMs / this.#cost;
     this.#ordinaryMs += elapsedMs * this.#ordinary.requests;
-    this.#rate *= Math.exp(-elapsedMs / RATE_MS);
+    const kept = Math.exp(-elapsedMs / RATE_MS);
+    this.#rate *= kept;
+    this.#occupancy = kept * this.#occupancy + (1 - kept) * this.#ordinary.requests;
   }
 }

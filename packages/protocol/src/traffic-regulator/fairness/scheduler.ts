@@ -22,7 +22,7 @@ const SHED_AFTER_MS = 1_000;
 /** The share of a full queue that heavy callers keep. */
 const HEAVY_PLACES = 1 / 16;
 /** What a caller's concurrent requests count for at least, until one of its requests has been measured. */
-const UNMEASURED_COST = 16;
+const UNMEASURED_COST = 32;
 const REVIEW_MS = 50;
 /** Without a reply for this long, requests are waiting for a failover and not for each other. */
 const STALL_MS = 500;
@@ -103,6 +103,10 @@ export class Scheduler<Key> {
     return this.#demandOf(turn) / caller.weight / (caller.isUnproven ? caller.group.weight : 1);
   }
 
+  #hasRoomForHeavy(turn: Turn, now: number): boolean {
+    return this.#inFlight.hasRoomForHeavy(this.#heavyCostOf(turn), turn.caller.isEndUser, now);
+  }
+
   arrive(request: AdmitRequest, principal: string, callerClass: CallerClass, address: string, now: number): Turn {
     const caller = this.callers.of(principal, callerClass, now);
     const usages = [caller, caller.group, this.callers.operation(request.operation)];
@@ -123,7 +127,7 @@ export class Scheduler<Key> {
   mayStart(turn: Turn, now: number): boolean {
     if (turn.caller.waiting > 0) return false;
     if (!turn.caller.isHeldBack) return this.#ordinary.size === 0 && this.#inFlight.hasRoom;
-    return this.#heavy.size === 0 && this.#inFlight.hasRoomForHeavy(this.#heavyCostOf(turn), now);
+    return this.#heavy.size === 0 && this.#hasRoomForHeavy(turn, now);
   }
 
   /** Returns the requests that are shed so that at most `waitingMax` wait. This one may be among them. */
@@ -164,7 +168,7 @@ export class Scheduler<Key> {
   /** Takes the next request for which there is room. */
   next(now: number): Turn | undefined {
     const heavy = this.#heavy.next;
-    const isHeavy = heavy !== undefined && this.#inFlight.hasRoomForHeavy(this.#heavyCostOf(heavy), now);
+    const isHeavy = heavy !== undefined && this.#hasRoomForHeavy(heavy, now);
     const turn = isHeavy ? this.#heavy.shift() : this.#inFlight.hasRoom ? this.#ordinary.shift() : undefined;
     if (!turn) return undefined;
     this.#countWaiting(turn, -1, now);
