@@ -11,6 +11,7 @@ function writesOf(tokens: readonly object[], input: object) {
   ]);
   return logoutWrites({
     input: { ...input, fingerprint: FINGERPRINT },
+    principal: "user:ada",
     now: 100,
     id: String,
     before,

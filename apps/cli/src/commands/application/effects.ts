@@ -7,7 +7,8 @@ import { note, print, printJson, printResult, printTable } from "../../output.ts
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 const SECRET_NOTE = "This is the signing secret. It is shown only once: give it to the receiver.";
-const UNKNOWN_NOTE = "Look up each call with an unknown outcome at the provider, then run: redoubt effect resolve";
+const UNKNOWN_NOTE =
+  "Look up each call with an unknown outcome at the provider, and record what happened (redoubt effect resolve)";
 
 export function registerEffects(program: Command): void {
   const effects = program

@@ -52,7 +52,7 @@ export function ResolveDialog({ name, id, onClose }: { name: string; id: string;
       sending={resolve}
       onSend={(reason) => resolve.mutate({ name, id, as, reason, ...(as === "succeeded" && { content }) })}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt effect resolve ${shellWord(name)} ${id} ${flag} --reason TEXT`} />}
+      after={<CommandLine command={`npx redoubt effect resolve ${shellWord(name)} ${id} --reason TEXT ${flag}`} />}
     >
       <SelectField
         label="Outcome"

@@ -228,7 +228,7 @@ test("the verified inputs are bounded in number and size", () => {
 test("a sender within its rate is never limited, and none gets more than a burst plus the rate", () => {
   const gaps = fc.array(fc.nat(700), { maxLength: 60 });
   const property = fc.property(fc.integer({ min: 1, max: 7 }), gaps, (limit, gapsMs) => {
-    const limiter = new RateLimiter({ limit, seconds: 1, per: "all" });
+    const limiter = new RateLimiter({ limit, seconds: 1 });
     const times: number[] = [];
     let [isWithin, allowed] = [true, 0];
     for (const gap of gapsMs) {

@@ -262,7 +262,7 @@ describe("the circuit breaker", () => {
   test("stays closed for fresh accounts, however many requests they have sent", () => {
     const site = new Site();
     site.call({ as: "old" });
-    site.pass(100 * HOUR_MS);
+    site.now += 100 * HOUR_MS;
     for (const as of users) site.establish(as);
     for (const as of [...users, ..."fghijk"]) expect(attack(site, { as }).status).toBe(403);
     expect(site.factsOf("breakerTripped")).toEqual([]);
