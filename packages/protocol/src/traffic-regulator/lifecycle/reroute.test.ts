@@ -52,7 +52,8 @@ function load(stage: Stage, part: number, { served, share }: Load): void {
 
 /** Whom the domain of a server that fails is given to. */
 function rerouted(heavy: Load, light: Load, isLightFirst: boolean, tie: number): "heavy" | "light" | "another" {
-  const stage = new Stage();
+  // The fair queue would keep such bursts away from the servers.
+  const stage = new Stage({}, { windowScale: 1_024 });
   stage.random = () => tie;
   const [lightPart, heavyPart] = isLightFirst ? [1, 2] : [2, 1];
   for (const part of [0, 1, 2]) hold(stage, part, `execution-server-${part + 1}`);
