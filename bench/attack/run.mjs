@@ -16,6 +16,7 @@ import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
 const USERS = 50;
 /** A user is established after 20. */
 const WARM_UP_REQUESTS = 40;
+const WARM_UP_ROUNDS = 2;
 const CAPACITY_SECONDS = 20;
 const POISONED_ARTICLES = 7;
 const LIST_MAX = 500;
@@ -105,6 +106,8 @@ async function prepare(url) {
       ...(await Promise.all(users.map((user) => user.publish(`Notes ${round} of ${user.name}`, DESCRIPTION)))),
     );
   log("measuring the capacity");
+  // A cold cluster would give a low rate and a slow baseline, which flatter every ratio.
+  for (let round = 0; round < WARM_UP_ROUNDS; round++) await measureCapacity(users, slugs.honest);
   const capacity = await measureCapacity(users, slugs.honest);
   /** @param {number} duration */
   const serve = (duration) =>
@@ -112,13 +115,13 @@ async function prepare(url) {
       honestRequest(/** @type {Visitor} */ (users[number % USERS]), slugs.honest, number),
     );
   log(`${(capacity / 3).toFixed(0)} honest requests a second for ${seconds / 5} s`);
-  return { url, users, slugs, capacity, serve, quiet: await serve(seconds / 5) };
+  return { url, users, slugs, capacity, serve };
 }
 
 /** @param {string} url */
 async function measure(url) {
   const service = await prepare(url);
-  const { users, slugs, capacity, serve, quiet } = service;
+  const { users, slugs, capacity, serve } = service;
   /** @type {import("./report.mjs").Results} */
   const results = { capacity, heavy: [] };
   for (const name of LOADS.filter((each) => loads.includes(each))) {
@@ -126,6 +129,7 @@ async function measure(url) {
     if (load) {
       log(`the same beside ${load.title}`);
       const connections = await load.prepare(url, slugs.honest);
+      const quiet = await serve(seconds / 5);
       const [beside, own] = await Promise.all([serve(seconds / 5), keepSending(connections, seconds / 5)]);
       results.heavy.push(heavyFiguresOf(load.title, { quiet, beside, own }));
     } else if (name === "failing") results.failing = await measureFailing(service);
@@ -143,9 +147,10 @@ async function measure(url) {
 }
 
 /** @param {Awaited<ReturnType<typeof prepare>>} service */
-async function measureFailing({ url, users, slugs, capacity, serve, quiet }) {
+async function measureFailing({ url, users, slugs, capacity, serve }) {
   log(`registering ${rate * seconds} accounts for the attack`);
   const attackers = await registerVisitors(url, "fresh", rate * seconds, 31);
+  const quiet = await serve(seconds / 5);
   log(`${rate} failing requests a second for ${seconds} s`);
   const attack = atRate(rate, seconds, (number) =>
     failingRequest(/** @type {Visitor} */ (attackers[number]), slugs, number),
