@@ -22,6 +22,8 @@ const MAY_LIE: ReadonlySet<string | undefined> = new Set(["state-replica", "acce
 const NOT_SEEN: readonly string[] = ["objectDescription", "changesDescription"];
 /** Start with a seed in which a member asks for another acceptance test server, which is rare. */
 const SEED_FIRST = 138;
+/** So is the repair of a damaged record. */
+const SEED_OF_REPAIR = 50;
 const SEEDS_MIN = 6;
 const SEEDS_MAX = 60;
 
@@ -33,7 +35,7 @@ test("every message that state replicas and acceptance test servers send matches
   const isSeen = () => [...KINDS].every((kind) => seen.has(kind) || NOT_SEEN.includes(kind));
   // Which seed needs which message changes with every new behaviour.
   for (let count = 0; count < SEEDS_MIN || (!isSeen() && count < SEEDS_MAX); count++) {
-    runSeed(SEED_FIRST + count, nodeHasher, {
+    runSeed(count === 0 ? SEED_OF_REPAIR : SEED_FIRST + count - 1, nodeHasher, {
       wrapCore: (core) => {
         const step: typeof core.step = (input) => {
           const { from, message } = input as unknown as Received;
