@@ -1,9 +1,13 @@
-import crypto, { scryptSync } from "node:crypto";
-import { syncBuiltinESMExports } from "node:module";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { scrypt, scryptSync } from "node:crypto";
+import { describe, expect, test, vi } from "vitest";
 import { Site } from "./gate.test-support.ts";
 import { Tokens } from "./tokens.ts";
 import { deriveUserKeys, keyedDigest } from "./user-keys.ts";
+
+vi.mock("node:crypto", async (load) => {
+  const crypto = await load<typeof import("node:crypto")>();
+  return { ...crypto, scrypt: vi.fn(crypto.scrypt) };
+});
 
 const ANN = { name: "ann", password: "correct horse" };
 const WRONG = { ...ANN, password: "wrong battery" };
@@ -187,17 +191,10 @@ describe("a verifier of an earlier release", () => {
   test("takes as much work to refuse as a new one and as an unknown user", async () => {
     const { site } = await withAnn();
     site.verifiers.set("old", weak);
-    // A module mock would miss the gate if another test file has loaded it already.
-    const scrypt = vi.spyOn(crypto, "scrypt");
-    syncBuiltinESMExports();
-    onTestFinished(() => {
-      scrypt.mockRestore();
-      syncBuiltinESMExports();
-    });
     for (const name of ["ann", "old", "nobody"]) {
-      scrypt.mockClear();
+      vi.mocked(scrypt).mockClear();
       expect((await site.call("login", { ...WRONG, name })).status).toBe(422);
-      const work = scrypt.mock.calls.reduce((sum, [, , , { N = 0, p = 0 }]) => sum + N * p, 0);
+      const work = vi.mocked(scrypt).mock.calls.reduce((sum, [, , , { N = 0, p = 0 }]) => sum + N * p, 0);
       expect([name, work]).toEqual([name, 16 * 3]);
     }
   });
