@@ -104,6 +104,16 @@ function deposit(key = "a"): { record: ChangeRecord; before: StoredVersion[] } {
 }
 
 describe("an acceptance test server", () => {
+  it("does not flood slow replicas with retries", () => {
+    const server = new Server();
+    for (let index = 0; index < 200; index++) {
+      const { record } = deposit(`key ${index}`);
+      for (const member of MEMBERS) server.vote(member, record);
+    }
+    server.wait(2_000);
+    expect(server.sent("state-replica", "fetchRecord")).toHaveLength(2 * 200);
+  });
+
   it("tests a change that t+1 members name, on checked versions, and reports to regulator and masters", () => {
     const server = new Server();
     const { record, before } = deposit();

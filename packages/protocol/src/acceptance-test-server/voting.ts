@@ -25,6 +25,9 @@ import { type Candidate, entryOf, type Stage, attestedAccesses } from "./candida
 import type { Engine, Step } from "./engine.ts";
 
 const FETCH_RETRY_MS = 100;
+/** Answers come later when many are outstanding, and retries at a fixed interval would then overload the replicas for good. */
+const FETCH_RETRY_PER_OUTSTANDING_MS = 10;
+const FETCH_RETRY_MAX_MS = 2_000;
 const SEND_AGAIN_MS = 300;
 const SENDS_MAX = 5;
 /** Minimum interval between verdicts resent in response to a repeated vote. */
@@ -80,7 +83,8 @@ function askForRecord(engine: Engine, step: Step, candidate: Candidate): void {
   if (stage.kind !== "fetching") return;
   const voters = [...candidate.voters];
   const voter = voters[stage.asked++ % voters.length];
-  stage.againAt = step.now + FETCH_RETRY_MS;
+  const waitMs = FETCH_RETRY_MS + FETCH_RETRY_PER_OUTSTANDING_MS * (engine.timed.size - 1);
+  stage.againAt = step.now + Math.min(waitMs, FETCH_RETRY_MAX_MS);
   engine.checkAt = Math.min(engine.checkAt ?? stage.againAt, stage.againAt);
   if (voter !== undefined) put(step, send("state-replica", voter, { kind: "fetchRecord", digest }));
 }
