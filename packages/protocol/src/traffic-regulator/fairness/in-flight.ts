@@ -32,7 +32,7 @@ export interface Seat {
 }
 
 export class InFlight {
-  /** Heavy callers start nothing before this time. */
+  /** Heavy callers start no large request before this time. */
   pausedUntil = Number.NEGATIVE_INFINITY;
   /** The last reply, or the last start while nothing was in flight. */
   progressAt = Number.NEGATIVE_INFINITY;
@@ -40,6 +40,8 @@ export class InFlight {
   isMachineSlow = false;
   readonly #ordinary = { requests: 0, cost: 0 };
   readonly #heavy = { requests: 0, cost: 0 };
+  /** Smaller requests pass during the pause: on a slow cluster, honest callers can count as heavy for a moment. */
+  #pausedFromCost = 0;
   #cost = 0;
   #at = 0;
   /** Elapsed time, divided among the cost in flight. */
@@ -71,7 +73,8 @@ export class InFlight {
   /** The more the others wait, the narrower the window of heavy end users. */
   hasRoomForHeavy(heavyCost: number, isEndUser: boolean, now: number): boolean {
     const window = this.#heavyWindow(isEndUser ? 1 + 2 * this.#occupancy ** 2 : 1);
-    return now >= this.pausedUntil && (this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= window);
+    if (now < this.pausedUntil && heavyCost >= this.#pausedFromCost) return false;
+    return this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= window;
   }
 
   /** It grows over slow links, where requests in flight do not wait for each other. */
@@ -111,8 +114,14 @@ export class InFlight {
     this.#rate += sizeCost / RATE_MS;
     this.progressAt = now;
     // It cannot be split, so the others get as much time without it as they have spent beside it.
-    if (this.#heavy.requests === 0 && (seat.heavyCost * cost) / seat.cost > this.#heavyWindow(1) / 4)
+    if (
+      this.#heavy.requests === 0 &&
+      (seat.heavyCost * cost) / seat.cost > this.#heavyWindow(1) / 4 &&
+      now >= this.pausedUntil
+    ) {
+      this.#pausedFromCost = seat.heavyCost / 4;
       this.pausedUntil = now + Math.min(this.#ordinaryMs - seat.ordinaryMs, PAUSE_FACTOR * tookMs, PAUSE_MAX_MS);
+    }
     return cost;
   }
 

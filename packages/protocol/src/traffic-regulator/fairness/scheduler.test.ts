@@ -1,5 +1,6 @@
 import type { CallerClass, LoadPolicy } from "@redoubt/shared";
 import { expect, test } from "vitest";
+import { InFlight } from "./in-flight.ts";
 import { Scheduler, type Turn } from "./scheduler.ts";
 
 interface Load {
@@ -97,4 +98,13 @@ test("an anonymous caller cannot get a client with a key held back", () => {
 test("a weight of three gives three times the share", () => {
   const loads = ["a", "b"].map((name): Load => ({ name, class: "client", connections: 100, ms: 10 }));
   expect(run(loads, [{ scope: "caller", name: "a", weight: 3 }]).figures[0]?.share).toBeCloseTo(0.75, 1);
+});
+
+test("the pause after a large request does not hold up a much smaller one", () => {
+  const inFlight = new InFlight(1);
+  inFlight.add(1, 0, 0);
+  const large = inFlight.add(80, 80, 0);
+  inFlight.remove(large, 200);
+  inFlight.answered(large, 80, "write", 200);
+  expect([80, 9].map((cost) => inFlight.hasRoomForHeavy(cost, true, 300))).toEqual([false, true]);
 });
