@@ -28,7 +28,7 @@
  * and `backup/` covers log replication and failover.
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
-export { RuleIndex, RuleMatcher } from "./admission/index.ts";
+export { RuleIndex, RuleMatcher, SHED_RESPONSE } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export * from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";

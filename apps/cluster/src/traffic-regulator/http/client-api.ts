@@ -2,13 +2,14 @@
  * The client HTTP API. It turns requests into inputs of the regulator's core, and the core's `respond` effects into responses. It
  * routes, throttles by cost, and parses and validates the input; authentication and admission are up to the core.
  */
-import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
+import { type AdmitRequest, normaliseAddress, problemResponse, SHED_RESPONSE } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { type ClientCertificate, certificateUrl } from "../../adapters/certificates/certificate-files.ts";
 import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import { METHODS } from "../../adapters/http/request-line.ts";
 import type { HttpRequest } from "../../adapters/http/request-parser.ts";
 import { type OwnRoute, RouteTable } from "../../applications/routes/route-table.ts";
+import { type Backlog, Backlogs } from "./backlogs.ts";
 import { clientAddress, TrustedProxies } from "./client-address.ts";
 import type { Connection } from "./connection.ts";
 import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
@@ -16,6 +17,7 @@ import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import { checkInput, type RequestInput, tooLarge, type ValidateInput } from "./request-input.ts";
 import type { ExchangeTracer, Responder } from "./responder.ts";
 import { chargedPart, type IncomingWebhooks, webhookBytesMax } from "./routing/incoming-webhooks.ts";
+import { Pages } from "./routing/pages.ts";
 import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
 import { operationInput, routeInput, withPublicUrl } from "./routing/route-input.ts";
 import { findRoute, type Route } from "./routing/routes.ts";
@@ -161,6 +163,8 @@ const OVER_SHARE = problemResponse("too-many-requests", {
   retryAfterSeconds: 1,
 });
 const TOO_MANY_WAITING = problemResponse("overloaded", { retryAfterSeconds: 1 });
+/** Slows down the senders that ignore `Retry-After`. */
+const SHED_DELAY_MS = 500;
 
 type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
@@ -172,6 +176,7 @@ interface Waiting {
   readonly route: OwnRoute | undefined;
   /** Undefined for a small request. */
   readonly charge: Charge | undefined;
+  readonly backlog?: Backlog | undefined;
 }
 
 class Exchanges {
@@ -181,7 +186,8 @@ class Exchanges {
   readonly #limits: ClientApiLimits;
   readonly #configuration: ClientApiConfiguration;
   readonly #trustedProxies: TrustedProxies;
-  #openApi: { readonly document: unknown; readonly text: string } | undefined;
+  readonly #pages: Pages;
+  readonly #backlogs = new Backlogs();
   readonly #waiting = new Map<string, Waiting>();
   readonly #shares = new FairShare(COST_CAPACITY);
   #last = 0;
@@ -190,6 +196,7 @@ class Exchanges {
     this.#ports = ports;
     this.#limits = limits;
     this.#configuration = configuration;
+    this.#pages = new Pages(configuration, () => ports.isReady());
     this.#trustedProxies = new TrustedProxies(configuration.trustedProxies ?? []);
   }
 
@@ -241,43 +248,14 @@ class Exchanges {
       const expected = `at most ${this.#limits.bodyBytesMax} bytes`;
       connection.answer(httpProblemResponse({ name: "too-large", field: "body", expected }));
     } else if (route.kind === "request") this.#lookUp(connection, sender, route.requestId);
-    else connection.answer(this.#page(route, method, routes));
-  }
-
-  #page(route: Exclude<Route, OperationCall | { kind: "request" }>, method: string, routes: RouteTable): Answer {
-    switch (route.kind) {
-      case "openapi":
-        return json(200, this.#openApiText());
-      case "health":
-        return json(200, '{"status":"ok"}');
-      case "ready": {
-        const ready = this.#ports.isReady();
-        return json(ready ? 200 : 503, JSON.stringify({ status: ready ? "ready" : "starting" }));
-      }
-      case "server":
-        return { status: 200, headers: { allow: "GET, HEAD, POST" }, bodyText: "" };
-      case "method":
-        return methodNotAllowed(route.allow);
-      case "own-method":
-        if (method === "OPTIONS" && routes.cors) return { status: 204, headers: { allow: route.allow }, bodyText: "" };
-        return errorAnswer(routes.errors, methodNotAllowed(route.allow));
-      case "own-unknown":
-        return errorAnswer(routes.errors, problemResponse("not-found"));
-      case "unknown":
-        return problemResponse("not-found");
-    }
-  }
-
-  #openApiText(): string {
-    const { openApi: document } = this.#configuration;
-    if (this.#openApi?.document !== document) this.#openApi = { document, text: JSON.stringify(document) };
-    return this.#openApi?.text ?? "";
+    else connection.answer(this.#pages.answer(route, method, routes));
   }
 
   respond(exchange: string, answer: Answer): void {
     const waiting = this.#waiting.get(exchange);
     if (!waiting) return;
     this.#waiting.delete(exchange);
+    if (waiting.backlog) this.#backlogs.remove(waiting.backlog, answer.bodyText === SHED_RESPONSE.bodyText);
     if (waiting.charge) this.#shares.answered(waiting.charge, performance.now());
     waiting.connection.answer(waiting.route ? routeAnswer(waiting.route, answer) : answer);
   }
@@ -286,6 +264,7 @@ class Exchanges {
     const waiting = exchange === undefined ? undefined : this.#waiting.get(exchange);
     if (exchange === undefined || !waiting) return;
     this.#waiting.delete(exchange);
+    if (waiting.backlog) this.#backlogs.remove(waiting.backlog, false);
     if (waiting.charge) this.#shares.abandoned(waiting.charge, performance.now());
     waiting.connection.onAbandoned?.();
     this.#ports.abandon(exchange);
@@ -311,7 +290,12 @@ class Exchanges {
       this.#throttle(connection, route, OVER_SHARE);
       return;
     }
-    const exchange = this.#begin({ connection, isOperation: true, route, charge });
+    const backlog = this.#backlogs.add(sender);
+    const exchange = this.#begin({ connection, isOperation: backlog !== undefined, route, charge, backlog });
+    if (!backlog) {
+      setTimeout(() => this.#refuse(exchange, SHED_RESPONSE), SHED_DELAY_MS).unref();
+      return;
+    }
     const webhook = route?.verify && this.#ports.webhooks?.receive(route, route.verify, request, this.publicUrl);
     if (webhook) {
       if (charge) this.#shares.parsed(charge, performance.now());
@@ -381,14 +365,3 @@ class Exchanges {
     return exchange;
   }
 }
-
-function methodNotAllowed(allow: string): Answer {
-  const answer = problemResponse("method-not-allowed");
-  return { ...answer, headers: { ...answer.headers, allow } };
-}
-
-const json = (status: number, bodyText: string): Answer => ({
-  status,
-  headers: { "content-type": "application/json" },
-  bodyText,
-});

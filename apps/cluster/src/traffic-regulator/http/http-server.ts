@@ -27,6 +27,13 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
 
 /** Connections beyond the limit that get a 503; further ones are dropped. */
 const REFUSED_CONNECTIONS_MAX = 256;
+/**
+ * Requests that are handled before the event loop polls again. Without a limit, a flood keeps the process from reading the other
+ * servers' messages, and nothing is answered (receive livelock).
+ */
+export const REQUESTS_PER_TURN = 128;
+/** Larger bodies are not kept waiting: `fair-share.ts` bounds them. */
+const DEFERRED_BODY_BYTES_MAX = 4_096;
 const POLL_MS = 1_000;
 /** How long the server waits for connections when it closes. */
 const CLOSING_MS = 1_000;
@@ -56,7 +63,9 @@ export class HttpServer implements ConnectionPorts {
   readonly #proxied = new ProxiedConnections();
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
+  readonly #deferred = new Map<Connection, HttpRequest>();
   readonly #pollMs: number;
+  #quota = REQUESTS_PER_TURN;
   #timer: NodeJS.Timeout | undefined;
   nowMs = 0;
   isClosing = false;
@@ -104,7 +113,18 @@ export class HttpServer implements ConnectionPorts {
   }
 
   onRequest(request: HttpRequest, connection: Connection): void {
-    this.#ports.onRequest(request, connection);
+    if (this.#quota === 1) setImmediate(() => this.#nextTurn());
+    if (this.#quota-- > 0 || request.body.length > DEFERRED_BODY_BYTES_MAX) this.#ports.onRequest(request, connection);
+    else this.#deferred.set(connection, request);
+  }
+
+  #nextTurn(): void {
+    this.#quota = REQUESTS_PER_TURN;
+    for (const [connection, request] of this.#deferred) {
+      if (this.#quota <= 0) return;
+      this.#deferred.delete(connection);
+      this.onRequest(request, connection);
+    }
   }
 
   corsLines(origin: string | undefined): string {
@@ -117,6 +137,7 @@ export class HttpServer implements ConnectionPorts {
 
   onClosed(connection: Connection): void {
     this.#connections.delete(connection);
+    this.#deferred.delete(connection);
     this.#ports.onClosed(connection);
   }
 
@@ -147,6 +168,8 @@ export class HttpServer implements ConnectionPorts {
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
     this.#tls?.close();
     this.#proxied.close();
+    for (const connection of this.#deferred.keys()) connection.answer(NOT_TAKEN);
+    this.#deferred.clear();
     for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
     await Promise.all(closed);
     clearTimeout(timer);

@@ -12,4 +12,4 @@ export { readInputs } from "./rules/input-pages.ts";
 export { RuleIndex } from "./rules/rule-index.ts";
 export { RuleMatcher } from "./rules/rule-matcher.ts";
 export { type AdmissionState, createAdmissionState } from "./state.ts";
-export { advanceQueue } from "./queuing.ts";
+export { advanceQueue, SHED_RESPONSE } from "./queuing.ts";

@@ -24,6 +24,7 @@ const SHED: Refusal = {
   ...TOO_MANY,
   detail: "The service is busy, and this caller has used its share. This attempt was not executed; retry it.",
 };
+export const SHED_RESPONSE = problemResponse(SHED.problem, SHED);
 
 function classOf({ attribution, step }: AdmissionContext, principal: string): CallerClass {
   if (!isEndUser(principal)) return isSystemPrincipal(principal) ? "system" : "client";
@@ -54,7 +55,7 @@ export function takeTurn(
       retryAfterSeconds: Math.ceil(waitMs / 1_000),
     });
   } else if (logs.pendingOf(principal) + turn.caller.waiting >= settings.pendingRequestsPerClientMax)
-    refuse(regulator, turn, TOO_MANY);
+    refuse(regulator, turn, SHED);
   else if (scheduler.mayStart(turn, now)) return turn;
   else shed(regulator, scheduler.enqueue(turn, settings.pendingRequestsMax - logs.counts.L3, now));
   return undefined;

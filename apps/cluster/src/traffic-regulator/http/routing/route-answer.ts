@@ -3,7 +3,7 @@
  * `errors`. Everything it adds comes from the contract, never from an execution server. Pure.
  */
 import { type ErrorsContract, errorShape } from "@redoubt/application";
-import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
+import { PROBLEM_TYPE_BASE, SHED_RESPONSE } from "@redoubt/protocol";
 import type { Answer } from "../../../adapters/http/http-problems.ts";
 import type { OwnRoute } from "../../../applications/routes/route-table.ts";
 import { csvAnswer } from "./csv-answer.ts";
@@ -14,7 +14,16 @@ interface Problem {
   readonly detail?: string;
 }
 
+const shedAnswers = new WeakMap<OwnRoute, Answer>();
+
 export function routeAnswer(route: OwnRoute, given: Answer): Answer {
+  if (given !== SHED_RESPONSE) return formatted(route, given);
+  const answer = shedAnswers.get(route) ?? formatted(route, given);
+  shedAnswers.set(route, answer);
+  return answer;
+}
+
+function formatted(route: OwnRoute, given: Answer): Answer {
   const answer = route.csv && given.status === 200 ? csvAnswer(route.csv, given) : given;
   if (answer.status === 200) return success(route.status, answer);
   const problem = problemOf(answer);
