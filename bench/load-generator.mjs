@@ -4,10 +4,9 @@
  * parent ({@link Order}) and answers each with a {@link Result}. It checks every response's status, and that it belongs
  * to its request.
  */
-import { once } from "node:events";
-import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { driveLoad } from "@redoubt/client";
+import { open } from "./raw-connection.mjs";
 import { workloads } from "./workloads.mjs";
 
 /**
@@ -33,7 +32,6 @@ import { workloads } from "./workloads.mjs";
  * @property {any} outcome what the workload made of the answers
  */
 
-const HEADER_END = Buffer.from("\r\n\r\n");
 const WRONG_SHOWN = 3;
 const RETRY_MS = 1_000;
 const RETRY_LIMIT_MS = 60_000;
@@ -100,41 +98,6 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
   };
 }
 
-/** A keep-alive connection with one request in flight. @param {string} url */
-async function open(url) {
-  const { hostname, port } = new URL(url);
-  const socket = connect({ host: hostname.replace(/^\[|\]$/g, ""), port: Number(port), noDelay: true });
-  await once(socket, "connect");
-  /** @type {{ resolve: (answer: { status: string, body: string }) => void, reject: (error: Error) => void } | undefined} */
-  let waiting;
-  /** @type {Buffer | undefined} */
-  let received;
-  let isClosed = false;
-  socket.on("data", (chunk) => {
-    received = received === undefined ? chunk : Buffer.concat([received, chunk]);
-    const answer = answerIn(received);
-    if (answer === undefined) return;
-    received = undefined;
-    waiting?.resolve(answer);
-  });
-  const closed = () => new Error(`${url} closed a connection`);
-  socket.on("error", (error) => waiting?.reject(error)).on("close", () => waiting?.reject(closed()));
-  return {
-    /** @param {string} text @returns {Promise<{ status: string, body: string }>} */
-    exchange: (text) =>
-      new Promise((resolve, reject) => {
-        waiting = { resolve, reject };
-        if (socket.destroyed) reject(closed());
-        else socket.write(text);
-      }),
-    isClosed: () => isClosed,
-    close() {
-      isClosed = true;
-      socket.end();
-    },
-  };
-}
-
 /** @param {import("./workloads.mjs").Request} request @param {string} host @param {Pick<Order, "key" | "paths">} order */
 function textOf(request, host, { key, paths }) {
   const { route, input } = request;
@@ -151,18 +114,6 @@ function pathOf({ operation, input }, paths) {
   const path = paths?.[operation];
   if (path === undefined) return `/v1/operations/${operation}`;
   return path.replaceAll(/\{(\w+)\}/g, (_, field) => input[field]);
-}
-
-/** A whole answer, or undefined when some of it is missing. @param {Buffer} bytes */
-function answerIn(bytes) {
-  const headerEnd = bytes.indexOf(HEADER_END);
-  if (headerEnd < 0) return undefined;
-  const header = bytes.toString("latin1", 0, headerEnd);
-  const length = /\r\ncontent-length: *(\d+)/i.exec(header)?.[1];
-  if (length === undefined) throw new Error(`an answer without content-length: ${header}`);
-  const bodyAt = headerEnd + HEADER_END.length;
-  if (bytes.length < bodyAt + Number(length)) return undefined;
-  return { status: header.slice(9, 12), body: bytes.toString("utf8", bodyAt) };
 }
 
 process.on("message", (/** @type {Order} */ order) => {

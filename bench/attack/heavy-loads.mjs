@@ -47,10 +47,10 @@ export const HEAVY_LOADS = {
       const author = await new Visitor(url, "author", "127.35.0.1").register();
       const article = { title: "A title", description: "About it", body: "word ".repeat(19_000) };
       const tags = () => Array.from({ length: 16 }, () => `t${Math.random()}`);
-      return Array.from(
-        { length: 30 },
-        () => () => author.send("POST", "/api/articles", { article: { ...article, tagList: tags() } }),
-      );
+      const publish = () => author.send("POST", "/api/articles", { article: { ...article, tagList: tags() } });
+      // Their tags make the honest users' replies longer, so the baseline must have them too.
+      for (let count = 0; count < 32; count++) await publish();
+      return Array.from({ length: 30 }, () => publish);
     },
   },
 };

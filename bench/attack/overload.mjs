@@ -1,37 +1,68 @@
-/** Sends from ten times the connections that saturate the cluster, and measures what it still answers. */
+/** Measures what the cluster still serves to ten times the callers that saturate it, and at ten times its best rate. */
+import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { keepSending } from "./heavy-loads.mjs";
-import { honestRequest, isSuccess } from "./traffic.mjs";
+import { driveLoad } from "@redoubt/client";
+import { open } from "../raw-connection.mjs";
+import { honestCall } from "./traffic.mjs";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Visitor} Visitor */
+/** @typedef {{ url: string, users: readonly Visitor[], slugs: readonly string[] }} Service */
 
 const FACTOR = 10;
-const SATURATING = 100;
+const SATURATING = /** @type {const} */ ({ kind: "closed", callers: 100 });
+/** Below the regulator's limit. */
+const CONNECTIONS_MAX = 8_000;
 
-/** @param {{ pid: number, users: readonly Visitor[], slugs: readonly string[], seconds: number }} run `pid` is the regulator's */
-export async function measureOverload({ pid, users, slugs, seconds }) {
-  let number = 0;
-  /** @param {number} length @param {number} duration */
-  const sendFrom = (length, duration) =>
-    keepSending(
-      Array.from(
-        { length },
-        (_, index) => () => honestRequest(/** @type {Visitor} */ (users[index % users.length]), slugs, number++),
-      ),
-      duration,
+/** Requests per second. @param {Service} service @param {Parameters<typeof driveLoad>[0]} pacing @param {number} seconds */
+async function ratesOf({ url, users, slugs }, pacing, seconds) {
+  const pools = users.map((user) => ({ user, idle: /** @type {Awaited<ReturnType<typeof open>>[]} */ ([]) }));
+  // The kernel would otherwise keep most of the load from the regulator, by delaying new connections.
+  const connections = pacing.kind === "open" ? Math.min(2 * pacing.ratePerSecond, CONNECTIONS_MAX) : pacing.callers;
+  for (const { user, idle } of pools)
+    while (idle.length < connections / pools.length) idle.push(await open(url, user.address));
+  const endsAt = performance.now() + 1_000 * seconds;
+  const isOver = () => performance.now() > endsAt;
+  const counts = { offered: 0, served: 0 };
+  /** @param {{ number: number }} call */
+  const send = async ({ number }) => {
+    const { user, idle } = /** @type {(typeof pools)[number]} */ (pools[number % pools.length]);
+    const { method, to, body } = honestCall(slugs, number);
+    const text = JSON.stringify(body) ?? "";
+    const head = `${method} ${to} HTTP/1.1\r\nhost: conduit\r\nauthorization: Token ${user.token}\r\nidempotency-key: ${randomUUID()}`;
+    const connection = idle.pop() ?? (await open(url, user.address));
+    const { status } = await connection.exchange(
+      `${head}\r\ncontent-type: application/json\r\ncontent-length: ${text.length}\r\n\r\n${text}`,
     );
-  const best = Math.round((await sendFrom(SATURATING, seconds / 2)).filter(isSuccess).length / (seconds / 2));
-  const startedAt = performance.now();
-  const progress = () => (performance.now() - startedAt) / 1_000 / seconds;
+    idle.push(connection);
+    if (isOver()) return;
+    counts.offered++;
+    if (status.startsWith("2")) counts.served++;
+  };
+  // A request whose connection fails counts as neither offered nor served.
+  await driveLoad(pacing, isOver, (call) => send(call).catch(() => undefined));
+  for (const { close } of pools.flatMap(({ idle }) => idle)) close();
+  return { offered: Math.round(counts.offered / seconds), served: Math.round(counts.served / seconds) };
+}
+
+/** @param {Service & { pid: number, seconds: number }} run `pid` is the regulator's */
+export async function measureOverload({ pid, seconds, ...service }) {
+  const { served: best } = await ratesOf(service, SATURATING, seconds / 2);
+  const { served: crowded } = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds);
+  const cpuBefore = process.cpuUsage();
+  const halfwayAt = performance.now() + 500 * seconds;
   /** @type {[number, number]} */
   const megabytes = [0, 0];
   const sampling = setInterval(() => {
     const kilobytes = /RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-    const half = progress() < 0.5 ? 0 : 1;
+    const half = performance.now() < halfwayAt ? 0 : 1;
     megabytes[half] = Math.max(megabytes[half], Math.round(Number(kilobytes) / 1_024));
   }, 500);
-  const answers = await sendFrom(FACTOR * SATURATING, seconds);
-  const [offered, served] = [answers.length, answers.filter(isSuccess).length];
+  const rates = await ratesOf(
+    service,
+    { kind: "open", ratePerSecond: FACTOR * best, underWayMax: CONNECTIONS_MAX },
+    seconds,
+  );
   clearInterval(sampling);
-  return { best, offered: Math.round(offered / seconds), served: Math.round(served / seconds), megabytes };
+  const { user, system } = process.cpuUsage(cpuBefore);
+  return { best, crowded, ...rates, generatorCores: (user + system) / 1e6 / seconds, megabytes };
 }

@@ -14,6 +14,8 @@ import { isSuccess } from "./traffic.mjs";
 const SERVED_MIN = 0.995;
 const SERVED_BESIDE_HEAVY_MIN = 0.999;
 const OVERLOAD_RATE_MIN = 0.8;
+/** Sending and refusing nine of ten requests takes much of the CPU that the generator shares with the cluster. */
+const FLOODED_RATE_MIN = 0.5;
 const MEMORY_GROWTH_MAX = 1.25;
 const P95_RATIO_MAX = 3;
 const DISCARDED_MAX = 10;
@@ -101,7 +103,9 @@ const failingLines = ({ withoutAttack, underAttack, attack, p95Ratio, sanctioned
 
 /** @param {Results} results */
 export function reportOf({ capacity, heavy, failing, overload }) {
-  const lines = [`Capacity: ${capacity.toFixed(0)} requests a second. The honest users sent a third of that.`];
+  const lines = [
+    `Capacity: ${capacity.toFixed(0)} requests a second. The honest users sent a third of the capacity before each load.`,
+  ];
   const missed = failing ? missedTargets(failing) : [];
   const demand = (/** @type {boolean} */ isMet, /** @type {string} */ target) => isMet || missed.push(target);
   if (failing) lines.push(...failingLines(failing));
@@ -113,11 +117,13 @@ export function reportOf({ capacity, heavy, failing, overload }) {
     demand(own.served > 0 || 401 in own.statuses || 422 in own.statuses, `the service also answers ${load}`);
   }
   if (overload) {
-    const { best, offered, served, megabytes } = overload;
+    const { best, crowded, offered, served, generatorCores, megabytes } = overload;
     lines.push(
-      `Overload: ${offered} requests a second were offered and ${served} served, ${(served / best).toFixed(2)} of the best rate (${best}). The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
+      `Ten times the callers were served ${(crowded / best).toFixed(2)} of the best rate (${best}).`,
+      `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
     );
-    demand(served >= OVERLOAD_RATE_MIN * best, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
+    demand(served >= FLOODED_RATE_MIN * best, `a flooded cluster serves ${FLOODED_RATE_MIN} of its best rate`);
+    demand(crowded >= OVERLOAD_RATE_MIN * best, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
     demand(megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0], "the memory of an overloaded regulator is level");
   }
   lines.push(...(missed.length === 0 ? ["All targets are met."] : missed.map((target) => `Missed: ${target}`)));

@@ -16,8 +16,8 @@ import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
 const USERS = 50;
 /** A user is established after 20. */
 const WARM_UP_REQUESTS = 40;
-const WARM_UP_ROUNDS = 2;
-const CAPACITY_SECONDS = 20;
+const WARM_UP_ROUNDS = 3;
+const CAPACITY_SECONDS = 10;
 const POISONED_ARTICLES = 7;
 const LIST_MAX = 500;
 const ARTICLES_PER_USER = 6;
@@ -108,6 +108,11 @@ async function prepare(url) {
   log("measuring the capacity");
   // A cold cluster would give a low rate and a slow baseline, which flatter every ratio.
   for (let round = 0; round < WARM_UP_ROUNDS; round++) await measureCapacity(users, slugs.honest);
+  return { url, users, slugs };
+}
+
+/** Each load leaves more data, which lowers the capacity. @param {Awaited<ReturnType<typeof prepare>>} service */
+async function calibrate({ users, slugs }) {
   const capacity = await measureCapacity(users, slugs.honest);
   /** @param {number} duration */
   const serve = (duration) =>
@@ -115,28 +120,30 @@ async function prepare(url) {
       honestRequest(/** @type {Visitor} */ (users[number % USERS]), slugs.honest, number),
     );
   log(`${(capacity / 3).toFixed(0)} honest requests a second for ${seconds / 5} s`);
-  return { url, users, slugs, capacity, serve };
+  return { capacity, serve };
 }
 
 /** @param {string} url */
 async function measure(url) {
   const service = await prepare(url);
-  const { users, slugs, capacity, serve } = service;
+  const { users, slugs } = service;
   /** @type {import("./report.mjs").Results} */
-  const results = { capacity, heavy: [] };
+  const results = { capacity: await measureCapacity(users, slugs.honest), heavy: [] };
   for (const name of LOADS.filter((each) => loads.includes(each))) {
     const load = HEAVY_LOADS[name];
     if (load) {
       log(`the same beside ${load.title}`);
       const connections = await load.prepare(url, slugs.honest);
+      const { serve } = await calibrate(service);
       const quiet = await serve(seconds / 5);
       const [beside, own] = await Promise.all([serve(seconds / 5), keepSending(connections, seconds / 5)]);
       results.heavy.push(heavyFiguresOf(load.title, { quiet, beside, own }));
     } else if (name === "failing") results.failing = await measureFailing(service);
     else {
-      log("ten times the callers that saturate the cluster");
+      log("ten times the callers that saturate the cluster, and ten times its rate");
       results.overload = await measureOverload({
         pid: await regulatorPid(),
+        url,
         users,
         slugs: slugs.honest,
         seconds: seconds / 5,
@@ -147,9 +154,10 @@ async function measure(url) {
 }
 
 /** @param {Awaited<ReturnType<typeof prepare>>} service */
-async function measureFailing({ url, users, slugs, capacity, serve }) {
+async function measureFailing({ url, users, slugs }) {
   log(`registering ${rate * seconds} accounts for the attack`);
   const attackers = await registerVisitors(url, "fresh", rate * seconds, 31);
+  const { capacity, serve } = await calibrate({ url, users, slugs });
   const quiet = await serve(seconds / 5);
   log(`${rate} failing requests a second for ${seconds} s`);
   const attack = atRate(rate, seconds, (number) =>

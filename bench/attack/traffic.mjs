@@ -11,20 +11,15 @@ const KINDS = 29;
 
 /**
  * Four of five requests are reads.
- * @param {Visitor} user
  * @param {readonly string[]} slugs of honest articles
  * @param {number} number of the request
- * @returns {Promise<Checked>}
  */
-export async function honestRequest(user, slugs, number) {
+export function honestCall(slugs, number) {
   const slug = slugs[(7 * number) % slugs.length];
   const path = `/api/articles/${slug}`;
   const text = `Text number ${number}`;
   /** @param {string} method @param {string} to @param {(json: any) => boolean} isRight @param {unknown} [body] */
-  const checked = async (method, to, isRight, body) => {
-    const answer = await user.send(method, to, body);
-    return { ...answer, isWrong: isSuccess(answer) && !isRight(answer.json) };
-  };
+  const checked = (method, to, isRight, body) => ({ method, to, isRight, body });
   /** @param {any} json */
   const isArticle = ({ article }) => article.slug === slug && article.description === DESCRIPTION;
   const kind = (11 * number) % KINDS;
@@ -36,6 +31,13 @@ export async function honestRequest(user, slugs, number) {
     return checked("POST", `${path}/comments`, ({ comment }) => comment.body === text, { comment: { body: text } });
   if (kind < 28) return checked(kind === 26 ? "POST" : "DELETE", `${path}/favorite`, isArticle);
   return checked("PUT", "/api/user", (json) => json.user.bio === text, { user: { bio: text } });
+}
+
+/** @param {Visitor} user @param {readonly string[]} slugs @param {number} number @returns {Promise<Checked>} */
+export async function honestRequest(user, slugs, number) {
+  const { method, to, isRight, body } = honestCall(slugs, number);
+  const answer = await user.send(method, to, body);
+  return { ...answer, json: null, isWrong: isSuccess(answer) && !isRight(answer.json) };
 }
 
 /** @param {Answer} answer */

@@ -20,7 +20,7 @@ export class Visitor {
   /** Below the regulator's idle timeout, so that no request is sent on a connection that is being closed. */
   #agent = new Agent({ keepAlive: true, timeout: 20_000 });
   #url;
-  #token = "";
+  token = "";
 
   /** @param {string} url @param {string} name @param {string} address */
   constructor(url, name, address) {
@@ -31,7 +31,7 @@ export class Visitor {
 
   async register() {
     const user = { username: this.name, email: `${this.name}@example.org`, password: PASSWORD };
-    this.#token = (await this.expect(201, "POST", "/api/users", { user })).user.token;
+    this.token = (await this.expect(201, "POST", "/api/users", { user })).user.token;
     return this;
   }
 
@@ -45,7 +45,7 @@ export class Visitor {
     const headers = {
       "content-type": "application/json",
       "idempotency-key": key,
-      ...(this.#token && { authorization: `Token ${this.#token}` }),
+      ...(this.token && { authorization: `Token ${this.token}` }),
     };
     return new Promise((resolve) => {
       /** @param {number} status @param {Answer["headers"]} fields @param {unknown} json */
