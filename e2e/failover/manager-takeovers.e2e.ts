@@ -1,6 +1,6 @@
 /**
- * Failover of the configuration manager. The primary is killed repeatedly during a degree change. Its backup takes over the address and
- * completes the change, and no administrator's decision is lost. Then the backup is removed and added again. E2E_ATTEMPTS sets the number
+ * Failover of the configuration manager. The primary is killed repeatedly during a degree change. Its standby takes over the address and
+ * completes the change, and no administrator's decision is lost. Then the standby is removed and added again. E2E_ATTEMPTS sets the number
  * of kills.
  */
 import { strict as assert } from "node:assert";

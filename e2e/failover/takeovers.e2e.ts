@@ -1,6 +1,6 @@
 /**
- * Failover of the traffic regulator. The primary is killed repeatedly under load, and its backup takes over the address. No write is lost
- * or duplicated, and blocks and signatures survive. Then the backup is removed and added again. E2E_ATTEMPTS sets the number of kills.
+ * Failover of the traffic regulator. The primary is killed repeatedly under load, and its standby takes over the address. No write is lost
+ * or duplicated, and blocks and signatures survive. Then the standby is removed and added again. E2E_ATTEMPTS sets the number of kills.
  */
 import { strict as assert } from "node:assert";
 import { beforeAll, expect } from "vitest";

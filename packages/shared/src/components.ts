@@ -33,3 +33,6 @@ const REQUEST_PATH: ReadonlySet<string> = new Set<Component>([
 
 /** These components share one protocol, so servers from before and after a change of it cannot work together. */
 export const isOnRequestPath = (component: string): boolean => REQUEST_PATH.has(component);
+
+/** The API calls a standby server `backup`, which to a reader means an archive. */
+export const formatRole = (role: string): string => (role === "backup" ? "standby" : role);

@@ -69,7 +69,7 @@ export const dataLayout = (data: string) => ({
   membership: (node: string) => join(data, "nodes", node, "membership.json"),
   /** The manager's state, whichever server is the manager. It is the folder of a new cluster's only manager. */
   managerMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1"),
-  /** A backup manager's copy of the active one's state, in case the database loses it. */
+  /** A standby manager's copy of the active one's state, in case the database loses it. */
   standbyMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1", "standby.json"),
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
   /** A single-use marker that lets an initial master start with an empty journal (docs/internals/protocol.md §8). */

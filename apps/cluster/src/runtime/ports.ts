@@ -27,7 +27,7 @@ export const portsOf = (base: number) => ({
     return base + first + number - 1;
   },
   masterPostgres: (number: number): number => base + 69 + number,
-  /** Where backup managers on other hosts reach the administration API of the active one. */
+  /** Where standby managers on other hosts reach the administration API of the active one. */
   managerRelay: base + 84,
   managerPostgres: (number: number): number => base + 85 + number,
   /** Open on a regulator's host during a drill, in a cluster of several hosts; see drills/hosts/tunnel.ts. */

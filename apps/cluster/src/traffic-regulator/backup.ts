@@ -1,5 +1,5 @@
 /**
- * A backup regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideFailover` makes the decisions.
+ * A standby regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideFailover` makes the decisions.
  * This file supplies messages and timers, and binds the client address, which succeeds only once the primary has released it.
  * Across hosts that address is no lock, and `RegulatorPeers` decides instead (ADR 0040).
  */

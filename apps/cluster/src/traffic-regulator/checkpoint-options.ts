@@ -1,4 +1,4 @@
-/** When a primary or backup regulator writes checkpoints. */
+/** When a primary or standby regulator writes checkpoints. */
 import type { TrafficRegulator } from "@redoubt/protocol";
 import type { CheckpointOptions } from "../runtime/checkpoints/checkpoints.ts";
 import type { JournalCutter } from "../runtime/checkpoints/journal-cutter.ts";
@@ -8,7 +8,7 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 const CHECKPOINT_OWNER = "traffic-regulator 1";
 /** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
 const CHECKPOINT_RECORDS = 16_000;
-/** A backup's journal is short even if its first snapshot was large. */
+/** A standby's journal is short even if its first snapshot was large. */
 const CHECKPOINT_RECORDS_MIN = 4_000;
 /** A checkpoint holds all cached replies and pauses requests, so the interval grows with the journal. */
 const CHECKPOINT_GROWTH_SHARE = 8;

@@ -1,5 +1,5 @@
 /**
- * Listens on the client address, which only one regulator of a host can bind at a time. Requests go to the core, or from a backup to
+ * Listens on the client address, which only one regulator of a host can bind at a time. Requests go to the core, or from a standby to
  * the primary on another host. During a failover it queues requests until the new primary is ready, so that clients need not retry.
  */
 
@@ -27,7 +27,7 @@ import type { RequestTracer } from "./tracing/request-tracer.ts";
 /** How long requests are queued before they get 503. */
 const EARLY_MS = 3_000;
 const EARLY_MAX = 4_096;
-/** Time for a backup to learn that the primary is stopping, and to start binding its address. */
+/** Time for a standby to learn that the primary is stopping, and to start binding its address. */
 const HANDOVER_NOTICE_MS = 300;
 
 export interface ClientListenerParts {
@@ -40,7 +40,7 @@ export interface ClientListenerParts {
   readonly userIssuers: readonly UserIssuer[];
   /** This host's own address. It replaces a configured address that belongs to another host. */
   readonly hostAddress?: string;
-  /** The client that has this key, while this regulator is a backup. */
+  /** The client that has this key, while this regulator is a standby. */
   readonly clientOf?: (credentialDigest: string) => string | undefined;
 }
 
@@ -192,7 +192,7 @@ export class ClientListener implements ClientApiPorts {
     await api?.close();
   }
 
-  /** Releases the address to a backup first, and closes once the requests in progress have been answered. */
+  /** Releases the address to a standby first, and closes once the requests in progress have been answered. */
   async handOver(): Promise<void> {
     await pause(HANDOVER_NOTICE_MS);
     await this.drain();

@@ -1,6 +1,6 @@
 /**
- * A backup's copy of the primary's logs: a core that has not started, and a journal that begins with the primary's snapshot. A
- * failover therefore needs no replay, and a backup that is killed during one restarts like any other regulator.
+ * A standby's copy of the primary's logs: a core that has not started, and a journal that begins with the primary's snapshot. A
+ * failover therefore needs no replay, and a standby that is killed during one restarts like any other regulator.
  */
 import type { TrafficRegulator } from "@redoubt/protocol";
 import type { Epoch } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** Streams the primary's logs to backups: first what they lack, then new records every few milliseconds, and heartbeats when idle. */
+/** Streams the primary's logs to standbys: first what they lack, then new records every few milliseconds, and heartbeats when idle. */
 import { LogFeed, type LogSource } from "@redoubt/protocol";
 import type { FollowLogsMessage, LogRecordsMessage, LogStateMessage, ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";
@@ -37,7 +37,7 @@ export class LogServer {
     if (this.#timer === undefined && this.#feed.hasUpdates) this.#timer = setTimeout(() => this.#notify(), TOGETHER_MS);
   }
 
-  /** Records that each backup lacks, as counters of a health report. */
+  /** Records that each standby lacks, as counters of a health report. */
   get lags(): Record<string, number> {
     const followers = this.#feed.followers(performance.now());
     return Object.fromEntries(
@@ -51,7 +51,7 @@ export class LogServer {
     for (const { to, message } of this.#feed.answerWaiting()) this.#send(to, message);
   }
 
-  /** Announces to the backups that this primary stops. False when none of them has a complete copy. */
+  /** Announces to the standbys that this primary stops. False when none of them has a complete copy. */
   announceLeaving(): boolean {
     this.#isLeaving = true;
     this.#notify();

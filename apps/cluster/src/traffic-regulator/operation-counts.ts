@@ -77,7 +77,7 @@ export class OperationCounts {
       if (minute < first) this.#minutes.delete(minute);
       else for (const [operation, counts] of byOperation) countsOf(sums, operation).add(counts);
     }
-    // A backup that relayed a request may have died, and then nobody abandons it.
+    // A standby that relayed a request may have died, and then nobody abandons it.
     for (const [exchange, { at }] of this.#waiting) {
       if (this.#minuteOf(at) >= first) break;
       this.#waiting.delete(exchange);

@@ -1,4 +1,4 @@
-/** The primary regulator: runs the core on its journal (L1, L2 and L3) and replicates that journal to the backups. */
+/** The primary regulator: runs the core on its journal (L1, L2 and L3) and replicates that journal to the standbys. */
 import {
   type AdmitRequest,
   problemResponse,
@@ -25,7 +25,7 @@ import { OutboxLink } from "./outbox-link.ts";
 import type { OwnStatus } from "./regulator-peers.ts";
 import { HOP_READER, HopReader, type ReadHops } from "./tracing/hop-reader.ts";
 
-/** Exit code after losing the lease. The node agent restarts the process as a backup. */
+/** Exit code after losing the lease. The node agent restarts the process as a standby. */
 const PASSED_OVER = 0;
 
 type RegulatorDriver = Driver<TrafficRegulatorInput, TrafficRegulatorEffect>;
@@ -37,7 +37,7 @@ export interface PrimaryParts {
   /** Names of the effects that an operation may emit. */
   readonly effectsOf: (operation: string) => readonly string[];
   readonly onReady: () => void;
-  /** Set when a backup takes over. */
+  /** Set when a standby takes over. */
   readonly takeover: Takeover | undefined;
 }
 
@@ -102,7 +102,7 @@ export class PrimaryRegulator {
     return primary;
   }
 
-  /** True when a backup is ready to take over, and has been notified. */
+  /** True when a standby is ready to take over, and has been notified. */
   announceLeaving(): boolean {
     return this.#core.ready && hasOthers(this.#server) && this.#logs.announceLeaving();
   }

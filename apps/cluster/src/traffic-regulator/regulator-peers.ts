@@ -13,7 +13,7 @@ import { RelayClient, RelayServer } from "./relay.ts";
 const ONE_HOST_POLL_MS = 1_000;
 /** Time for the first heartbeats to be answered, during which a primary does not count as cut off. */
 const FIRST_CONTACT_MS = 3_000;
-/** A stopping primary waits for the requests that backups sent before they had its notice, and then for their replies. */
+/** A stopping primary waits for the requests that standbys sent before they had its notice, and then for their replies. */
 const LEAVING_MS = { notice: 100, finish: 600, poll: 10 } as const;
 
 /** This regulator's own state. */
@@ -80,7 +80,7 @@ export class RegulatorPeers {
     return this.#isAcrossHosts;
   }
 
-  /** The application version of the last primary that was heard. A backup's own copy of the logs may be incomplete. */
+  /** The application version of the last primary that was heard. A standby's own copy of the logs may be incomplete. */
   get primaryVersion(): string | undefined {
     return this.#primaryVersion;
   }
@@ -142,7 +142,7 @@ export class RegulatorPeers {
     for (const other of this.#view.regulators) if (other !== server.environment.server) server.send(other, status);
   }
 
-  /** A planned stop: finishes the requests in progress, and as the primary lets a backup take over without a timeout. */
+  /** A planned stop: finishes the requests in progress, and as the primary lets a standby take over without a timeout. */
   async leave(): Promise<void> {
     const { listener } = this.#parts;
     this.#stage = "draining";

@@ -42,7 +42,7 @@ function listenerAt(clientPort: number, trustedProxies: string[]): ClientListene
   return listener;
 }
 
-/** A backup's listener in front of a primary whose core answers every operation except `hang`. */
+/** A standby's listener in front of a primary whose core answers every operation except `hang`. */
 async function regulators(trustedProxies: string[] = []) {
   const port = await freePort();
   const [backup, primary] = [listenerAt(port, trustedProxies), listenerAt(0, [])];

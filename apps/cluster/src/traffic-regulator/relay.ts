@@ -1,6 +1,6 @@
 /**
- * Relays clients' requests from a backup regulator to the primary (ADR 0040). They travel as messages on the regulators'
- * mutual-TLS links, with the client's address in a field that no client can write. The backup parses and validates
+ * Relays clients' requests from a standby regulator to the primary (ADR 0040). They travel as messages on the regulators'
+ * mutual-TLS links, with the client's address in a field that no client can write. The standby parses and validates
  * them; authentication, blocks and rate limits are the primary's.
  */
 import { randomUUID } from "node:crypto";
@@ -24,7 +24,7 @@ const PRIMARY_LOST = problemResponse("outcome-unknown", {
   retryAfterSeconds: 1,
 });
 
-/** The backup's side. */
+/** The standby's side. */
 export class RelayClient {
   readonly #send: Send;
   readonly #respond: (exchange: string, answer: Answer) => void;

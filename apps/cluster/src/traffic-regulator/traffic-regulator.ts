@@ -1,6 +1,6 @@
 /**
  * The traffic regulator's process: every request enters and every reply leaves through it. A single regulator becomes the primary at
- * once; with several, it starts as a backup (ADR 0026). This file wires the core to the client listener, the journal and the links.
+ * once; with several, it starts as a standby (ADR 0026). This file wires the core to the client listener, the journal and the links.
  */
 
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";

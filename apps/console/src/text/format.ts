@@ -1,5 +1,5 @@
 /** Formats numbers, durations and times. Pure; server and client give the same result for the same time zone. */
-import { formatBytes, formatDuration } from "@redoubt/shared";
+import { formatBytes, formatDuration, formatRole } from "@redoubt/shared";
 
 const plain = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
@@ -19,7 +19,7 @@ export function formatRate(ratePerSecond: number): string {
 
 export const formatPercent = (percent: number): string => `${formatRate(percent)} %`;
 
-export { formatBytes, formatDuration };
+export { formatBytes, formatDuration, formatRole };
 
 /** "1 fault", "2 faults", "no faults". */
 export function plural(count: number, singular: string, many = `${singular}s`): string {
@@ -61,6 +61,3 @@ export function toLocalInput(atMs: number): string {
   const offsetMs = new Date(atMs).getTimezoneOffset() * 60_000;
   return new Date(atMs - offsetMs).toISOString().slice(0, 16);
 }
-
-/** The API calls a standby server `backup`, which on these pages means an archive. */
-export const formatRole = (role: string): string => (role === "backup" ? "standby" : role);

@@ -151,7 +151,7 @@ function blockWithheld(fact: Extract<RegulatorFact, { kind: "blockWithheld" }>):
   const client = fact.principal === undefined ? null : nameText(fact.principal);
   let cause = "the address is exempt: a node, this machine, or on the allow list";
   if (client !== null) cause = "the client is on the allow list";
-  if (isShared) cause = "other callers in good standing use this address";
+  if (isShared) cause = "other established callers use this address";
   if (isPaused) cause = "automatic blocking is paused";
   const event: FeedFact = { kind: "block.withheld", severity: "notice", host, client, requestId, cause };
   return { events: [event], ...(isShared && { report: sharedAddress(host, requestId) }) };

@@ -68,7 +68,7 @@ export function operationFault(fact: Quarantined, versions: readonly WrittenVers
 
 export function sharedAddress(address: string, requestId: string): IncidentFact {
   const detail =
-    "Callers in good standing use it too. If it is a proxy or a load balancer, name it with --trust-proxy, so that Redoubt sees each caller's own address";
+    "Established callers use it too. If it is a proxy or a load balancer, name it with --trust-proxy, so that Redoubt sees each caller's own address";
   return {
     key: `${SHARED_ADDRESS}:${address}`,
     kind: SHARED_ADDRESS,

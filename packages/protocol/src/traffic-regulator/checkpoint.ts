@@ -78,7 +78,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     configuration: regulator.wanted ?? null,
     placement: regulator.leases.savedPlacement ?? null,
     genesisVersions: [...genesis.versions],
-    inGoodStanding: [...regulator.attribution.inGoodStanding],
+    inGoodStanding: [...regulator.attribution.establishedClients],
     facts: facts.export(),
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
@@ -129,7 +129,7 @@ export function restoreCheckpoint(
   if (small.placement) applyRecord(regulator, small.placement);
   for (const version of small.genesisVersions)
     regulator.lifecycle.genesis.noteDone(version, regulator.applications.first.version);
-  for (const client of small.inGoodStanding) regulator.attribution.inGoodStanding.add(client);
+  for (const client of small.inGoodStanding) regulator.attribution.establishedClients.add(client);
   const { logs } = regulator;
   regulator.attribution.quarantine.restore(small.quarantine);
   regulator.logs.facts.restoreAll(small.facts);

@@ -64,7 +64,7 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       const request = logs.pending(record.requestId);
       if (!request) return;
       if (!request.internal && !isEndUser(request.record.clientId))
-        regulator.attribution.inGoodStanding.add(request.record.clientId);
+        regulator.attribution.establishedClients.add(request.record.clientId);
       regulator.attribution.versions.done.add(request.record, record.status);
       noteVerified(regulator, request.record, record.status);
       logs.verify(record);

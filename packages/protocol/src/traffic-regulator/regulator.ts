@@ -187,7 +187,7 @@ function loadJournal(
   }
 }
 
-/** A backup that is taking over has complete state before it starts, and checkpoints it first. */
+/** A standby that is taking over has complete state before it starts, and checkpoints it first. */
 const succeeds = ({ leases }: RegulatorState): boolean => leases.link.replaces !== undefined;
 
 function succeed(

@@ -74,7 +74,7 @@ export type RegulatorFact =
       readonly principal?: string;
       /** Neither is exempt, but an administrator has paused automatic blocking. */
       readonly isPaused?: true;
-      /** The address is not exempt, but other callers in good standing use it. */
+      /** The address is not exempt, but other established callers use it. */
       readonly isShared?: true;
       readonly requestId: RequestId;
       readonly reason: string;

@@ -278,17 +278,17 @@ export type ProcessorMessage = {
   readonly reading: ProcessorReading;
 };
 
-/** Backup → primary regulator: the backup's position in the primary's logs (ADR 0026). */
+/** Standby → primary regulator: the standby's position in the primary's logs (ADR 0026). */
 export type FollowLogsMessage = {
   readonly kind: "followLogs";
-  /** Epoch of the lease under which the logs are written; 0 if the backup has none yet. */
+  /** Epoch of the lease under which the logs are written; 0 if the standby has none yet. */
   readonly epoch: Epoch;
-  /** Number of the primary's journal records that the backup's copy covers. */
+  /** Number of the primary's journal records that the standby's copy covers. */
   readonly through: number;
   /** Bytes received of the snapshot at `through`; null once it is complete and records should follow. */
   readonly offset: number | null;
 };
-/** Primary → backup: a chunk of the snapshot that covers the records below `through`. */
+/** Primary → standby: a chunk of the snapshot that covers the records below `through`. */
 export type LogStateMessage = {
   readonly kind: "logState";
   readonly epoch: Epoch;
@@ -298,7 +298,7 @@ export type LogStateMessage = {
   readonly offset: number;
   readonly bytes: Uint8Array;
 };
-/** Primary → backup: records in the order of its journal, from the number `first` on. */
+/** Primary → standby: records in the order of its journal, from the number `first` on. */
 export type LogRecordsMessage = {
   readonly kind: "logRecords";
   readonly epoch: Epoch;
@@ -306,7 +306,7 @@ export type LogRecordsMessage = {
   readonly records: readonly Uint8Array[];
   /** Current number of records in the primary's journal. */
   readonly count: number;
-  /** The primary is about to stop: a backup should take the client address as soon as it is free. */
+  /** The primary is about to stop: a standby should take the client address as soon as it is free. */
   readonly isLeaving?: boolean;
 };
 

@@ -8,7 +8,7 @@ export type RegulatorProbeMessage = {
   readonly askedAt: number;
   /** Epoch of the sender's lease; 0 without one. */
   readonly epoch: Epoch;
-  /** The primary has stopped serving, and a backup should take over at once. */
+  /** The primary has stopped serving, and a standby should take over at once. */
   readonly hasResigned?: boolean;
 };
 
@@ -25,7 +25,7 @@ export type RegulatorStatusMessage = {
   readonly kind: "regulatorStatus";
   /** `claiming`: it has asked the masters for the lease. `leaving`: a primary that is finishing its requests. */
   readonly role: "backup" | "claiming" | "primary" | "leaving";
-  /** Epoch of its lease, or for a backup of the logs that it has copied; 0 for none. */
+  /** Epoch of its lease, or for a standby of the logs that it has copied; 0 for none. */
   readonly epoch: Epoch;
   readonly reachesMasters: boolean;
   /** A primary that can serve requests. */
@@ -34,7 +34,7 @@ export type RegulatorStatusMessage = {
   readonly applicationVersion?: string | undefined;
 };
 
-/** Backup → primary: a client's request, with the client's address as the backup's listener determined it. */
+/** Standby → primary: a client's request, with the client's address as the standby's listener determined it. */
 export type RelayRequestMessage = {
   readonly kind: "relayRequest";
   /** Unique among all processes of the sender. */
@@ -44,7 +44,7 @@ export type RelayRequestMessage = {
   readonly request?: object;
 };
 
-/** Primary → backup. */
+/** Primary → standby. */
 export type RelayReplyMessage = {
   readonly kind: "relayReply";
   readonly id: string;

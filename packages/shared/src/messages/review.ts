@@ -21,7 +21,7 @@ export interface SenderEffect {
   readonly losesBlock: boolean;
   /** It is on the allow list, or is an address of the cluster. */
   readonly isExempt: boolean;
-  /** It is not blocked, because other callers in good standing use its address. */
+  /** It is not blocked, because other established callers use its address. */
   readonly isShared?: true;
   /** It sent the same payload in a request that the decision does not name. */
   readonly isIndirect: boolean;

@@ -58,7 +58,7 @@ export type AnswerAgainMessage = {
     readonly attempt: number;
     /** The admission time. A regulator that lost its log in a power cut readmits a request and renumbers attempts. */
     readonly admittedAt?: number;
-    /** Of the attempt's ticket. A backup that takes over may not know its predecessor's last attempt, and reuses the number. */
+    /** Of the attempt's ticket. A standby that takes over may not know its predecessor's last attempt, and reuses the number. */
     readonly regulatorEpoch?: number;
     readonly test: boolean;
     readonly reply: boolean;

@@ -6,6 +6,7 @@ import {
   type Separation,
   separationWarning,
   tasksOf,
+  formatRole,
 } from "@redoubt/shared";
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
@@ -49,7 +50,7 @@ function printSeparation(servers: readonly { readonly name: string; readonly sep
 }
 
 const roleOf = ({ role, lag }: { role: string; lag?: number }): string =>
-  lag === undefined ? role : `${role}, ${lag} record${lag === 1 ? "" : "s"} behind`;
+  lag === undefined ? formatRole(role) : `${formatRole(role)}, ${lag} record${lag === 1 ? "" : "s"} behind`;
 
 const POSTGRES_SOURCES = {
   installed: "installed",

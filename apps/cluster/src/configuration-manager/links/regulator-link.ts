@@ -120,7 +120,7 @@ export class RegulatorLink {
     return newest?.server ?? this.#membership.of("traffic-regulator")[0]?.server ?? "traffic-regulator-1";
   }
 
-  /** How many log records this backup lacks, according to the primary. */
+  /** How many log records this standby lacks, according to the primary. */
   lagOf(server: ServerName): number | undefined {
     return this.#registry.server(this.name)?.health?.counters[`lag.${server}`];
   }

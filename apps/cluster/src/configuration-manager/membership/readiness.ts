@@ -55,7 +55,7 @@ interface Progress {
   readonly incarnation: string;
   readonly log: Lag;
   readonly database: Lag;
-  /** When a backup regulator was last seen following the primary, and whether that is too long ago. */
+  /** When a standby regulator was last seen following the primary, and whether that is too long ago. */
   followedAtMs: number;
   isDetached: boolean;
 }

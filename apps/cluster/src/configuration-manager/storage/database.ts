@@ -53,7 +53,7 @@ export class ManagerDatabase {
   readonly #opening: Promise<ManagerOpening>;
   #resolveOpening: (opening: ManagerOpening) => void = () => undefined;
   #store: ManagerStore | undefined;
-  /** The store that was opened as a backup, while another manager owned the database. */
+  /** The store that was opened as a standby, while another manager owned the database. */
   #rehearsed: { readonly url: string; readonly store: ManagerStore } | undefined;
   readonly #retrying = new Map<symbol, { readonly failures: number; readonly error: unknown }>();
   readonly #guard: DatabaseGuard | undefined;
@@ -88,7 +88,7 @@ export class ManagerDatabase {
   }
 
   /**
-   * Warms up a backup manager by running the first queries of a takeover, so that the query engine has compiled them.
+   * Warms up a standby manager by running the first queries of a takeover, so that the query engine has compiled them.
    * The primary still owns the database.
    */
   async warmUp(url: string): Promise<void> {

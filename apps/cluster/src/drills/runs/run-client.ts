@@ -16,7 +16,7 @@ const RATE_PER_SECOND = 30;
 const ANSWERS = 60;
 const LIMIT_MS = 20_000;
 /**
- * The attack uses its own client, without good standing, so that three such drills in a minute do not trip the breaker.
+ * The attack uses its own client, which is not established, so that three such drills in a minute do not trip the breaker.
  */
 const CLIENTS = ["drill-b8-attacker", "drill-b8-hostile", "drill-b8"];
 

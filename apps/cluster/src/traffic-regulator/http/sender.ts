@@ -5,7 +5,7 @@ export interface Sender {
   readonly address: string;
   readonly credentialDigest?: string;
   readonly authorization?: string;
-  /** The span of a traced request. A backup relays it to the primary. */
+  /** The span of a traced request. A standby relays it to the primary. */
   readonly traceparent?: string | undefined;
 }
 

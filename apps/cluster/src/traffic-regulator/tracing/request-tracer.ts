@@ -1,5 +1,5 @@
 /**
- * Makes a server span of each sampled exchange, and adds the request's hops after the answer. A backup that relays a request
+ * Makes a server span of each sampled exchange, and adds the request's hops after the answer. A standby that relays a request
  * has no hops, so the primary adds them under a server span of its own.
  */
 import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
@@ -80,7 +80,7 @@ export class RequestTracer implements ExchangeTracer {
     };
   }
 
-  /** For a request that a backup has sampled within its own budget. */
+  /** For a request that a standby has sampled within its own budget. */
   observeRelayed(traceparent: string): EndSpan | undefined {
     const from = Date.now();
     const open = this.#parts.spans.begin(traceparent, from);

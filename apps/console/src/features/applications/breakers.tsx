@@ -23,8 +23,8 @@ export function Breakers({ breakers, versions }: BreakersProps) {
         tone="bad"
         title={`Acceptance test suspect: “${checkTitle(inert(check))}” of ${inert(operation)}${version === undefined ? "" : ` in version ${version}`}`}
       >
-        Requests of {plural(principals, "client")} in good standing failed it. Requests that fail it get a server error
-        ({plural(withheld, "request")} so far); no client is blocked, no signature is learned, and other operations
+        Requests of {plural(principals, "established client")} failed it. Requests that fail it get a server error (
+        {plural(withheld, "request")} so far); no client is blocked, no signature is learned, and other operations
         continue.
         {openedAt !== null && (
           <>

@@ -97,7 +97,7 @@ function OwnChecks({ operation: { combinators, hasOwnChecks, readOnly } }: { ope
   );
 }
 
-/** Only failures of clients in good standing count towards opening a circuit breaker. */
+/** Only failures of established clients count towards opening a circuit breaker. */
 function breakerWords({ state, principals }: BreakerState): { readonly tone: Tone; readonly text: string } {
   if (state === "open") return { tone: "bad", text: "open" };
   return principals === 0 ? { tone: "good", text: "closed" } : { tone: "warn", text: "counting" };

@@ -24,7 +24,7 @@ export function screenExact(regulator: AdmissionContext, record: AdmittedRecord)
     return { signature, action: "test-under-this-version" };
   // A reviewer confirmed what a rule had stopped, which no acceptance test may be able to see.
   const isProved =
-    attack?.reason === "rule" || attack?.clientId === clientId || !attribution.inGoodStanding.has(clientId);
+    attack?.reason === "rule" || attack?.clientId === clientId || !attribution.establishedClients.has(clientId);
   // Another spelling is tested, because the attack may have failed by what normalising drops, such as padding.
   if (isProved && signature.inputDigest === record.inputDigest) return { signature, action: "reject" };
   // Otherwise an attacker could get a client blocked, by sending a request that only that client may make.

@@ -29,7 +29,7 @@ export const SHED_RESPONSE = problemResponse(SHED.problem, SHED);
 function classOf({ attribution, step }: AdmissionContext, principal: string): CallerClass {
   if (!isEndUser(principal)) return isSystemPrincipal(principal) ? "system" : "client";
   if (!isUserPrincipal(principal)) return "anonymous";
-  return attribution.standings.isLongStanding(principal, step.wall) ? "established" : "new";
+  return attribution.standings.isEstablished(principal, step.wall) ? "established" : "new";
 }
 
 /** Returns the turn if the request may go on now. Otherwise it has been queued or answered. */

@@ -120,26 +120,26 @@ export function laneNeedOf(regulator: AttributionContext, call: Call): LaneNeed 
   if (regulator.wanted?.strictPaper || isSystemPrincipal(clientId) || operation.startsWith("$")) return "none";
   if (slowdownOf(regulator, call)) return "required";
   const guard = guards.of(call, wall);
-  const hasRecord = hasRecordBefore(regulator, clientId, guard?.since ?? wall);
+  const isEstablished = wasEstablishedBefore(regulator, clientId, guard?.since ?? wall);
   if (guard?.payloads.has(call.inputDigest) || (guard?.failuresByUser.get(clientId) ?? 0) >= FAILURES_OF_USER_MAX)
     return "required";
-  if (guard && !hasRecord) return isCalm(guard, wall) && !isAttributing ? "if-free" : "required";
+  if (guard && !isEstablished) return isCalm(guard, wall) && !isAttributing ? "if-free" : "required";
   if (!isEndUser(clientId)) return "none";
   // End users are too many for the unlimited shadow runs that clients get while a circuit is open.
-  if (breaker.isSuspect(applicationVersion, operation, wall)) return hasRecord ? "if-free" : "required";
-  if (hasRecord) return "none";
+  if (breaker.isSuspect(applicationVersion, operation, wall)) return isEstablished ? "if-free" : "required";
+  if (isEstablished) return "none";
   if (isAttributing) return "undecided";
   return guards.lacksSamples(call, wall) && !regulator.application.isReadOnly(operation) ? "sample" : "none";
 }
 
-/** An account that was made during the attack cannot earn a record just by sending requests. */
-function hasRecordBefore(
+/** An account that was made during the attack cannot become established just by sending requests. */
+function wasEstablishedBefore(
   { attribution, step: { wall } }: AttributionContext,
   principal: string,
   since: number,
 ): boolean {
-  const { standings, inGoodStanding } = attribution;
-  if (!isEndUser(principal)) return inGoodStanding.has(principal);
+  const { standings, establishedClients } = attribution;
+  if (!isEndUser(principal)) return establishedClients.has(principal);
   return (
     standings.of(principal, wall) === "established" &&
     standings.isKnownSince(principal, Math.max(since, wall - NEWCOMER_MS))

@@ -89,8 +89,8 @@ export class Reputations {
     return (this.#find(principal)?.since ?? Number.POSITIVE_INFINITY) <= wall;
   }
 
-  /** True if it is established and not a fresh account, which no number of requests can make up for. */
-  isLongStanding(principal: string, wall: number): boolean {
+  /** True if it has enough verified requests and is no fresh account, which no number of requests can make up for. */
+  isEstablished(principal: string, wall: number): boolean {
     const freshMs = Math.min(FRESH_MS, FRESH_SHARE * (wall - (this.#firstAt ?? wall)));
     return this.of(principal, wall) === "established" && this.isKnownSince(principal, wall - freshMs);
   }

@@ -62,7 +62,7 @@ export interface AttributionState {
   readonly guards: Guards;
   readonly slowdowns: Slowdowns;
   /** Clients with a key and a verified request. */
-  readonly inGoodStanding: Set<string>;
+  readonly establishedClients: Set<string>;
   /** Principals that have sent a request that matches a signature. */
   readonly recognised: Set<string>;
   /** Requests that wait without an attempt because the acceptance test is the suspect. */
@@ -96,7 +96,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   standings: new Reputations(),
   guards: new Guards(),
   slowdowns: new Map(),
-  inGoodStanding: new Set(),
+  establishedClients: new Set(),
   recognised: new Set(),
   withheld: new Set(),
 });

@@ -1,11 +1,11 @@
 /**
  * Decides what a standby regulator does next (ADR 0026). Safety does not depend on it, because a claim names the lease
- * it replaces and the masters grant only one. It picks the backup with the newest logs and keeps two backups from
+ * it replaces and the masters grant only one. It picks the standby with the newest logs and keeps two standbys from
  * competing.
  */
 import type { Epoch, ServerName } from "@redoubt/shared";
 
-/** Without a complete copy, a backup waits this long for the former primary to return with its own logs. */
+/** Without a complete copy, a standby waits this long for the former primary to return with its own logs. */
 export const TIMEOUT_MS = 10_000;
 
 export interface FailoverView {

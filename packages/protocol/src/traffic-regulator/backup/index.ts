@@ -1,4 +1,4 @@
-/** Standby regulators: how a backup replicates the primary's logs, and when failover happens. */
+/** Standby regulators: how a standby replicates the primary's logs, and when failover happens. */
 
 export { decideFailover, type FailoverDecision } from "./failover.ts";
 export { LogCopy } from "./log-copy.ts";

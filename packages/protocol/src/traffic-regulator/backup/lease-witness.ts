@@ -1,10 +1,10 @@
 /**
- * A state master's record of the primary regulator's heartbeats (ADR 0040). Backups on other hosts take over on the
+ * A state master's record of the primary regulator's heartbeats (ADR 0040). Standbys on other hosts take over on the
  * evidence of a majority of these, so one that merely cannot reach the primary itself deposes nobody.
  */
 import type { Epoch, RegulatorProbeMessage, RegulatorSilenceMessage, ServerName } from "@redoubt/shared";
 
-/** A backup takes over when a majority of the masters has not heard the primary for this long. */
+/** A standby takes over when a majority of the masters has not heard the primary for this long. */
 export const TAKEOVER_SILENCE_MS = 2_500;
 /** A primary whose connection has closed gets this long to connect again. */
 const RECONNECT_MS = 700;

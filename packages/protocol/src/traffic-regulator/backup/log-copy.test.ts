@@ -7,7 +7,7 @@ import { LogFeed } from "./log-feed.ts";
 
 const BACKUP = "traffic-regulator-2";
 
-/** A primary whose state is the list of its records, and a backup that asks it. */
+/** A primary whose state is the list of its records, and a standby that asks it. */
 class Pair {
   epoch = 5;
   readonly journal: string[] = [];

@@ -1,5 +1,5 @@
 /**
- * The backup's side of log replication: decides what to request next, and assembles the parts received. It does not
+ * The standby's side of log replication: decides what to request next, and assembles the parts received. It does not
  * interpret records. A part that is out of sequence is ignored and requested again.
  */
 import type { Epoch, FollowLogsMessage, LogRecordsMessage, LogStateMessage } from "@redoubt/shared";

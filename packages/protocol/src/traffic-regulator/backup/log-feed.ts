@@ -1,6 +1,6 @@
 /**
- * The primary's side of log replication (ADR 0026): a snapshot, then every later record. Backups pull, so a slow one
- * delays nothing; one that falls too far behind gets a new snapshot. Nothing is buffered while no backup is pulling.
+ * The primary's side of log replication (ADR 0026): a snapshot, then every later record. Standbys pull, so a slow one
+ * delays nothing; one that falls too far behind gets a new snapshot. Nothing is buffered while no standby is pulling.
  */
 import type { Epoch, FollowLogsMessage, LogRecordsMessage, LogStateMessage, ServerName } from "@redoubt/shared";
 import type { Checkpoint } from "../../core.ts";
@@ -8,7 +8,7 @@ import type { Checkpoint } from "../../core.ts";
 const STATE_BYTES_PER_MESSAGE = 1024 * 1024;
 const RECORD_BYTES_PER_MESSAGE = 512 * 1024;
 const KEPT_BYTES_MAX = 64 * 1024 * 1024;
-/** A backup polls several times a second. After a shorter outage it can resume if its records are still buffered. */
+/** A standby polls several times a second. After a shorter outage it can resume if its records are still buffered. */
 const FORGOTTEN_AFTER_MS = 60_000;
 
 export interface LogSource {
@@ -51,7 +51,7 @@ export class LogFeed {
     if (this.#keptBytes > KEPT_BYTES_MAX) this.#drop(Math.ceil(this.#kept.length / 2));
   }
 
-  /** True if a backup is waiting for records that are now available. */
+  /** True if a standby is waiting for records that are now available. */
   get hasUpdates(): boolean {
     for (const { waiting } of this.#followers.values()) if (waiting && waiting.through < this.#count) return true;
     return false;
@@ -80,7 +80,7 @@ export class LogFeed {
     return this.#stateFrom(epoch, isCurrent && this.#state?.through === through ? (offset ?? 0) : 0);
   }
 
-  /** Answers waiting backups with the new records, or with an empty batch as a heartbeat. */
+  /** Answers waiting standbys with the new records, or with an empty batch as a heartbeat. */
   answerWaiting(): { readonly to: ServerName; readonly message: LogRecordsMessage }[] {
     const answers = [];
     for (const [to, follower] of this.#followers) {

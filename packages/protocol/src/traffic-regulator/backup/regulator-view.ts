@@ -1,6 +1,6 @@
 /**
  * What one regulator knows about the others when they run on different hosts, and what follows from it (ADR 0040): to
- * whom a backup relays, when it takes over, and when a primary stops serving. Safety does not depend on any of it,
+ * whom a standby relays, when it takes over, and when a primary stops serving. Safety does not depend on any of it,
  * because the masters grant one claim per lease and every server refuses an older epoch.
  */
 import type { Epoch, RegulatorSilenceMessage, RegulatorStatusMessage, ServerName } from "@redoubt/shared";
@@ -11,7 +11,7 @@ import { TAKEOVER_SILENCE_MS } from "./lease-witness.ts";
 export const REGULATOR_HEARTBEAT_MS = 200;
 /** A status or a master's answer counts for this long. */
 const FRESH_MS = 1_500;
-/** Each backup lets the one before it try for this long. */
+/** Each standby lets the one before it try for this long. */
 const STAGGER_MS = 1_000;
 
 type Takeover = Exclude<FailoverDecision, { kind: "takeDoor" }>;
@@ -79,7 +79,7 @@ export class RegulatorView {
     return this.reachesMasters(now) || this.#heard(now).length > 0;
   }
 
-  /** @param copied epoch of the logs that this backup has copied completely */
+  /** @param copied epoch of the logs that this standby has copied completely */
   decide(copied: Epoch | undefined, now: number): Takeover {
     const lease = this.#lease;
     if (!lease || !this.reachesMasters(now) || lease.epoch < this.newestEpoch) return WAIT;

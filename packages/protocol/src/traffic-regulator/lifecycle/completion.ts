@@ -59,7 +59,7 @@ function endVerified(
   };
   append(regulator, verified);
   regulator.logs.verify(verified);
-  if (!request.internal && !isEndUser(record.clientId)) regulator.attribution.inGoodStanding.add(record.clientId);
+  if (!request.internal && !isEndUser(record.clientId)) regulator.attribution.establishedClients.add(record.clientId);
   regulator.attribution.versions.done.add(record, status);
   noteVerified(regulator, record, status);
   regulator.traffic.count("released");

@@ -11,7 +11,7 @@ const QUARANTINED_CHARACTERS = 16_000;
 /** Limit on unacknowledged events in memory. Events come from attribution, never directly from client input. */
 const UNREAD_MAX = 20_000;
 const REPEAT_MS = 500;
-/** More events than a backup's copy can lack. The manager would drop a reused number as a duplicate. */
+/** More events than a standby's copy can lack. The manager would drop a reused number as a duplicate. */
 const SKIPPED_BY_SUCCESSOR = 10_000;
 
 export class EventOutbox {

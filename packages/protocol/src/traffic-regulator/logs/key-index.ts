@@ -138,7 +138,7 @@ export class KeyIndex {
 
   add(request: KeyedRequest, admittedAt: number): void {
     if (GENERATED_KEY.test(request.key)) return;
-    // A backup regulator has no timers, so the admission times expire its keys.
+    // A standby regulator has no timers, so the admission times expire its keys.
     this.forgetBefore(admittedAt - this.#windowMs);
     const key = this.#fingerprintOf(request);
     if (this.#find(key) === undefined) this.#tableFor(admittedAt).add(key, tagOf(request.requestId), admittedAt);

@@ -9,7 +9,7 @@ import { calm, crowd, scripted } from "./crowds.ts";
 
 /**
  * An attacker is blocked after one attack, so each attack has its own. After the first attack, unknown callers take the
- * suspect lane and join no batch. So two attackers read first; a third in good standing would open the circuit breaker.
+ * suspect lane and join no batch. So two attackers read first; a third established one would open the circuit breaker.
  */
 const attackers = (
   count: number,

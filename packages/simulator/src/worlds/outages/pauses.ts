@@ -1,4 +1,4 @@
-/** A backup regulator takes over in a pause, with a copy that may lack it, and the manager does not reach it. */
+/** A standby regulator takes over in a pause, with a copy that may lack it, and the manager does not reach it. */
 import type { RegulatorRecord, StateMaster, TrafficRegulator } from "@redoubt/protocol";
 import { assert } from "@redoubt/shared";
 import { BOARD_VERSION } from "../../board/versions.ts";

@@ -64,7 +64,7 @@ export interface BreakerState {
   check: string;
   /** `open`: failing requests get 503, with no fault attribution, blocking or signature learning. */
   state: "closed" | "open";
-  /** Clients in good standing whose requests failed, and how many are needed to open the circuit. */
+  /** Established clients whose requests failed, and how many are needed to open the circuit. */
   principals: number;
   principalsNeeded: number;
   /** Confirmed failures that were refused while the circuit was open. */

@@ -69,7 +69,7 @@ export class ProcessControl {
   }
 
   /**
-   * Kills a hung regulator or manager if another one is up. A hung regulator holds the clients' address, so its backup
+   * Kills a hung regulator or manager if another one is up. A hung regulator holds the clients' address, so its standby
    * can take over only once the process is gone. A hung manager cannot take over from another.
    */
   judged({ server, component, state, report }: ServerView): void {

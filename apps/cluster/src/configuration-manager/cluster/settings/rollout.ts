@@ -1,5 +1,5 @@
 /**
- * Restarts the servers that have outdated settings one at a time, backups first. Each must be ready again before the next
+ * Restarts the servers that have outdated settings one at a time, standbys first. Each must be ready again before the next
  * is stopped, so a value with which a server cannot start costs only that one server.
  */
 import type { ServerName } from "@redoubt/shared";
@@ -106,7 +106,7 @@ export class Rollout {
     return obstacles;
   }
 
-  /** Regulators restart even without a backup: their settings may be what keeps clients out. */
+  /** Regulators restart even without a standby: their settings may be what keeps clients out. */
   async #obstacleTo({ server, component, node }: PlacedServer): Promise<string | undefined> {
     const { degrees, restartProblem } = this.#parts;
     const problem = await restartProblem({ name: server, component, node });

@@ -30,7 +30,7 @@ export interface ServerStatus {
   separation?: Separation;
   /** State replicas that started without a journal: the size and duration of their state transfer. */
   transfer?: { changes: number; bytes: number; ms: number };
-  /** Backup regulators: how many of the primary's log records they have not yet received. */
+  /** Standby regulators: how many of the primary's log records they have not yet received. */
   lag?: number;
 }
 

@@ -5,7 +5,7 @@
  * Execution servers and, in the basic profile, acceptance test servers are added and removed immediately. State
  * replicas and state masters count only once they are in sync, and leave their group before they stop
  * (member-admission.ts); only one such change runs at a time. An additional traffic regulator or configuration manager
- * is a backup.
+ * is a standby.
  */
 import { randomUUID } from "node:crypto";
 import type { DegreePlan as PlanRow, ManagerOpening } from "@redoubt/database";

@@ -20,7 +20,7 @@ class Known {
     { epoch: 7, settledEpoch: 7, members: namesOf("state-replica", 3) },
   ];
 
-  /** The replication lag in log records, for backups that have copied the logs. */
+  /** The replication lag in log records, for standbys that have copied the logs. */
   readonly lags = new Map<string, number>();
 
   readonly regulator = {

@@ -75,7 +75,7 @@ export class MemberAdmission {
 
   /**
    * A primary that is to be removed is stopped while it is still in the directory, so that it can finish its requests and hand
-   * over. Backups that are removed too stop before it, or one of them might take over.
+   * over. Standbys that are removed too stop before it, or one of them might take over.
    */
   #handOverRegulator(): string | undefined {
     const { regulator, registry, membership } = this.#parts;
@@ -92,7 +92,7 @@ export class MemberAdmission {
     return `${primary} hands over to a standby`;
   }
 
-  /** A backup without the logs would be slow to take over. */
+  /** A standby without the logs would be slow to take over. */
   #regulatorsWaitFor(): string | undefined {
     const { regulator } = this.#parts;
     const copying = this.#staying("traffic-regulator").filter(

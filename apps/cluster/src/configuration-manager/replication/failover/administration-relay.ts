@@ -1,5 +1,5 @@
 /**
- * Lets the console and the command line on a backup manager's host reach the active manager (ADR 0040). The backup listens
+ * Lets the console and the command line on a standby manager's host reach the active manager (ADR 0040). The standby listens
  * on its own loopback administration port, and forwards each connection over mutual TLS. Both ends must be managers, and
  * callers still need their tokens.
  */
@@ -29,7 +29,7 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** The backup's side. @param target the active manager's address; undefined while there is none */
+/** The standby's side. @param target the active manager's address; undefined while there is none */
 export function forwardAdministration(parts: RelayParts, target: () => string | undefined): Promise<Listener> {
   const server = createServer({ allowHalfOpen: true }, (local) => {
     const host = target();

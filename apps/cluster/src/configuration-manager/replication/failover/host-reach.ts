@@ -1,4 +1,4 @@
-/** Whether this manager hears from most hosts. Agents report to every manager, so a backup knows that too. */
+/** Whether this manager hears from most hosts. Agents report to every manager, so a standby knows that too. */
 import { majority, ObserverClock } from "@redoubt/protocol";
 import type { PeerAddress } from "@redoubt/shared";
 

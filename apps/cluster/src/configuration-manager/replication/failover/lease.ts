@@ -11,7 +11,7 @@ interface LeaseTimes {
   /** How much earlier the holder stops. */
   readonly marginMs: number;
   readonly renewMs: number;
-  /** How often a backup asks. */
+  /** How often a standby asks. */
   readonly pollMs: number;
   /** The head start of managers that reach a majority of the hosts, and how long their report of that counts. */
   readonly preferenceMs: number;

@@ -1,6 +1,6 @@
 /**
  * The files that the active manager changes and its successor needs: settings with passwords, generated keys, the backup
- * schedule and the console's address. The active manager saves them in the database, and backups copy them from there.
+ * schedule and the console's address. The active manager saves them in the database, and standbys copy them from there.
  */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
- * How a manager becomes and stays the active one in a cluster of several hosts (ADR 0040). As a backup it forwards its
+ * How a manager becomes and stays the active one in a cluster of several hosts (ADR 0040). As a standby it forwards its
  * host's administration port and keeps the shared files current. Once it has the lease, everything that it writes or
- * sends carries the lease's epoch. It exits when it loses the lease, and its agent restarts it as a backup.
+ * sends carries the lease's epoch. It exits when it loses the lease, and its agent restarts it as a standby.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { fencedUrl, LeaseStore, migrateDeploy, migrationsDirectory } from "@redoubt/database";
@@ -25,7 +25,7 @@ const LEASE_LOST = 75;
 const RETRY_MS = 1_000;
 const FAILURE_AFTER_MS = 15_000;
 const FILES_POLL_MS = 1_000;
-/** A backup asks for the lease twice a second. */
+/** A standby asks for the lease twice a second. */
 const ANSWER_LIMIT_MS = 8_000;
 
 export interface TermParts extends BaseParts<"server" | "cluster"> {
@@ -77,7 +77,7 @@ export class Candidate {
     };
   }
 
-  /** From the current files, which a rotation replaces while this manager is a backup. */
+  /** From the current files, which a rotation replaces while this manager is a standby. */
   get #seal(): StateSeal {
     const [current = "", ...others] = membershipKeys(this.#parts.server.layout.authority);
     return new StateSeal(current, ...others);

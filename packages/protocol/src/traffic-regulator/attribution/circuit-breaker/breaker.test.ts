@@ -9,7 +9,7 @@ const failure = (principal: string, changes: Partial<ConfirmedFailure> = {}): Co
   operation: "put",
   check: "conserves",
   principal,
-  inGoodStanding: true,
+  isEstablished: true,
   onTrial: false,
   isUnproven: false,
   ...changes,
@@ -19,7 +19,7 @@ const outcomes = (breaker: Breaker, ...failures: readonly (readonly [ConfirmedFa
   failures.map(([each, at]) => breaker.count(each, START + at));
 
 describe("the breaker", () => {
-  test("trips at the third principal of good standing within a minute", () => {
+  test("trips at the third established principal within a minute", () => {
     const breaker = new Breaker();
     const seen = outcomes(
       breaker,
@@ -41,9 +41,9 @@ describe("the breaker", () => {
   test("is not tripped by new principals, and blames nobody while open, including them", () => {
     const breaker = new Breaker();
     for (const principal of ["a", "b", "c", "d"])
-      expect(breaker.count(failure(principal, { inGoodStanding: false }), START).tripped).toBe(false);
+      expect(breaker.count(failure(principal, { isEstablished: false }), START).tripped).toBe(false);
     for (const principal of ["a", "b", "c"]) breaker.count(failure(principal), START);
-    expect(breaker.count(failure("newcomer", { inGoodStanding: false }), START + 1).withhold).toBe(true);
+    expect(breaker.count(failure("newcomer", { isEstablished: false }), START + 1).withhold).toBe(true);
   });
 
   test("does not add up failures far apart, of different checks, or of different versions", () => {
@@ -73,7 +73,7 @@ describe("the breaker", () => {
 
   test("opens on one failure in the canary period, and is not kept open by one client afterwards", () => {
     const breaker = new Breaker();
-    const unproven = { isUnproven: true, inGoodStanding: false };
+    const unproven = { isUnproven: true, isEstablished: false };
     const seen = outcomes(
       breaker,
       [failure("a", unproven), 0],

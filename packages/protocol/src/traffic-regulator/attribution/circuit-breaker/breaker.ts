@@ -1,6 +1,6 @@
 /**
  * The circuit breaker distinguishes a faulty acceptance test from malformed requests (docs/internals/protocol.md §6). A circuit
- * covers one check of one operation of one version. It opens when several principals in good standing have failures
+ * covers one check of one operation of one version. It opens when several established principals have failures
  * confirmed by shadow runs, either within a minute or, for a version that replaced another, among that version's first
  * requests.
  *
@@ -35,7 +35,7 @@ const CIRCUITS_MAX = 256;
 export interface ConfirmedFailure extends CircuitName {
   readonly principal: string;
   /** It had a verified request before, matched no signature and was not in the suspect lane. */
-  readonly inGoodStanding: boolean;
+  readonly isEstablished: boolean;
   /** Among the first requests of a version that replaced another. */
   readonly onTrial: boolean;
   /** The operation is still in its canary period, so failures count against the application (canary.ts). */
@@ -77,7 +77,7 @@ export class Breaker {
     const wasOpen = wall < circuit.openUntil;
     if (!wasOpen) circuit.isOfTrial = failure.isUnproven;
     if (failure.isUnproven) circuit.openUntil = wall + BREAKER_OPEN_MS;
-    if (failure.inGoodStanding) {
+    if (failure.isEstablished) {
       const { principal, onTrial } = failure;
       const counting = countingOf(circuit, wall).filter((each) => each.principal !== principal);
       circuit.failures = [...counting.slice(1 - FAILURES_KEPT_MAX), { principal, at: wall, onTrial }];

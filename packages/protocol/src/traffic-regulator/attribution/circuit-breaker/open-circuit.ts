@@ -38,7 +38,7 @@ export function isWithheld(regulator: AttributionContext, request: PendingReques
     {
       ...circuit,
       principal: clientId,
-      inGoodStanding: isInGoodStanding(regulator, request),
+      isEstablished: isEstablished(regulator, request),
       onTrial: request.onTrial,
       isUnproven: unproven,
     },
@@ -54,12 +54,12 @@ export function isWithheld(regulator: AttributionContext, request: PendingReques
   return withhold;
 }
 
-function isInGoodStanding({ attribution, step }: AttributionContext, request: PendingRequest): boolean {
+function isEstablished({ attribution, step }: AttributionContext, request: PendingRequest): boolean {
   const { clientId } = request.record;
   if (attribution.recognised.has(clientId)) return false;
   // The first user who meets a bug teaches a signature, which sends the others to the suspect lane. They still count.
-  if (isUserPrincipal(clientId)) return attribution.standings.isLongStanding(clientId, step.wall);
-  return attribution.inGoodStanding.has(clientId) && !request.cameSuspect && !request.isCopyOfAttack;
+  if (isUserPrincipal(clientId)) return attribution.standings.isEstablished(clientId, step.wall);
+  return attribution.establishedClients.has(clientId) && !request.cameSuspect && !request.isCopyOfAttack;
 }
 
 function trip(

@@ -38,7 +38,7 @@ export function isClientExempt(regulator: AttributionContext, principal: string)
 const OTHERS_MIN = { regulator: 1, reviewer: 2 } as const;
 type Decider = keyof typeof OTHERS_MIN;
 
-/** True if a block of this sender's address would lock out other callers in good standing. */
+/** True if a block of this sender's address would lock out other established callers. */
 export function isAddressShared(
   { attribution, step: { wall } }: AttributionContext,
   sender: Sender,
