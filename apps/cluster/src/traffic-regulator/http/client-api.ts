@@ -164,7 +164,7 @@ const OVER_SHARE = problemResponse("too-many-requests", {
 });
 const TOO_MANY_WAITING = problemResponse("overloaded", { retryAfterSeconds: 1 });
 /** Slows down the senders that ignore `Retry-After`. */
-const SHED_DELAY_MS = 500;
+const SHED_DELAY_MS = 1_000;
 
 type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 

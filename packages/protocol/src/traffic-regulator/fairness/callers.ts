@@ -18,6 +18,10 @@ const HEAVY_RATIO = 6;
 const HEAVY_DEMAND_MIN = 20;
 /** A demand of this many times the threshold counts at once, before the average has risen. */
 const BURST_FACTOR = 4;
+/** After a failover every steady user has a backlog, so an established one needs this many times the demand. */
+const BACKLOG_FACTOR = 10;
+/** A heavy established user may have this many times the cost in flight that a light one has. */
+const ENTITLED_FACTOR = 3;
 const AVERAGE_MS = 1_500;
 /** How long a caller counts as active after its last reply. @limit Rate limits */
 const ACTIVE_MS = 1_000;
@@ -40,9 +44,9 @@ class Party extends Usage {
   /** The demand that it was last compared with. */
   #lightest = Infinity;
 
-  judge(lightest = this.#lightest): void {
+  judge(lightest = this.#lightest, demandMin = HEAVY_DEMAND_MIN): void {
     this.#lightest = lightest;
-    const threshold = this.weight * Math.max(HEAVY_DEMAND_MIN, HEAVY_RATIO * lightest);
+    const threshold = this.weight * Math.max(demandMin, HEAVY_RATIO * lightest);
     this.isHeavy = Math.max(this.averageDemand, this.demand / BURST_FACTOR) >= threshold * (this.isHeavy ? 0.5 : 1);
   }
 }
@@ -88,6 +92,9 @@ const lighterOf = (one: Caller | undefined, other: Caller): Caller => (one && on
 
 export class Callers {
   readonly policies = new Policies();
+  hasBacklog = false;
+  /** What the heavy established users may have in flight together. With less, those who only have a backlog would never lose it. */
+  entitledCost = 0;
   readonly #classes = Object.fromEntries(callerClasses.map((name) => [name, new Party(name)])) as Record<
     CallerClass,
     Party
@@ -150,7 +157,8 @@ export class Callers {
 
   #judgeCaller(caller: Caller): void {
     const lightest = caller.isEndUser ? this.#lightest : this.#lightestProven;
-    caller.judge(lightest?.level ?? Infinity);
+    const factor = this.hasBacklog && caller.class === "established" ? BACKLOG_FACTOR : 1;
+    caller.judge(lightest?.level ?? Infinity, factor * HEAVY_DEMAND_MIN);
   }
 
   /** Samples the demands, `elapsedMs` after the last sample, and decides who is heavy. */
@@ -171,6 +179,10 @@ export class Callers {
     }
     for (const caller of this.#active) this.#judgeCaller(caller);
     this.#judgeClasses(share, now);
+    const users = [...this.#active].filter(({ group }) => group === this.#classes.established);
+    const light = users.filter(({ isHeavy }) => !isHeavy);
+    const lightDemand = light.reduce((sum, { averageDemand }) => sum + averageDemand, 0) / Math.max(1, light.length);
+    this.entitledCost = ENTITLED_FACTOR * (users.length - light.length) * lightDemand;
   }
 
   #judgeClasses(share: number, now: number): void {

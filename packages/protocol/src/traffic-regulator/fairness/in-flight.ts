@@ -71,7 +71,9 @@ export class InFlight {
   }
 
   /** The more the others wait, the narrower the window of heavy end users. */
-  hasRoomForHeavy(heavyCost: number, isEndUser: boolean, now: number): boolean {
+  hasRoomForHeavy(heavyCost: number, isEndUser: boolean, now: number, entitledCost = 0): boolean {
+    const isEntitled = Math.max(this.#heavy.cost, heavyCost) <= this.#scale * Math.min(entitledCost, WINDOW_COST);
+    if (isEntitled && heavyCost <= HEAVY_WINDOW_COST) return true;
     const window = this.#heavyWindow(isEndUser ? 1 + 2 * this.#occupancy ** 2 : 1);
     if (now < this.pausedUntil && heavyCost >= this.#pausedFromCost) return false;
     return this.#heavy.requests === 0 || this.#heavy.cost + heavyCost <= window;

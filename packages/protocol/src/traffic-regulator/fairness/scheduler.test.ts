@@ -108,3 +108,37 @@ test("the pause after a large request does not hold up a much smaller one", () =
   inFlight.answered(large, 80, "write", 200);
   expect([80, 9].map((cost) => inFlight.hasRoomForHeavy(cost, true, 300))).toEqual([false, true]);
 });
+
+test.each([
+  [true, 2_000],
+  [false, 15_000],
+])("steady users who queued up during a stall recover (known as a failover: %s)", (hasBacklog, withinMs) => {
+  const scheduler = new Scheduler<Turn>();
+  const [stallsAt, resumesAt] = [2_000, 7_000];
+  let running: { turn: Turn; endsAt: number }[] = [];
+  let waitedAt = 0;
+  for (let now = 0; now < 25_000; now += 8) {
+    const start = (turn: Turn) => {
+      scheduler.start(turn, turn, now);
+      // Most users only read, which needs no execution server. Beside them the others look heavy.
+      const isStuck = now >= stallsAt && now < resumesAt && Number(turn.caller.name) >= 40;
+      running.push({ turn, endsAt: isStuck ? resumesAt : now + (now < 100 ? 1 : 100) });
+    };
+    const isOver = ({ endsAt }: { endsAt: number }) => endsAt <= now;
+    for (const { turn } of running.filter(isOver))
+      scheduler.end(turn, now, {
+        work: Number(turn.caller.name) % 2 ? 8_000 : 1_000,
+        replyCharacters: 0,
+        kind: "read",
+      });
+    running = running.filter((each) => !isOver(each));
+    const request = { exchange: "", address: "", operation: "any", inputText: "" };
+    const turn = scheduler.arrive(request, `${(now / 8) % 50}`, "established", "", now);
+    if (scheduler.mayStart(turn, now)) start(turn);
+    else scheduler.enqueue(turn, 4_000, now);
+    if (scheduler.isReviewDue(now)) scheduler.review(now, { waitMaxMs: 8_000, hasBacklog, isSetAside: () => false });
+    for (let turn = scheduler.next(now); turn; turn = scheduler.next(now)) start(turn);
+    if (scheduler.waiting > 0) waitedAt = now;
+  }
+  expect(waitedAt - resumesAt).toBeLessThan(withinMs);
+});

@@ -104,7 +104,12 @@ export class Scheduler<Key> {
   }
 
   #hasRoomForHeavy(turn: Turn, now: number): boolean {
-    return this.#inFlight.hasRoomForHeavy(this.#heavyCostOf(turn), turn.caller.isEndUser, now);
+    return this.#inFlight.hasRoomForHeavy(
+      this.#heavyCostOf(turn),
+      turn.caller.isEndUser,
+      now,
+      this.callers.entitledCost,
+    );
   }
 
   arrive(request: AdmitRequest, principal: string, callerClass: CallerClass, address: string, now: number): Turn {
@@ -224,6 +229,7 @@ export class Scheduler<Key> {
   /** Decides anew who is heavy, and returns the requests that are shed. */
   review(now: number, { waitMaxMs, hasBacklog, isMachineSlow = false, isSetAside }: Conditions<Key>): Turn[] {
     this.#inFlight.isMachineSlow = isMachineSlow;
+    this.callers.hasBacklog = hasBacklog;
     for (const key of this.#running.keys()) if (isSetAside(key)) this.end(key, now);
     const isServing = !this.isStalled(now);
     // The demand that builds up during a stall stays out of the averages.
