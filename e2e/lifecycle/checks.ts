@@ -44,7 +44,7 @@ async function checkCredentials(service: Service): Promise<void> {
 export async function checkAll(service: Service): Promise<void> {
   const { model, copy, provider, payments } = service;
   await service.delivered();
-  expect.soft([...provider.charges.values()], "the provider's charges").toEqual([...payments]);
+  expect.soft([...provider.charges.values()].sort(), "the provider's charges").toEqual([...payments].sort());
   await checkCredentials(service);
   await checkAccounts(service);
   const isCopied = async (): Promise<boolean> => {

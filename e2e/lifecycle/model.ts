@@ -26,6 +26,8 @@ export interface Release {
 export interface Repair {
   id: number;
   requestIds: string[];
+  /** A retry from beyond the horizon is another entry with the same request ID. */
+  horizons: number;
   fee?: number;
   canBeUndone: boolean;
 }
@@ -68,7 +70,9 @@ export const unitsOf = (factors: readonly number[]): number => factors.reduce((u
 
 export function repairedEntries({ entries, repairs }: Model, from = 0): Entry[] {
   return entries.slice(from).flatMap((entry) => {
-    const repair = repairs.findLast(({ requestIds }) => requestIds.includes(entry.requestId));
+    const repair = repairs.findLast(
+      (each) => each.horizons === entry.horizons && each.requestIds.includes(entry.requestId),
+    );
     if (!repair) return [entry];
     return repair.fee === undefined ? [] : [{ ...entry, fee: repair.fee }];
   });

@@ -29,7 +29,8 @@ async function apply({ cluster, model }: Service, id: number, inEffect: Repair[]
 async function select(service: Service, entries: readonly Entry[], fee?: number): Promise<string> {
   const requestIds = entries.map(({ requestId }) => requestId);
   const { id } = await service.cluster.api.repairs.plan.mutate({ selection: { requestIds }, redo: fee !== undefined });
-  return apply(service, id, [...service.model.repairs, { id, requestIds, fee, canBeUndone: true }]);
+  const { repairs, horizons } = service.model;
+  return apply(service, id, [...repairs, { id, requestIds, horizons, fee, canBeUndone: true }]);
 }
 
 /** Removes a deposit and, if there is one, a change of the password. */
