@@ -51,7 +51,10 @@ test("a burst of requests is spread over turns of the event loop, and all are an
   let inFirstTurn = 0;
   const server = new HttpServer(CLIENT_API_LIMITS, {
     onRequest(_request, connection) {
-      if (handled++ === 0) queueMicrotask(() => void (inFirstTurn = handled));
+      if (handled++ === 0)
+        queueMicrotask(() => {
+          inFirstTurn = handled;
+        });
       connection.answer({ status: 204, headers: {}, bodyText: "" });
     },
     onClosed: () => undefined,
