@@ -46,8 +46,9 @@ async function ratesOf({ url, users, slugs }, pacing, seconds) {
 
 /** @param {Service & { pid: number, seconds: number }} run `pid` is the regulator's */
 export async function measureOverload({ pid, seconds, ...service }) {
-  const { served: best } = await ratesOf(service, SATURATING, seconds / 2);
+  const { served: saturated } = await ratesOf(service, SATURATING, seconds / 2);
   const { served: crowded } = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds);
+  const best = Math.max(saturated, crowded);
   const cpuBefore = process.cpuUsage();
   const halfwayAt = performance.now() + 500 * seconds;
   /** @type {[number, number]} */
