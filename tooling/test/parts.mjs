@@ -126,6 +126,7 @@ export const releaseParts = [
   { name: "under-attack", minutes: 40, e2e: "containment/under-attack" },
   { name: "learning", minutes: 30, e2e: "screening/learning" },
   { name: "retention-bench", minutes: 120, e2e: "storage/retention-soak" },
+  { name: "soak", minutes: 240, e2e: "storage/soak" },
   { name: "torture-more", minutes: 50, e2e: "torture", env: { E2E_CYCLES: "100" } },
   { name: "attack", minutes: 24, unit: ATTACK_TESTS, env: LONG },
   { name: "mutants", minutes: 60, e2e: "simulator/mutants" },
