@@ -21,7 +21,7 @@ jobs:
     name: ${{ inputs.parts || 'npm test' }}
     runs-on: ubuntu-24.04
     # More than the set-up and the longest part in tooling/test/parts.mjs, so that a part that hangs is reported by name.
-    timeout-minutes: 150
+    timeout-minutes: 260
     steps:
       - uses: actions/checkout@v7
         with:
