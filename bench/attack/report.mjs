@@ -14,8 +14,6 @@ import { isSuccess } from "./traffic.mjs";
 const SERVED_MIN = 0.995;
 const SERVED_BESIDE_HEAVY_MIN = 0.999;
 const OVERLOAD_RATE_MIN = 0.8;
-/** Sending and refusing nine of ten requests takes much of the CPU that the generator shares with the cluster. */
-const FLOODED_RATE_MIN = 0.5;
 const MEMORY_GROWTH_MAX = 1.25;
 const P95_RATIO_MAX = 3;
 const DISCARDED_MAX = 10;
@@ -122,7 +120,7 @@ export function reportOf({ capacity, heavy, failing, overload }) {
       `Ten times the callers were served ${(crowded / best).toFixed(2)} of the best rate (${best}).`,
       `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
     );
-    demand(served >= FLOODED_RATE_MIN * best, `a flooded cluster serves ${FLOODED_RATE_MIN} of its best rate`);
+    demand(served >= OVERLOAD_RATE_MIN * best, `a flooded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
     demand(crowded >= OVERLOAD_RATE_MIN * best, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
     demand(megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0], "the memory of an overloaded regulator is level");
   }
