@@ -318,6 +318,19 @@ describe("limits", () => {
     expect([bodyOf(await first), bodyOf(await second)]).toEqual([1, 2]);
   });
 
+  test("no request waits for a worker that is still starting while another is ready", async () => {
+    const { pool, probe } = poolOf(open, {}, { workers: 2 });
+    const group = -Number(pool.status().workers[1]?.pid);
+    process.kill(group, "SIGSTOP");
+    try {
+      await probe("return 0;");
+      const outcomes = await Promise.all([1, 2, 3].map((number) => probe(`return ${number};`)));
+      expect(outcomes.map(bodyOf)).toEqual([1, 2, 3]);
+    } finally {
+      process.kill(group, "SIGCONT");
+    }
+  });
+
   test("workers exit when the pool is closed", async () => {
     const { pool, probe } = poolOf(open, {}, { workers: 2 });
     await probe("return 1;");

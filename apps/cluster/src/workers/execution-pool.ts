@@ -251,7 +251,7 @@ class Pool implements ExecutionPool {
       () => this.#lost(member, "timeout", "the worker process did not start in time"),
     );
     this.#members.add(member);
-    if (role === "regular") worker.needed(false);
+    if (role === "regular" && this.#members.size === 1) worker.needed(false);
     return member;
   }
 
@@ -273,7 +273,8 @@ class Pool implements ExecutionPool {
   #leastLoaded(): Member {
     const members = [...this.#members].filter(({ role }) => role === "regular");
     if (members.length < this.#size) members.push(this.#take("regular"));
-    return members.reduce((least, member) => (member.running.size < least.running.size ? member : least));
+    const usable = members.some(({ ready }) => ready) ? members.filter(({ ready }) => ready) : members;
+    return usable.reduce((least, member) => (member.running.size < least.running.size ? member : least));
   }
 
   #receive(member: Member, frame: WorkerFrame): void {

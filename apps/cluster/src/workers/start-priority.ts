@@ -11,7 +11,7 @@ const YIELD_MS = 750;
 /** The same for a dry run, on which no successful reply depends. @limit Execution */
 const DRY_RUN_YIELD_MS = 2_000;
 /** The same in any case. While a worker waits for a CPU, its server counts as starved and is not replaced. @limit Execution */
-const YIELD_MAX_MS = 3_000;
+const YIELD_MAX_MS = 8_000;
 /** The kernel allows unprivileged users one change in 100 ms. */
 const RETRY_MS = 110;
 const LOWEST_NICE = 19;
