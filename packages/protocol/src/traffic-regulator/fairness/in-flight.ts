@@ -12,13 +12,15 @@ const WINDOW_REQUESTS = 16;
 const HEAVY_WINDOW_COST = 24;
 /** When the others have much in flight, heavy callers may have this share of it. */
 const HEAVY_SHARE = 0.25;
-/** The longest pause after a large request of a heavy caller, as a multiple of its duration. */
+/** A heavy caller's request is large if it takes more than this share of their window. */
+const LARGE_SHARE = 0.25;
 const PAUSE_FACTOR = 2;
-const PAUSE_MAX_MS = 1_000;
+/** The longest pause after a large request of a heavy caller. @limit Rate limits */
+const PAUSE_MAX_MS = 2_000;
 /** Time of the whole cluster that counts as one cost unit. @limit Rate limits */
 const UNIT_MS = 2;
-/** One slow reply may be chance, or a server's doing, so its time counts for at most this multiple of the estimate. */
-const SURPRISE_MAX = 4;
+/** A slow reply may be a stall, or a server's doing, so its time counts for at most this multiple of the estimate. */
+const SURPRISE_MAX = 2.5;
 const RATE_MS = 1_000;
 
 export interface Seat {
@@ -115,16 +117,22 @@ export class InFlight {
     const cost = Math.max(sizeCost, Math.min(ownMs / UNIT_MS, SURPRISE_MAX * seat.cost));
     this.#rate += sizeCost / RATE_MS;
     this.progressAt = now;
-    // It cannot be split, so the others get as much time without it as they have spent beside it.
-    if (
-      this.#heavy.requests === 0 &&
-      (seat.heavyCost * cost) / seat.cost > this.#heavyWindow(1) / 4 &&
-      now >= this.pausedUntil
-    ) {
-      this.#pausedFromCost = seat.heavyCost / 4;
-      this.pausedUntil = now + Math.min(this.#ordinaryMs - seat.ordinaryMs, PAUSE_FACTOR * tookMs, PAUSE_MAX_MS);
-    }
+    if (this.#heavy.requests === 0 && now >= this.pausedUntil) this.#pauseAfter(seat, cost, sizeCost, now);
     return cost;
+  }
+
+  /** A large request cannot be split, so the others get time without it, in proportion to the time that they spent beside it. */
+  #pauseAfter(seat: Seat, cost: number, sizeCost: number, now: number): void {
+    const windowsPerUnit = seat.heavyCost / seat.cost / this.#heavyWindow(1);
+    if (cost * windowsPerUnit <= LARGE_SHARE) return;
+    const besideMs = this.#ordinaryMs - seat.ordinaryMs;
+    // After a stall, honest users' requests can count as large by their time. Their backlog must still drain.
+    const pauseMs =
+      sizeCost * windowsPerUnit > 1
+        ? PAUSE_FACTOR * besideMs
+        : Math.min(besideMs, PAUSE_FACTOR * (now - seat.startedAt));
+    this.#pausedFromCost = seat.heavyCost / 4;
+    this.pausedUntil = now + Math.min(pauseMs, PAUSE_MAX_MS);
   }
 
   #count({ cost, heavyCost }: Seat, sign: number): void {

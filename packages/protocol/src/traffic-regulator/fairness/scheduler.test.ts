@@ -110,8 +110,26 @@ test("the pause after a large request does not hold up a much smaller one", () =
 });
 
 test.each([
+  { size: 80, others: 1, pauseMs: 200 },
+  { size: 80, others: 5, pauseMs: 1_000 },
+  { size: 80, others: 50, pauseMs: 2_000 },
+  { size: 9, others: 50, pauseMs: 200 },
+  { size: 2, others: 50, pauseMs: 0 },
+])(
+  "100 ms of a request of size $size beside $others others cause a pause of $pauseMs ms",
+  ({ size, others, pauseMs }) => {
+    const inFlight = new InFlight(1);
+    for (let count = 0; count < others; count++) inFlight.add(0.1, 0, 0);
+    const heavy = inFlight.add(size, size, 0);
+    inFlight.remove(heavy, 100);
+    inFlight.answered(heavy, size, "write", 100);
+    expect(Math.max(0, inFlight.pausedUntil - 100)).toBe(pauseMs);
+  },
+);
+
+test.each([
   [true, 2_000],
-  [false, 15_000],
+  [false, 5_000],
 ])("steady users who queued up during a stall recover (known as a failover: %s)", (hasBacklog, withinMs) => {
   const scheduler = new Scheduler<Turn>();
   const [stallsAt, resumesAt] = [2_000, 7_000];
