@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
-import { callUntilAnswered } from "../harness/http.ts";
+import { call, callUntilAnswered } from "../harness/http.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
 import { check, checkShutdown, useCluster } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
@@ -78,7 +78,12 @@ async function editUnderDev(cluster: LocalCluster, sign: Sign) {
     writeFileSync(`${file}~`, source.replace("push(text)", "push(text.toUpperCase())"));
     renameSync(`${file}~`, file);
     await prints("change deployed (version 5)");
-    expect((await sign("small", "quiet")).text).not.toContain("QUIET");
+    // The request stays withheld, so only an unknown outcome is retried.
+    const { status, json } = await until("the response", LIMIT_MS, async () => {
+      const reply = await call(cluster.caller, "sign", { book: "small", text: "quiet" }, "quiet");
+      return reply.status === 504 ? undefined : reply;
+    });
+    expect([status, json.type]).toEqual([503, expect.stringMatching(/\/withheld$/)]);
     await prints('of book/small: expected "quiet", actual "QUIET"');
   } finally {
     // SIGINT would stop the cluster, which the last check does.
