@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { Outcome } from "@redoubt/client";
 import { z } from "zod";
 import type { Judgement, SeenRequest } from "./lanes.ts";
-import type { DrillTraffic } from "./traffic.ts";
+import { type DrillTraffic, reportUnexpected } from "./traffic.ts";
 import { bodyOf, call, startTurns } from "./turns.ts";
 
 export type ConduitStep = "publish" | "list" | "delete" | "change-password";
@@ -71,10 +71,9 @@ async function take(step: ConduitStep, author: Author): Promise<SeenRequest> {
   const [outcome, isRight] = await STEPS[step](author);
   const isAnswered = outcome.kind === "answer" && outcome.status === 200;
   const judgement: Judgement = isAnswered ? (isRight ? "right" : "wrong") : "harmed";
-  if (judgement !== "right")
-    process.stderr.write(`drill: ${step} was answered ${JSON.stringify(outcome).slice(0, 400)}\n`);
+  const unexpected = judgement !== "right" && { got: reportUnexpected(step, outcome) };
   const requestId = outcome.kind === "answer" ? outcome.requestId : undefined;
-  return { requestId, startedAt, answeredAt: Date.now(), judgement };
+  return { requestId, startedAt, answeredAt: Date.now(), judgement, ...unexpected };
 }
 
 /** One request at a time: each author takes the next step in turn. */

@@ -109,4 +109,6 @@ export interface SeenRequest {
   readonly startedAt: number;
   readonly answeredAt: number;
   readonly judgement: Judgement;
+  /** What it got instead of the right reply. */
+  readonly got?: string;
 }

@@ -102,8 +102,10 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
     const judgement = judge(operation, outcome);
     conclude(operation, judgement);
     const requestId = outcome.kind === "answer" ? outcome.requestId : undefined;
-    seen.push({ requestId, startedAt, answeredAt: startedAt + latencyMs, judgement });
-    if (judgement !== "right") reportUnexpected(operation, outcome);
+    const unexpected = judgement !== "right" && {
+      got: reportUnexpected(`${operation.operation} ${JSON.stringify(operation.input)}`, outcome),
+    };
+    seen.push({ requestId, startedAt, answeredAt: startedAt + latencyMs, judgement, ...unexpected });
   };
   const load = runLoad({
     kind: "open",
@@ -165,10 +167,11 @@ function takeIdle(
   return undefined;
 }
 
-/** Logs the reply for diagnosing a failed drill from the manager's log. */
-function reportUnexpected({ operation, input }: LaneOperation, outcome: Outcome): void {
+/** Writes the reply to the manager's log, and returns it. */
+export function reportUnexpected(request: string, outcome: Outcome): string {
   const got = outcome.kind === "answer" ? `${outcome.status} ${outcome.bodyText.slice(0, 300)}` : outcome.reason;
-  process.stderr.write(`drill: ${operation} ${JSON.stringify(input)} was answered ${got}\n`);
+  process.stderr.write(`drill: ${request} was answered ${got}\n`);
+  return got;
 }
 
 /** Reads balances and holders while the cluster is healthy. Fails if the application is not the bank. */

@@ -88,8 +88,10 @@ describe("a compromised server", () => {
   test("that gets a wrong reply out, or leaves a request unanswered, fails the drill", () => {
     const wrong = reportByzantine(drillOf("A1"), T, found(470), [seen(480, 700), seen(490, 500, "wrong")]);
     expect(wrong).toMatchObject({ wrongReplyReleased: 1, bystandersHarmed: 1, verdict: "failed" });
-    const harmed = reportByzantine(drillOf("A1"), T, found(470), [seen(480, 700), seen(490, 9_000, "harmed")]);
+    const refused = { ...seen(490, 9_000, "harmed"), got: "403 rejected" };
+    const harmed = reportByzantine(drillOf("A1"), T, found(470), [seen(480, 700), refused]);
     expect(harmed).toMatchObject({ wrongReplyReleased: 0, bystandersHarmed: 1, verdict: "failed" });
+    expect(harmed.reason).toBe("requests got an error or no reply: 1 (the first: 403 rejected)");
   });
 });
 

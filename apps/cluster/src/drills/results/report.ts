@@ -38,6 +38,7 @@ function makeReport(
   // A fault need not be detected.
   const isNoticed = kind === "fault" || kind === "manager-crash" || detectedAt !== undefined;
   const unanswered = bystandersHarmed - wrongReplyReleased;
+  const got = seen.find(({ judgement }) => judgement === "harmed")?.got;
   const isCrash = kind === "crash" || kind === "manager-crash";
   const reasons = [
     !isNoticed && "it was not detected in time",
@@ -45,7 +46,7 @@ function makeReport(
       containedAt === undefined &&
       `it was not seen contained: ${isCrash ? "a server did not come back, or " : ""}no later request got a correct reply`,
     wrongReplyReleased > 0 && `wrong replies were released: ${wrongReplyReleased}`,
-    unanswered > 0 && `requests got an error or no reply: ${unanswered}`,
+    unanswered > 0 && `requests got an error or no reply: ${unanswered}${got ? ` (the first: ${got})` : ""}`,
   ].filter((reason) => reason !== false);
   const good = isCrash || kind === "fault" ? "survived" : "detected";
   return {
