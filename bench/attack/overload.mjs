@@ -44,11 +44,8 @@ async function ratesOf({ url, users, slugs }, pacing, seconds) {
   return { offered: Math.round(counts.offered / seconds), served: Math.round(counts.served / seconds) };
 }
 
-/** @param {Service & { pid: number, seconds: number }} run `pid` is the regulator's */
-export async function measureOverload({ pid, seconds, ...service }) {
-  const { served: saturated } = await ratesOf(service, SATURATING, seconds / 2);
-  const { served: crowded } = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds);
-  const best = Math.max(saturated, crowded);
+/** @param {Service} service @param {number} pid the regulator's @param {number} ratePerSecond @param {number} seconds */
+async function flood(service, pid, ratePerSecond, seconds) {
   const cpuBefore = process.cpuUsage();
   const halfwayAt = performance.now() + 500 * seconds;
   /** @type {[number, number]} */
@@ -58,12 +55,24 @@ export async function measureOverload({ pid, seconds, ...service }) {
     const half = performance.now() < halfwayAt ? 0 : 1;
     megabytes[half] = Math.max(megabytes[half], Math.round(Number(kilobytes) / 1_024));
   }, 500);
-  const rates = await ratesOf(
-    service,
-    { kind: "open", ratePerSecond: FACTOR * best, underWayMax: CONNECTIONS_MAX },
-    seconds,
-  );
+  const rates = await ratesOf(service, { kind: "open", ratePerSecond, underWayMax: CONNECTIONS_MAX }, seconds);
   clearInterval(sampling);
   const { user, system } = process.cpuUsage(cpuBefore);
-  return { best, crowded, ...rates, generatorCores: (user + system) / 1e6 / seconds, megabytes };
+  return { ...rates, generatorCores: (user + system) / 1e6 / seconds, megabytes };
+}
+
+/**
+ * Every load lengthens the lists of comments, so each is compared with the saturated rate just before and after it.
+ * @param {Service & { pid: number, seconds: number }} run
+ */
+export async function measureOverload({ pid, seconds, ...service }) {
+  const saturate = async () => (await ratesOf(service, SATURATING, seconds / 3)).served;
+  const first = await saturate();
+  const crowded = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds / 2);
+  const second = await saturate();
+  const flooded = await flood(service, pid, FACTOR * Math.max(second, crowded.served), seconds);
+  const third = await saturate();
+  const crowdedShare = crowded.served / ((first + second) / 2);
+  const best = Math.round((Math.max(1, crowdedShare) * (second + third)) / 2);
+  return { saturated: [first, second, third], crowdedShare, best, ...flooded };
 }

@@ -115,13 +115,13 @@ export function reportOf({ capacity, heavy, failing, overload }) {
     demand(own.served > 0 || 401 in own.statuses || 422 in own.statuses, `the service also answers ${load}`);
   }
   if (overload) {
-    const { best, crowded, offered, served, generatorCores, megabytes } = overload;
+    const { saturated, crowdedShare, best, offered, served, generatorCores, megabytes } = overload;
     lines.push(
-      `Ten times the callers were served ${(crowded / best).toFixed(2)} of the best rate (${best}).`,
+      `A saturated cluster served ${saturated.join(", ")} requests a second. Ten times the callers got ${crowdedShare.toFixed(2)} of that.`,
       `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
     );
     demand(served >= OVERLOAD_RATE_MIN * best, `a flooded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
-    demand(crowded >= OVERLOAD_RATE_MIN * best, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
+    demand(crowdedShare >= OVERLOAD_RATE_MIN, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
     demand(megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0], "the memory of an overloaded regulator is level");
   }
   lines.push(...(missed.length === 0 ? ["All targets are met."] : missed.map((target) => `Missed: ${target}`)));
