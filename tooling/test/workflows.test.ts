@@ -12,3 +12,9 @@ test("a job of the workflows outlasts the limits of its parts", () => {
   expect(usualParts.reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(available);
   for (const { name, minutes } of allParts) expect(setUp + minutes, name).toBeLessThanOrEqual(available);
 });
+
+test("the manual describes every part", () => {
+  const page = readFileSync(new URL("../../docs/internals/tests.md", import.meta.url), "utf8");
+  const names = allParts.map(({ name }) => name.replace(/-\d$/, ""));
+  expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+});
