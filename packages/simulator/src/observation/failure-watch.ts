@@ -18,7 +18,7 @@ export interface FailureRecord {
   readonly wasOpenedByFresh: boolean;
 }
 
-/** A client whose name begins with this is an end user without a record. */
+/** A client whose name begins with this is an end user who is not established. */
 export const FRESH = "fresh";
 
 export class FailureWatch implements FailureRecord {

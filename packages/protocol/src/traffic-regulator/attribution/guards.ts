@@ -1,7 +1,7 @@
 /**
  * Bounds what repeated failures cost (docs/security/sanctions.md). A failed attempt costs an execution server and an epoch, and a
- * failed shadow run only a worker. So after a reproduced failure its operation is guarded: callers without a record take
- * the suspect lane, which starts with a shadow run. `learning/lane.ts` runs the lane; this file says who needs it.
+ * failed shadow run only a worker. So after a reproduced failure its operation is guarded: callers who are not established
+ * take the suspect lane, which starts with a shadow run. `learning/lane.ts` runs the lane; this file says who needs it.
  */
 import { type Digest, isEndUser, isSystemPrincipal, trimOldest } from "@redoubt/shared";
 import type { AdmittedRecord } from "../types.ts";

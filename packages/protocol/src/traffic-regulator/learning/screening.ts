@@ -31,7 +31,7 @@ export function screenLearned(regulator: LearningContext, record: AdmittedRecord
   const rejecting = current.find(
     ({ mode, applicationVersion }) => mode === "enforce" && applicationVersion === record.applicationVersion,
   );
-  // No number of probes covers every caller, so one with a record is rejected only if its own request fails.
+  // No number of probes covers every caller, so an established one is rejected only if its own request fails.
   if (rejecting && standings.of(principal, wall) !== "established") {
     noteScreened(regulator, { requestId, signatureId: rejecting.id, action: "rejected" });
     considerSampling(regulator, rejecting, record);
