@@ -77,8 +77,7 @@ function limitTables(sources) {
   return sections.flatMap((section) => {
     const rows = limits
       .filter((limit) => limit.section === section)
-      .map(({ name, value, meaning }) => [meaning, withUnit(name, value), code(name)])
-      .sort();
+      .map(({ name, value, meaning }) => [meaning, withUnit(name, value), code(name)]);
     return [`### ${section}`, table(["Limit", "Value", "Name in the source"], rows)];
   });
 }

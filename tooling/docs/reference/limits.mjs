@@ -33,9 +33,13 @@ function limitsIn(sources, file) {
   });
 }
 
-/** @param {Source[]} sources @returns {Limit[]} */
+/** A file's limits stay together and in order, because a comment may refer to the one before. @param {Source[]} sources */
 export const findLimits = (sources) =>
-  sources.filter(({ text }) => text.includes("@limit ")).flatMap((file) => limitsIn(sources, file));
+  sources
+    .filter(({ text }) => text.includes("@limit "))
+    .map((file) => limitsIn(sources, file))
+    .sort(([one], [other]) => ((one?.meaning ?? "") < (other?.meaning ?? "") ? -1 : 1))
+    .flat();
 
 /** @type {[word: RegExp, units: [size: number, unit: string][]][]} by a word in the name; the largest unit first */
 const UNITS = [

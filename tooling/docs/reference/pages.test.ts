@@ -54,6 +54,12 @@ test.each([
     "const LIMITS = {\n  /** Brewing. */\n  brewMs: 3 * 60_000,\n",
     "| Brewing. | 3 min |",
   ],
+  [
+    "pair of limits",
+    "const LIMITS = {\n",
+    "const LIMITS = {\n  /** Cups. */\n  cups: 2,\n  /** Additional ones. */\n  more: 1,\n",
+    "| Cups. | 2 | `cups` |\n| Additional ones. |",
+  ],
   ["value", "  inputBytesMax: 256 * 1024", "  inputBytesMax: 3 * 1024", "| 3 KiB | `bodyBytesMax` |"],
   ["default", ".min(0).default(4)", ".min(0).default(65)", "| `keepSegments` | `65` |"],
 ])("a changed %s reaches its page", (_what, before, after, expected) => {

@@ -8,9 +8,9 @@ import type { ControlGroup } from "./control-groups.ts";
 
 /** How long a starting worker keeps its low priority once it is needed. @limit Execution */
 const YIELD_MS = 750;
-/** The same for a dry run, on which no successful reply depends. @limit Execution */
+/** How long a starting worker keeps its low priority once a dry run needs it. No successful reply depends on such a run. @limit Execution */
 const DRY_RUN_YIELD_MS = 2_000;
-/** The same in any case. While a worker waits for a CPU, its server counts as starved and is not replaced. @limit Execution */
+/** How long a starting worker keeps its low priority at most. While it waits for a CPU, its server counts as starved and is not replaced. @limit Execution */
 const YIELD_MAX_MS = 8_000;
 /** The kernel allows unprivileged users one change in 100 ms. */
 const RETRY_MS = 110;

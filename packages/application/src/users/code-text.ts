@@ -78,7 +78,7 @@ export const withCode = ({ to, subject, text }: MailPayload, code: string): Mail
 
 /** Mails with codes that an account gets at once, for each purpose. @limit Rate limits */
 export const CODE_MAILS_MAX = 3;
-/** The pause between further ones. A code lasts longer, so the newest mail always has a valid one. @limit Rate limits */
+/** Time between mails with codes once an account has had its first ones. A code lasts longer, so the newest is always valid. @limit Rate limits */
 const CODE_MAIL_INTERVAL_MS = 50 * 60_000;
 
 /** A token bucket, kept as the time at which it is full again. Returns that time after one more mail, or undefined if it is empty. */

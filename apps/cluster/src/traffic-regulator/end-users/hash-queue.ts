@@ -10,7 +10,7 @@ const RUNNING_MAX = 2;
 const WAITING_MAX = 512;
 /** Time that a login waits for its password check before it gets 429 `rate-limited`. @limit Rate limits */
 const LOGIN_WAIT_MS = 10_000;
-/** The same for a new password. @limit Rate limits */
+/** Time that a new password waits to be hashed before its request gets 429 `rate-limited`. @limit Rate limits */
 const NEW_PASSWORD_WAIT_MS = 30_000;
 /** How long hashing leaves CPU time to other requests after the last of them. */
 const YIELD_MS = 1_000;

@@ -33,7 +33,7 @@ const ATTACKS_PER_HOUR = 60;
 const ATTACKS_PER_CALLER_PER_HOUR = 16;
 /** Failures in the suspect lane that are learned from per hour, after all other work. @limit Learning */
 const FOLLOW_UPS_PER_HOUR = 60;
-/** Such failures of one operation that wait to be learned from. @limit Learning */
+/** Failures in the suspect lane that wait to be learned from, per operation. @limit Learning */
 const FOLLOW_UPS_QUEUED_MAX = 8;
 /** Lifetime of a confirmed signature. @limit Learning */
 const CONFIRMED_LIFETIME_MS = 30 * 86_400_000;

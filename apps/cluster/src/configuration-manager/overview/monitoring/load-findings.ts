@@ -10,7 +10,7 @@ import type { Finding } from "../health/finding.ts";
 
 /** Time for which end users are held back before an incident opens. @limit Rate limits */
 const HELD_BACK_MS = 5_000;
-/** The same for clients with a key and for system work, whose bulk jobs are usually intended. @limit Rate limits */
+/** Time for which clients with a key or system work are held back before an incident opens. Their bulk jobs are usually intended. @limit Rate limits */
 const CLIENT_HELD_BACK_MS = 120_000;
 const NAMED = 5;
 

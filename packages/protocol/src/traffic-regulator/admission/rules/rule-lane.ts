@@ -7,7 +7,7 @@ import type { Refusal } from "../../problems.ts";
 
 /** Pending requests that rules sent to the suspect lane; more get 503 `overloaded`. @limit Screening rules */
 const RULE_LANE_MAX = 32;
-/** Such requests per client or end user; more get 429 `too-many-requests`. @limit Screening rules */
+/** Pending requests of one client or end user that rules sent to the suspect lane; more get 429 `too-many-requests`. @limit Screening rules */
 const RULE_LANE_PER_CLIENT_MAX = 8;
 
 export class RuleLane {

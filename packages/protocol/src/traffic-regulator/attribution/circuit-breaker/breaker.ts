@@ -23,7 +23,7 @@ export const BREAKER_PRINCIPALS = 3;
  * @limit Circuit breaker
  */
 const WINDOW_MS = 60_000;
-/** The same, if end users are among them. Those must be established, and their accounts not fresh. @limit Circuit breaker */
+/** Callers whose failures open a circuit, if end users are among them. Those must be established, and their accounts not fresh. @limit Circuit breaker */
 const BREAKER_END_USERS = 5;
 /** Period within which an end user's failure counts. @limit Circuit breaker */
 const END_USER_WINDOW_MS = 600_000;

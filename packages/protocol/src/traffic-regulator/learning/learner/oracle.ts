@@ -22,7 +22,7 @@ export type Probing<Result> = Generator<Probe, Result, Answer>;
 
 /** Shadow runs for reducing and generalising one attack. @limit Learning */
 const EXPLORING_RUNS_MAX = 140;
-/** Further shadow runs for well-known relatives of the attack's tokens. @limit Learning */
+/** Shadow runs for the well-known relatives of one attack's tokens. @limit Learning */
 const RELATIVES_RUNS_MAX = 200;
 /** Shadow runs for one attack apart from those for relatives, including those that confirm its signature. @limit Learning */
 const RUNS_MAX = 260;
