@@ -160,3 +160,39 @@ test.each([
   }
   expect(waitedAt - resumesAt).toBeLessThan(withinMs);
 });
+
+test("a client with a few small requests is not shed when two thirds of all requests become slow", () => {
+  const scheduler = new Scheduler<Turn>();
+  let running: { turn: Turn; endsAt: number }[] = [];
+  let idle = [...Array<string>(12).fill("shop"), "bystander"];
+  let longestWaitMs = 0;
+  let started = 0;
+  for (let now = 0; now < 40_000; now += 10) {
+    const start = (turn: Turn) => {
+      scheduler.start(turn, turn, now);
+      longestWaitMs = Math.max(longestWaitMs, now - turn.arrivedAt);
+      running.push({ turn, endsAt: now + (now < 1_000 || started++ % 3 === 0 ? 10 : 1_000) });
+    };
+    for (const { turn } of running.filter(({ endsAt }) => endsAt <= now)) {
+      scheduler.end(turn, now, { work: 1_000, replyCharacters: 0, kind: "write" });
+      idle.push(turn.caller.name);
+    }
+    running = running.filter(({ endsAt }) => endsAt > now);
+    for (const name of idle) {
+      const turn = scheduler.arrive(
+        { exchange: "", address: "", operation: "any", inputText: "" },
+        name,
+        "client",
+        "",
+        now,
+      );
+      if (scheduler.mayStart(turn, now)) start(turn);
+      else scheduler.enqueue(turn, 4_000, now);
+    }
+    idle = [];
+    if (scheduler.isReviewDue(now))
+      expect(scheduler.review(now, { waitMaxMs: 8_000, hasBacklog: false, isSetAside: () => false })).toHaveLength(0);
+    for (let turn = scheduler.next(now); turn; turn = scheduler.next(now)) start(turn);
+  }
+  expect(longestWaitMs).toBeLessThanOrEqual(4_000);
+});

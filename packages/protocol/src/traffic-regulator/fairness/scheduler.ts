@@ -23,6 +23,10 @@ const SHED_AFTER_MS = 1_000;
 const HEAVY_PLACES = 1 / 16;
 /** What a caller's concurrent requests count for at least, until one of its requests has been measured. */
 const UNMEASURED_COST = 32;
+/** A client with a key that has at most this many requests in progress is never shed for being heavy. @limit Rate limits */
+const MODEST_REQUESTS = 16;
+/** The longest time for which such a client's request is held back. @limit Rate limits */
+const MODEST_WAIT_MS = 3_000;
 const REVIEW_MS = 50;
 /** Without a reply for this long, requests are waiting for a failover and not for each other. */
 const STALL_MS = 500;
@@ -104,12 +108,10 @@ export class Scheduler<Key> {
   }
 
   #hasRoomForHeavy(turn: Turn, now: number): boolean {
-    return this.#inFlight.hasRoomForHeavy(
-      this.#heavyCostOf(turn),
-      turn.caller.isEndUser,
-      now,
-      this.callers.entitledCost,
-    );
+    const { isEndUser, running, waiting } = turn.caller;
+    // Its cost may be the time of a slow cluster, such as one with a faulty tester.
+    if (!isEndUser && running + waiting <= MODEST_REQUESTS && now - turn.arrivedAt >= MODEST_WAIT_MS) return true;
+    return this.#inFlight.hasRoomForHeavy(this.#heavyCostOf(turn), isEndUser, now, this.callers.entitledCost);
   }
 
   arrive(request: AdmitRequest, principal: string, callerClass: CallerClass, address: string, now: number): Turn {
