@@ -23,9 +23,9 @@ const SHED_AFTER_MS = 1_000;
 const HEAVY_PLACES = 1 / 16;
 /** What a caller's concurrent requests count for at least, until one of its requests has been measured. */
 const UNMEASURED_COST = 32;
-/** A client with a key that has at most this many requests in progress is never shed for being heavy. @limit Rate limits */
+/** Requests in progress up to which a heavy client with a key counts as modest. @limit Rate limits */
 const MODEST_REQUESTS = 16;
-/** The longest time for which such a client's request is held back. @limit Rate limits */
+/** Wait after which a modest client's request starts at its turn, even if the heavy callers' window is full. @limit Rate limits */
 const MODEST_WAIT_MS = 3_000;
 const REVIEW_MS = 50;
 /** Without a reply for this long, requests are waiting for a failover and not for each other. */
