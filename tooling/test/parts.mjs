@@ -28,7 +28,6 @@ export const usualParts = [
 export const fullParts = [
   { name: "cluster", minutes: 9, e2e: "service/cluster" },
   { name: "basic", minutes: 10, e2e: "service/basic" },
-  { name: "unit-more", minutes: 40, unit: SLOW_UNIT_TESTS, env: LONG },
   { name: "browser-pages", minutes: 15, browser: true, env: { E2E_PAGES: "yes" } },
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
@@ -84,6 +83,7 @@ export const fullParts = [
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
   { name: "torture", minutes: 10, e2e: "torture" },
+  { name: "unit-more", minutes: 40, unit: SLOW_UNIT_TESTS, env: LONG },
 ];
 
 /** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
@@ -134,3 +134,6 @@ export const releaseParts = [
 ];
 
 export const allParts = [...usualParts, ...fullParts, ...releaseParts];
+
+/** These mostly wait for their clusters, so they can run side by side. The others use every core, or measure speed. */
+export const sharingParts = fullParts.filter(({ unit }) => unit === undefined);

@@ -1,4 +1,4 @@
-/** Decides from the flags and the recorded results which parts of the suite run. */
+/** Decides from the flags and the recorded results which parts of the suite run, and when. */
 import { parseArgs } from "node:util";
 import { statusOn } from "./results.mjs";
 
@@ -8,6 +8,7 @@ import { statusOn } from "./results.mjs";
  * @property {"all" | "resume" | "not-passed"} selection
  * @property {"run" | "list" | "report"} action
  * @property {number} minutes no part starts after this time
+ * @property {number} jobs how many parts may run at once
  * @property {boolean} isFull
  * @property {boolean} isRelease
  * @property {boolean} isJson
@@ -36,16 +37,21 @@ export function readFlags(args) {
       report: flag,
       parts: text,
       minutes: text,
+      jobs: text,
     },
   });
   if (values.resume && values["not-passed"]) throw new Error("--resume and --not-passed cannot be combined");
   const minutes = Number(values.minutes ?? Number.POSITIVE_INFINITY);
   if (!(minutes > 0)) throw new Error(`--minutes: expected a number above 0, got "${values.minutes}"`);
+  const jobs = Number(values.jobs ?? (values.parts === undefined ? 2 : 1));
+  if (!Number.isInteger(jobs) || jobs < 1)
+    throw new Error(`--jobs: expected a whole number above 0, got "${values.jobs}"`);
   return {
     names: values.parts?.split(","),
     selection: values.resume ? "resume" : values["not-passed"] ? "not-passed" : "all",
     action: values.report ? "report" : values.list ? "list" : "run",
     minutes,
+    jobs,
     isFull: values.full || values.release,
     isRelease: values.release,
     isJson: values.json,
@@ -82,4 +88,33 @@ export function partsToRun(parts, selection, results, commit) {
     const status = statusOn(results[name], commit);
     return name === SET_UP || (selection === "resume" ? status === "not run" : status !== "passed");
   });
+}
+
+/**
+ * Runs the parts in order. Consecutive parts that can share the machine run `jobs` at a time, the longest first, so that
+ * none is left to run alone at the end. Browser parts never overlap, because Playwright empties their output folder.
+ * @template {{ minutes: number, browser?: boolean }} Part
+ * @param {Part[]} parts
+ * @param {{ jobs: number, sharing: Part[] }} options
+ * @param {(part: Part) => Promise<void>} run
+ */
+export async function runSideBySide(parts, { jobs, sharing }, run) {
+  const waiting = [...parts];
+  while (waiting.length > 0) {
+    const alone = jobs === 1 ? 0 : waiting.findIndex((part) => !sharing.includes(part));
+    const group = waiting.splice(0, alone === -1 ? waiting.length : Math.max(alone, 1));
+    group.sort((one, other) => other.minutes - one.minutes);
+    /** @type {Map<Part, Promise<unknown>>} */
+    const running = new Map();
+    while (group.length + running.size > 0) {
+      const hasBrowser = [...running.keys()].some(({ browser }) => browser);
+      const next = running.size < jobs ? group.find(({ browser }) => !(browser && hasBrowser)) : undefined;
+      if (next === undefined) await Promise.race(running.values());
+      else {
+        group.splice(group.indexOf(next), 1);
+        const ended = run(next).then(() => running.delete(next));
+        running.set(next, ended);
+      }
+    }
+  }
 }

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { partsNamed, partsToRun, readFlags } from "./plan.mjs";
+import { partsNamed, partsToRun, readFlags, runSideBySide } from "./plan.mjs";
 import { currentCommit, readResults, recordResult, resultTable, statusOn, UNKNOWN_COMMIT } from "./results.mjs";
 import { testFolder } from "./test-folder.test-support.ts";
 
@@ -86,5 +86,46 @@ describe("flags", () => {
     expect(() => partsNamed(parts, ["d"])).toThrow('unknown part "d"');
     expect(() => readFlags(["--minutes", "soon"])).toThrow('--minutes: expected a number above 0, got "soon"');
     expect(() => readFlags(["--resume", "--not-passed"])).toThrow("cannot be combined");
+  });
+});
+
+describe("parts that share the machine", () => {
+  const sharing = [
+    { name: "short", minutes: 1 },
+    { name: "pages", minutes: 5, browser: true },
+    { name: "scenarios", minutes: 9, browser: true },
+    { name: "middle", minutes: 2 },
+  ];
+  const parts = [{ name: "first", minutes: 1 }, ...sharing, { name: "last", minutes: 99 }];
+
+  /** What is running after each start, if the part that started first always ends first. */
+  async function overlaps(jobs: number) {
+    const running: { name: string; end: () => void }[] = [];
+    const seen: string[] = [];
+    const run = ({ name }: { name: string }) =>
+      new Promise<void>((end) => {
+        running.push({ name, end });
+        seen.push(namesOf(running).join("+"));
+        setImmediate(() => running.shift()?.end());
+      });
+    await runSideBySide(parts, { jobs, sharing }, run);
+    expect(running).toEqual([]);
+    return seen;
+  }
+
+  it("run two at a time, the longest first, but never two browsers or beside another kind of part", async () => {
+    expect(await overlaps(2)).toEqual([
+      "first",
+      "scenarios",
+      "scenarios+middle",
+      "middle+pages",
+      "pages+short",
+      "last",
+    ]);
+  });
+
+  it("run in the given order with one job, which is the default for named parts", async () => {
+    expect(await overlaps(readFlags(["--parts", "a,b"]).jobs)).toEqual(namesOf(parts));
+    expect(() => readFlags(["--jobs", "0"])).toThrow('--jobs: expected a whole number above 0, got "0"');
   });
 });

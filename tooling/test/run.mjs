@@ -1,5 +1,5 @@
 /**
- * `npm test`, `test:full` and `test:release`: runs the parts in order, each within its own time limit, continues after a
+ * `npm test`, `test:full` and `test:release`: runs the parts, each within its own time limit, continues after a
  * failure, and ends with the one line `N passed, N failed` (with `--json`: the same as JSON, with the parts).
  * The last two record each result, and their totals include the recorded results of the parts that they did not repeat.
  */
@@ -10,8 +10,8 @@ import { prepare } from "../setup/prepare.mjs";
 import { closeScratch, openScratch } from "../setup/scratch.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { describeFailures, sum } from "./count.mjs";
-import { allParts, fullParts, usualParts } from "./parts.mjs";
-import { partsNamed, partsToRun, readFlags, SET_UP } from "./plan.mjs";
+import { allParts, fullParts, sharingParts, usualParts } from "./parts.mjs";
+import { partsNamed, partsToRun, readFlags, runSideBySide, SET_UP } from "./plan.mjs";
 import { runPlaywright } from "./playwright.mjs";
 import { currentCommit, RESULTS_FILE, readResults, recordResult, resultTable, statusOn } from "./results.mjs";
 
@@ -80,19 +80,20 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @param {string} commit
  * @returns {Promise<PartResult[]>}
  */
-async function runParts(parts, { isFull, minutes }, commit) {
+async function runParts(parts, { isFull, minutes, jobs }, commit) {
   if (!parts.some(({ name }) => name === SET_UP)) await prepare(projectRoot, "all");
   const startedAtMs = performance.now();
+  /** @type {PartResult[]} */
   const results = [];
-  for (const part of parts) {
+  await runSideBySide(parts, { jobs, sharing: sharingParts }, async (part) => {
     const elapsedMs = performance.now() - startedAtMs;
-    if (isInterrupted || elapsedMs > minutes * 60_000) break;
+    if (isInterrupted || elapsedMs > minutes * 60_000) return;
     const result = await runPart(part, isFull ? Number.POSITIVE_INFINITY : usualLimitMs - elapsedMs);
     results.push(result);
-    if (!isFull || isInterrupted) continue;
+    if (!isFull || isInterrupted) return;
     if (currentCommit(projectRoot) === commit) recordResult(resultsFile, result, commit);
     else print(`== ${part.name}: not recorded, because the sources have changed since this run began`);
-  }
+  });
   return results;
 }
 
