@@ -60,6 +60,14 @@ test("versions need not be listable, but the folder must be", async () => {
   await expect(open(bucketWith([[NEW]], { list: failing(403) }))).rejects.toThrow("403");
 });
 
+test("a backup without a version is read with the ETag of the ordinary listing", async () => {
+  const read = vi.fn<ObjectStorage["read"]>();
+  const versionsIn = async () => [{ url: NEW, bytes: 1, modifiedAt: 0, etag: "of-its-chunks-2", versionId: "null" }];
+  const { source } = await openBackup(bucketWith([[NEW]], { versionsIn, read }), FOLDER, () => undefined);
+  source.read();
+  expect(read).toHaveBeenCalledWith(expect.objectContaining({ etag: "0", versionId: undefined }));
+});
+
 test.each<[string, Upload[], string[]]>([
   ["its own version and the marker", [[OLD]], ["0", "marker"]],
   ["nothing that somebody else deleted", [[OLD, "deleted"]], []],

@@ -31,7 +31,11 @@ async function contentsOf(storage: ObjectStorage, folder: string, print: Print):
     return [];
   });
   // The versions take precedence, because SeaweedFS still lists a deleted object from before versioning as current.
-  return (versions.length > 0 ? versions : current)
+  // But among them it gives a large object without a version an ETag that a conditional read does not accept.
+  const etags = new Map(current.map(({ url, etag }) => [url, etag]));
+  const readable = (each: StoredObject): StoredObject =>
+    each.hidden || each.versionId !== "null" ? each : { ...each, etag: etags.get(each.url) ?? each.etag };
+  return (versions.length > 0 ? versions.map(readable) : current)
     .filter(({ url }) => parseS3Url(url) && !url.endsWith("/"))
     .sort((left, right) => right.modifiedAt - left.modifiedAt || right.url.localeCompare(left.url, "en"));
 }
