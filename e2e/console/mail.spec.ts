@@ -18,7 +18,12 @@ test("@long an e-mail address is verified, receives alerts, and unsubscribes by 
     await dialog.getByLabel("Server", { exact: true }).fill("127.0.0.1");
     await dialog.getByLabel("Port").fill(String(server.port));
     await dialog.getByLabel("From address").fill("Redoubt <root@localhost>");
-    await expect(dialog.getByRole("option")).toHaveText(["STARTTLS", "Implicit TLS", "Opportunistic TLS", "None"]);
+    await expect(dialog.getByLabel("Security").getByRole("option")).toHaveText([
+      "STARTTLS",
+      "Implicit TLS",
+      "Opportunistic TLS",
+      "None",
+    ]);
     await dialog.getByText("Certificate options").click();
     await expectAccessible(page, "the mail server");
     await dialog.getByRole("button", { name: "Save and connect" }).click();

@@ -147,5 +147,5 @@ test("@long a pending request is cancelled from its page, and the result agrees 
   const reply = await callUntilAnswered(cluster.caller, "deposit", input, { idempotencyKey });
   expect(reply.status).toBeLessThan(500);
   if (!reply.text.includes("/problems/cancelled")) await expect(dialog).toContainText("it had already taken effect");
-  else await expect(page.getByText("An administrator cancelled the request.")).toBeVisible();
+  else await expect(page.getByText("It had no effect, and was cancelled by admin@")).toBeVisible();
 });

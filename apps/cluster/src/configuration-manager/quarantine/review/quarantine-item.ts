@@ -110,6 +110,7 @@ const failingTesters = ({ hops }: Evidence): string[] => [
 ];
 
 export function verdictSentence({ reason }: QuarantineRow, { check, detail }: Evidence): string {
+  if (check === "request-cancelled" && detail.startsWith("cancelled by ")) return `It had no effect, and was ${detail}`;
   // For a rule, the detail is of interest only if its expression failed.
   const why = detail === "" || detail.startsWith("held for review") ? "" : `: ${detail}`;
   return `It ${stopText({ reason, check })}${why}`;
