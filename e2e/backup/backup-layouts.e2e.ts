@@ -297,12 +297,12 @@ describe("schedules, spare servers and lost data", () => {
     const journals = await Promise.all([1, 2, 3].map((number) => journalOf(`state-replica-${number}`)));
     await redoubt("down");
     const file = join(scratch.data, "degraded.backup");
-    await namespace.shell("rm $JOURNAL/*", { JOURNAL: journals[0] as string });
+    await namespace.shell("rm -r $JOURNAL/*", { JOURNAL: journals[0] as string });
     await expectRefusal(["backup", file], "state-replica-1: nodes/");
     expect((await redoubt("backup", file, "--allow-degraded")).warnings).toEqual([
       expect.stringContaining("state-replica-1"),
     ]);
-    for (const JOURNAL of journals) await namespace.shell("rm -f $JOURNAL/*", { JOURNAL });
+    for (const JOURNAL of journals) await namespace.shell("rm -rf $JOURNAL/*", { JOURNAL });
     cluster.spawn(["up", "--detach"]);
     const status = await soon("three replicas without data", async () => {
       const seen = await cluster.status();
