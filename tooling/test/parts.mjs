@@ -135,5 +135,5 @@ export const releaseParts = [
 
 export const allParts = [...usualParts, ...fullParts, ...releaseParts];
 
-/** These mostly wait for their clusters, so they can run side by side. The others use every core, or measure speed. */
+/** These may run side by side. The others use every core, or measure speed. */
 export const sharingParts = fullParts.filter(({ unit }) => unit === undefined);
