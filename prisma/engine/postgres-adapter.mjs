@@ -1,8 +1,9 @@
 /**
- * adapter-pg 7.10 with two defects worked round, both of which only the schema engine meets:
+ * adapter-pg 7.10 with three defects worked round, all of which only the schema engine meets:
  * 1. it refuses the catalog type `"char"` (oid 18), which the engine reads from pg_catalog;
  * 2. its `connectToShadowDb()` ignores the shadow database when given a connection string, because pg lets the string
- *    override the `database` option: migrations would be replayed on the main database.
+ *    override the `database` option: migrations would be replayed on the main database;
+ * 3. it splits a script at every semicolon, also inside a comment or a string.
  */
 import { PrismaPg } from "@prisma/adapter-pg";
 import { ColumnTypeEnum } from "@prisma/driver-adapter-utils";
@@ -19,6 +20,7 @@ const unusedUrl = "postgresql://unused@127.0.0.1:1/unused";
  */
 export async function createAdapterFactory(url, shadowUrl) {
   await passCharColumnsThrough();
+  await runScriptsWhole();
   const schema = new URL(url).searchParams.get("schema") ?? undefined;
   const connect = (connectionString) => new PrismaPg({ connectionString, max: 4 }, { schema });
   const factory = connect(url);
@@ -53,7 +55,7 @@ async function passCharColumnsThrough() {
     });
   };
 
-  const prototype = await queryablePrototype();
+  const prototype = await prototypeWith("queryRaw");
   const queryRaw = prototype.queryRaw;
   prototype.queryRaw = async function (query) {
     charColumns = [];
@@ -63,10 +65,20 @@ async function passCharColumnsThrough() {
   };
 }
 
-/** adapter-pg does not export the class that holds `queryRaw`; it is found from an adapter, which connects lazily. */
-async function queryablePrototype() {
+async function runScriptsWhole() {
+  const prototype = await prototypeWith("executeScript");
+  prototype.executeScript = async function (script) {
+    await this.client.query(script).catch((error) => this.onError(error));
+  };
+}
+
+/**
+ * adapter-pg does not export its classes; they are found from an adapter, which connects lazily.
+ * @param {string} method
+ */
+async function prototypeWith(method) {
   let prototype = Object.getPrototypeOf(await new PrismaPg({ connectionString: unusedUrl }).connect());
-  while (!Object.hasOwn(prototype, "queryRaw")) prototype = Object.getPrototypeOf(prototype);
+  while (!Object.hasOwn(prototype, method)) prototype = Object.getPrototypeOf(prototype);
   return prototype;
 }
 
