@@ -155,6 +155,7 @@ test.each(ENDINGS)("%s", async (_name, scene, replyStatus, summary, finding = un
   const receivedAt = admitted?.kind === "admitted" ? new Date(admitted.admittedAt).toISOString() : page.at;
   expect(page).toMatchObject({ summary, replyStatus, conclusion: { finding }, request: { receivedAt } });
   expect(trace).toMatchObject({ receivedAt, fault: { sentence: `${page.conclusion.title} ${page.verdict.sentence}` } });
+  if (scene === cancelled) expect(page.verdict.sentence).toBe("It had no effect, and was cancelled by ada");
 });
 
 test.each([
