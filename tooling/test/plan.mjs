@@ -8,6 +8,7 @@ import { statusOn } from "./results.mjs";
  * @property {"all" | "resume" | "not-passed"} selection
  * @property {"run" | "list" | "report"} action
  * @property {number} minutes no part starts after this time
+ * @property {number} limitMs a part that still runs after this time is stopped
  * @property {number} jobs how many parts may run at once
  * @property {boolean} isFull
  * @property {boolean} isRelease
@@ -16,6 +17,9 @@ import { statusOn } from "./results.mjs";
 
 /** Every other part needs it, and it takes under a second when nothing has changed. */
 export const SET_UP = "set-up";
+
+/** For the usual parts together. Others, and named ones, have only their own limits. */
+const USUAL_LIMIT_MS = 29.5 * 60_000;
 
 /**
  * @param {string[]} args
@@ -46,13 +50,15 @@ export function readFlags(args) {
   const jobs = Number(values.jobs ?? (values.parts === undefined ? 2 : 1));
   if (!Number.isInteger(jobs) || jobs < 1)
     throw new Error(`--jobs: expected a whole number above 0, got "${values.jobs}"`);
+  const isFull = values.full || values.release;
   return {
     names: values.parts?.split(","),
     selection: values.resume ? "resume" : values["not-passed"] ? "not-passed" : "all",
     action: values.report ? "report" : values.list ? "list" : "run",
     minutes,
+    limitMs: isFull || values.parts !== undefined ? Number.POSITIVE_INFINITY : USUAL_LIMIT_MS,
     jobs,
-    isFull: values.full || values.release,
+    isFull,
     isRelease: values.release,
     isJson: values.json,
   };

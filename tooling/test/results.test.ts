@@ -82,6 +82,11 @@ describe("flags", () => {
     expect(namesOf(partsNamed(parts, ["b", "g", "a", "set-up"]))).toEqual(["set-up", "b", "a", "c"]);
   });
 
+  it("may take longer than the usual run", () => {
+    expect(readFlags([]).limitMs).toBeLessThan(30 * 60_000);
+    expect(readFlags(["--parts", "soak"]).limitMs).toBe(Number.POSITIVE_INFINITY);
+  });
+
   it("are refused with the cause", () => {
     expect(() => partsNamed(parts, ["d"])).toThrow('unknown part "d"');
     expect(() => readFlags(["--minutes", "soon"])).toThrow('--minutes: expected a number above 0, got "soon"');

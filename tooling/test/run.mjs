@@ -20,7 +20,6 @@ import { currentCommit, RESULTS_FILE, readResults, recordResult, resultTable, st
 /** @typedef {import("./plan.mjs").Flags} Flags */
 /** @typedef {import("./results.mjs").PartResult} PartResult */
 
-const usualLimitMs = 29.5 * 60_000;
 const resultsFile = join(projectRoot, RESULTS_FILE);
 
 /** @param {string} line */
@@ -80,7 +79,7 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @param {string} commit
  * @returns {Promise<PartResult[]>}
  */
-async function runParts(parts, { isFull, minutes, jobs }, commit) {
+async function runParts(parts, { isFull, minutes, limitMs, jobs }, commit) {
   if (!parts.some(({ name }) => name === SET_UP)) await prepare(projectRoot, "all");
   const startedAtMs = performance.now();
   /** @type {PartResult[]} */
@@ -88,7 +87,7 @@ async function runParts(parts, { isFull, minutes, jobs }, commit) {
   await runSideBySide(parts, { jobs, sharing: sharingParts }, async (part) => {
     const elapsedMs = performance.now() - startedAtMs;
     if (isInterrupted || elapsedMs > minutes * 60_000) return;
-    const result = await runPart(part, isFull ? Number.POSITIVE_INFINITY : usualLimitMs - elapsedMs);
+    const result = await runPart(part, limitMs - elapsedMs);
     results.push(result);
     if (!isFull || isInterrupted) return;
     if (currentCommit(projectRoot) === commit) recordResult(resultsFile, result, commit);
