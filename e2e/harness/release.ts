@@ -1,19 +1,25 @@
 /** An earlier release, built from this repository's history unless E2E_RELEASE_FOLDER names a built checkout. */
+import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
+import { existsSync, lstatSync, mkdirSync } from "node:fs";
+import { userInfo } from "node:os";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 
 const run = promisify(execFile);
 const BUILD_LIMIT_MS = 900_000;
+/** Kept, because several parts use each release. */
+const RELEASES = `/var/tmp/redoubt-releases-${userInfo().uid}`;
 
-/**
- * @param folder where to build it
- * @returns the folder of the built release
- */
-export async function builtRelease(commit: string, folder: string): Promise<string> {
+/** Returns the folder of the built release. Its own set-up skips what is done already. */
+export async function builtRelease(commit: string): Promise<string> {
   if (process.env.E2E_RELEASE_FOLDER) return process.env.E2E_RELEASE_FOLDER;
-  await run("git", ["clone", "--quiet", "--shared", projectRoot, folder]);
-  await run("git", ["checkout", "--quiet", commit], { cwd: folder });
+  mkdirSync(RELEASES, { recursive: true, mode: 0o755 });
+  assert.equal(lstatSync(RELEASES).uid, userInfo().uid, `${RELEASES} belongs to another user`);
+  const folder = join(RELEASES, commit);
+  if (!existsSync(folder)) await run("git", ["clone", "--quiet", "--no-hardlinks", projectRoot, folder]);
+  await run("git", ["checkout", "--quiet", "--force", commit], { cwd: folder });
   await run("npm", ["run", "setup"], { cwd: folder, timeout: BUILD_LIMIT_MS, maxBuffer: 64_000_000 });
   return folder;
 }

@@ -50,7 +50,7 @@ async function exploit(caller: Caller, to: number): Promise<string> {
 }
 
 const written = step(async () => {
-  const release = await builtRelease("ff5652bd", join(cluster.data, "..", "release"));
+  const release = await builtRelease("ff5652bd");
   const old = cluster.with({ checkout: release });
   await old.start(["--app", folders.make(1, WEAK_BANK)]);
   const { caller } = old;

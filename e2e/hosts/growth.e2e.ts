@@ -25,7 +25,7 @@ const cluster = useHostCluster(network);
 const sum = (caller: Caller): Promise<number> => sumOfBalances(caller, CUSTOMERS.first, CUSTOMERS.last);
 
 const oldFolder = step(async () => {
-  const release = await builtRelease(RELEASE, join(scratch.data, RELEASE));
+  const release = await builtRelease(RELEASE);
   readOnly.push(release);
   const { portBase } = await network();
   const first = await (await network()).host(1);

@@ -1,7 +1,5 @@
 /** `helm upgrade` on real kubelets: from the last release while a replica is unready, and to larger volumes. */
 import { strict as assert } from "node:assert";
-import { rmSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect } from "vitest";
 import { send } from "../harness/http.ts";
 import { kubectl } from "../harness/kubernetes/control-plane.ts";
@@ -15,7 +13,6 @@ import { ARCHIVES, buildImages, IMAGE } from "../harness/kubernetes/image.ts";
 import { loadImage } from "../harness/kubernetes/nodes.ts";
 import { inside } from "../harness/kubernetes/sandbox.ts";
 import { urls, useKubernetes } from "../harness/kubernetes/test-cluster.ts";
-import { WORK_FOLDER } from "../harness/kubernetes/tools.ts";
 import { builtRelease } from "../harness/release.ts";
 import { check, step } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
@@ -48,9 +45,7 @@ describe("from the last release", () => {
   describeAfterFailure(release);
 
   const installed = step(async () => {
-    const folder = join(WORK_FOLDER, "release");
-    rmSync(folder, { recursive: true, force: true });
-    const root = await builtRelease(RELEASED, folder);
+    const root = await builtRelease(RELEASED);
     await buildImages(root, RELEASED);
     await loadImage(ARCHIVES.redoubt);
     await release.install(["--set", `image.tag=${RELEASED}`], root);

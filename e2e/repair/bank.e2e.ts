@@ -40,7 +40,7 @@ const expected = step(async () => {
 
 const attacked = step([expected], async () => {
   const { E2E_RELEASE: release } = process.env;
-  const folder = release ? await builtRelease(release, join(cluster.data, "..", "release")) : projectRoot;
+  const folder = release ? await builtRelease(release) : projectRoot;
   const first = cluster.with({ checkout: folder });
   await first.start(["--app", folders.make(1, WEAK_BANK)]);
   const attacker = await first.addClient("mallory");

@@ -182,7 +182,7 @@ const upgrades: Record<string, (old: Cluster, cluster: LocalCluster, load: Load)
   },
 };
 
-const release = step(async () => builtRelease(RELEASE, join(scratch.data, "release")));
+const release = step(() => builtRelease(RELEASE));
 check(`the release ${RELEASE} builds`, release);
 for (const [name, upgrade] of Object.entries(upgrades)) {
   if (name === "backed-up" && RELEASE === FIRST_RELEASE) continue;
