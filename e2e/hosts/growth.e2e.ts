@@ -10,7 +10,7 @@ import { useHostCluster } from "../harness/namespaces/host-cluster.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { useNetwork } from "../harness/namespaces/network.ts";
 import { builtRelease } from "../harness/release.ts";
-import { check, scratch, step } from "../harness/suite.ts";
+import { check, step } from "../harness/suite.ts";
 import { type Asked, assertAnswered, deposited, Load, sumOfBalances } from "../load/bank.ts";
 import { expectEqualMasters, expectReplayed } from "../load/kept-requests.ts";
 
