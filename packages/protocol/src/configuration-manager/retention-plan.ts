@@ -15,6 +15,8 @@ export interface HistorySize {
   /** The newest mark or the horizon, and the bytes since. */
   readonly mark: Slot;
   readonly bytesSinceMark: number;
+  /** The mark of the last snapshot that it began to write. */
+  readonly begun: Slot;
 }
 
 export interface RetentionFacts {
@@ -98,8 +100,10 @@ function planHorizon(
   const excess = status.marks.filter(isExcess);
   const isEvidence = ({ at, admittedThrough }: Mark): boolean =>
     keepFrom !== null && Math.max(at, admittedThrough) >= keepFrom;
-  const allowed = excess.findLast((mark) => ageOf(mark) > windowMs && !isEvidence(mark));
+  const allowed = excess.filter((mark) => ageOf(mark) > windowMs && !isEvidence(mark));
+  // A new primary or manager would otherwise discard a snapshot that took long, because a later mark has become due meanwhile.
+  const next = allowed.findLast(({ slot }) => isMostly(sizes, ({ begun }) => begun === slot)) ?? allowed.at(-1);
   const [oldest] = excess;
-  if (allowed) return { horizon: allowed.slot };
+  if (next) return { horizon: next.slot };
   return oldest ? { heldBy: isEvidence(oldest) ? "evidence" : "idempotency-window" } : {};
 }

@@ -16,6 +16,8 @@ type Counters = Readonly<Record<string, number>>;
 interface Reading extends Pick<TaskProgress, "task" | "done" | "total"> {
   /** The work that is left, if that is more than this task's. */
   readonly left?: number;
+  /** Tells apart tasks of one kind that follow each other directly. */
+  readonly slot?: number | undefined;
 }
 
 /** What a new replica must copy from this one. */
@@ -56,9 +58,9 @@ function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading
   if (!health || health.incarnation !== (report ?? health).incarnation)
     return report?.replay && { task: "replay", done: report.replay.doneBytes, total: report.replay.totalBytes };
   if (state === "down" || state === "discarded") return undefined;
-  const { snapshotDoneBytes: done = 0, snapshotTotalBytes: total = 0 } = health.counters;
+  const { snapshotDoneBytes: done = 0, snapshotTotalBytes: total = 0, snapshotSlot: slot } = health.counters;
   if (component === "state-replica") {
-    if (unready === undefined) return done < total ? { task: "snapshot", done, total } : undefined;
+    if (unready === undefined) return done < total ? { task: "snapshot", done, total, slot } : undefined;
     const ofMembers = typical(replicas(), replicaBytes);
     return ofMembers ? copyOf(health.counters, ofMembers) : undefined;
   }
@@ -86,7 +88,7 @@ export class ServerTasks {
     const { task, total } = reading;
     const done = Math.max(0, Math.min(reading.done, total));
     // A copy and its check are one run, so a check that is repeated forever is no progress.
-    const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task}`;
+    const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot}`;
     const known = this.#runs.get(view);
     const countdown = known?.name === name ? known.countdown : new Countdown();
     this.#runs.set(view, { name, countdown });

@@ -64,7 +64,7 @@ test("the thread writes the same snapshot as earlier releases, and leaves no scr
   const written = write();
   expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: journal.bytesFrom(0) });
   expect(await written).toMatchObject({ result: { kind: "built", snapshot: { digest: DIGEST } } });
-  expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: 0, snapshotFailed: 0 });
+  expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: 0, snapshotFailed: 0, snapshotSlot: 9 });
   expect(existsSync(scratch())).toBe(false);
 });
 

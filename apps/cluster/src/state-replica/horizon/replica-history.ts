@@ -48,6 +48,8 @@ export class ReplicaHistory {
   #unarchived = 0;
   #hasFailed = false;
   #markSlot = 0;
+  /** Of the last snapshot that was begun. */
+  #snapshotSlot = 0;
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
@@ -144,6 +146,7 @@ export class ReplicaHistory {
       total: (plan.snapshot?.bytes ?? 0) + bytesBetween(this.#base?.from ?? 0, plan.through),
     };
     this.#progress = progress;
+    this.#snapshotSlot = plan.slot;
     const workerData: BuildOrder = { plan, extent: journal.extent, scratch: this.#scratch };
     const resourceLimits = { maxOldGenerationSizeMb: MEMORY_MEGABYTES, maxYoungGenerationSizeMb: 8 };
     const thread = new Worker(this.#parts.program ?? PROGRAM, { env: {}, execArgv: [], resourceLimits, workerData });
@@ -188,6 +191,7 @@ export class ReplicaHistory {
       markSlot: newestMark?.slot ?? base?.horizon.slot ?? 0,
       bytesSinceMark: journal.bytesFrom(newestMark?.through ?? base?.through ?? 0),
       snapshotBytes: base?.horizon.bytes ?? 0,
+      snapshotSlot: this.#snapshotSlot,
       snapshotDoneBytes: Math.min(total, Math.round(done)),
       snapshotTotalBytes: total,
       snapshotFailed: this.#hasFailed ? 1 : 0,

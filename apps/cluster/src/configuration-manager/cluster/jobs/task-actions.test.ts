@@ -109,6 +109,18 @@ test("a snapshot is shown as a move of the horizon", () => {
 });
 
 test.each([
+  ["of a later mark makes progress", 8, []],
+  ["of the same mark is stuck", 7, ["The move of the horizon has made no progress for 10 minutes"]],
+])("a second snapshot %s", (_, secondSlot, expected) => {
+  const writing = (snapshotSlot: number) => (second: number) => ({
+    counters: { snapshotSlot, snapshotDoneBytes: second * MIB, snapshotTotalBytes: 900 * MIB },
+  });
+  run(899, writing(7));
+  run(800, writing(secondSlot));
+  expect(incidents()).toEqual(expected);
+});
+
+test.each([
   ["advances", true, (poll: number) => poll],
   ["stalls", false, () => 7],
   ["keeps starting over", false, (poll: number) => poll % 2],

@@ -196,9 +196,10 @@ export class Retention {
 
   #sizes(): HistorySize[] {
     return this.#replicas.flatMap((view): HistorySize[] => {
-      const { horizonSlot, historyBytes = 0, markSlot = 0, bytesSinceMark = 0 } = countersOf(view) ?? {};
+      const counters = countersOf(view) ?? {};
+      const { horizonSlot, historyBytes = 0, markSlot = 0, bytesSinceMark = 0, snapshotSlot = 0 } = counters;
       if (horizonSlot === undefined || view.health?.role !== "member") return [];
-      return [{ horizon: horizonSlot, bytes: historyBytes, mark: markSlot, bytesSinceMark }];
+      return [{ horizon: horizonSlot, bytes: historyBytes, mark: markSlot, bytesSinceMark, begun: snapshotSlot }];
     });
   }
 
