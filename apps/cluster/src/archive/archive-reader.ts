@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { collect } from "./byte-reader.ts";
+import type { SpareCpu } from "../runtime/spare-cpu.ts";
 import { type BackupKey, decrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
 import { ABOUT_FILE, type About, damagedFile, foreignFile, readAbout, SUMS_FILE } from "./format.ts";
@@ -25,6 +26,7 @@ export interface ReadOptions {
   /** The content of a backup that is not a local file. */
   readonly pieces?: AsyncIterable<Buffer> | undefined;
   readonly signal?: AbortSignal;
+  readonly spare?: SpareCpu | undefined;
   /** Called with the size of each piece that is read from the file. */
   readonly onBytes?: (bytes: number) => void;
 }
@@ -43,6 +45,7 @@ export async function readArchive(file: string, visitor: ArchiveVisitor, options
         options.signal?.throwIfAborted();
         options.onBytes?.(piece.length);
         yield piece;
+        await options.spare?.rest();
       }
     } catch (error) {
       throw fileError(error, "read", file);

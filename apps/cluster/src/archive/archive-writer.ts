@@ -17,6 +17,7 @@ import { addAbortSignal, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { tryOr } from "../adapters/try-or.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
+import type { SpareCpu } from "../runtime/spare-cpu.ts";
 import { type BackupKey, encrypt } from "./encryption.ts";
 import { fileError } from "./file-errors.ts";
 import { SUMS_FILE } from "./format.ts";
@@ -36,6 +37,7 @@ export interface WriteOptions {
   readonly key?: BackupKey | undefined;
   /** Called with the finished draft. If it rejects, the draft is removed. */
   readonly check?: (draft: string) => Promise<unknown>;
+  readonly spare?: SpareCpu | undefined;
 }
 
 async function* entriesOf(contents: AsyncIterable<Content> | Iterable<Content>): AsyncGenerator<TarEntry, void> {
@@ -65,11 +67,15 @@ export async function* archiveOf(
   contents: AsyncIterable<Content> | Iterable<Content>,
   key: BackupKey | undefined,
   signal?: AbortSignal,
+  spare?: SpareCpu,
 ): AsyncGenerator<Uint8Array, void> {
   const packed = Readable.from(gzip(packTar(entriesOf(contents))), { highWaterMark: 2 });
   if (signal) addAbortSignal(signal, packed);
   try {
-    yield* key ? encrypt(packed, key) : packed;
+    for await (const piece of key ? encrypt(packed, key) : packed) {
+      yield piece;
+      await spare?.rest();
+    }
   } finally {
     packed.destroy();
   }
@@ -106,12 +112,12 @@ export async function writeArchive(
   file: string,
   contents: AsyncIterable<Content> | Iterable<Content>,
   signal?: AbortSignal,
-  { key, check }: WriteOptions = {},
+  { key, check, spare }: WriteOptions = {},
 ): Promise<number> {
   try {
     refuseExisting(file);
     await withDraft(file, async (draft, output) => {
-      await pipeline(archiveOf(contents, key, signal), output, { ...(signal && { signal }) });
+      await pipeline(archiveOf(contents, key, signal, spare), output, { ...(signal && { signal }) });
       await check?.(draft);
     });
     await syncFolder(dirname(file));

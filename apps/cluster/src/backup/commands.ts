@@ -123,7 +123,7 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     const access = isUrl(file) ? accessFor(data) : undefined;
     const storage = access && openObjectStorage(access, interrupted);
     record.site = siteOf(data, access);
-    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded };
+    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded, isScheduled: record.isScheduled };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
     const take = (signal: AbortSignal) =>
       withProgress(print, (progress) => {

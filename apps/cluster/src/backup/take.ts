@@ -10,6 +10,7 @@ import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { externalDatabases } from "../runtime/databases.ts";
+import { SpareCpu } from "../runtime/spare-cpu.ts";
 import { checkNewObject, uploadBackup } from "./bucket.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
 import type { HeldFiles } from "./held-files.ts";
@@ -81,22 +82,23 @@ export async function takeBackup(
 
 /** Writes and verifies the backup. */
 async function save(
-  { file, storage }: BackupOrder,
+  { file, storage, isScheduled }: BackupOrder,
   entries: AsyncIterable<Content>,
   reading: Reading,
 ): Promise<Pick<Backup, "bytes" | "etag">> {
   const { key, progress, interrupted } = reading;
-  if (!storage)
-    return {
-      bytes: await writeArchive(file, entries, interrupted, { key, check: (draft) => verifyBackup(draft, reading) }),
-    };
+  const spare = isScheduled ? new SpareCpu() : undefined;
+  if (!storage) {
+    const check = (draft: string) => verifyBackup(draft, { ...reading, spare });
+    return { bytes: await writeArchive(file, entries, interrupted, { key, check, spare }) };
+  }
   // It runs during the upload, whose progress is the one to show.
   const check = (copy: AsyncIterable<Buffer>) =>
     withProgress(
       () => undefined,
       (silent) => verifyBackup(file, { ...reading, progress: silent, source: { bytes: 0, read: () => copy } }),
     );
-  return uploadBackup(storage, file, archiveOf(entries, key, interrupted), check, progress);
+  return uploadBackup(storage, file, archiveOf(entries, key, interrupted, spare), check, progress);
 }
 
 /** @returns a warning */

@@ -12,6 +12,7 @@ import { fileError, messageOf } from "../archive/file-errors.ts";
 import { type About, copiesOf, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
 import { SEGMENT_BYTES_MAX } from "../archive/held-journal.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
+import type { SpareCpu } from "../runtime/spare-cpu.ts";
 import { checkCompleteness, describeGap, type Gap, type SavedFile } from "./completeness.ts";
 import { type Inventory, readInventory } from "./inventory.ts";
 import type { Progress } from "./progress.ts";
@@ -33,6 +34,7 @@ export interface Reading {
   readonly key: BackupKey | undefined;
   readonly progress: Progress;
   readonly interrupted: AbortSignal;
+  readonly spare?: SpareCpu | undefined;
 }
 
 export interface Inspection {
@@ -139,14 +141,14 @@ function sizeOf(file: string): number {
 
 /** @throws RefusedError unless a working cluster can be restored from the file */
 export async function inspectBackup(file: string, reading: Reading): Promise<Inspection> {
-  const { source, key, progress, interrupted } = reading;
+  const { source, key, progress, interrupted, spare } = reading;
   const bytes = source?.bytes ?? sizeOf(file);
   progress.step(`verifying ${file}`, bytes);
   const contents = new Contents();
   const about = await readArchive(
     file,
     { about: async () => undefined, file: (name, pieces, size) => contents.add(file, name, pieces, size) },
-    { key, pieces: source?.read(), signal: interrupted, onBytes: (count) => progress.add(count) },
+    { key, pieces: source?.read(), signal: interrupted, spare, onBytes: (count) => progress.add(count) },
   );
   const problems = manifestProblems(about, contents);
   if (problems.length > 0) throw incomplete(file, problems);

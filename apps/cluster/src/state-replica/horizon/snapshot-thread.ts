@@ -4,6 +4,7 @@ import { type BuildPlan, type BuildResult, buildSnapshot } from "@redoubt/protoc
 import { type JournalExtent, realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
 import { DiskStore } from "../../adapters/store/disk-store.ts";
 import { createHasher } from "../../runtime/hasher.ts";
+import { SpareCpu } from "../../runtime/spare-cpu.ts";
 import { toStretch } from "../scrub/stretches.ts";
 
 const SCRATCH_MEMORY_BYTES = 24 * 1024 * 1024;
@@ -28,8 +29,10 @@ async function build({ plan, extent }: BuildOrder, rows: DiskStore): Promise<Bui
   const journal = new StretchReader(realDisk, extent);
   const folder = new SnapshotFolder(extent.directory);
   const building = buildSnapshot(createHasher(), plan, { rows, filterBytes: FILTER_BYTES });
+  const spare = new SpareCpu();
   let next = building.next(undefined);
   while (!next.done) {
+    await spare.rest();
     if (rows.load >= 1) await rows.commit();
     const step = next.value;
     if (step.kind === "records") {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { idleShare, sweepRate } from "./pace.ts";
+import { sweepRate } from "./pace.ts";
 
 const MEGABYTE = 1024 * 1024;
 const WEEK_MS = 7 * 24 * 60 * 60 * 1_000;
@@ -20,10 +20,4 @@ test("a short journal is read slowly but well within its period, and at full rat
   expect(rate(WEEK_MS, 50, 1)).toBe(MEGABYTE / 4);
   expect(rate(WEEK_MS, 50, 0)).toBeLessThan(1_000);
   expect(rate(undefined, 50, 0)).toBe(4 * MEGABYTE);
-});
-
-test("the idle CPU fraction is measured between two samples", () => {
-  const poll = (idle: number, user: number) => [{ times: { idle, user, sys: 0, nice: 0, irq: 0 } }];
-  expect(idleShare(poll(10, 50), poll(40, 60))).toBe(0.75);
-  expect(idleShare(poll(10, 50), poll(10, 50))).toBe(1);
 });

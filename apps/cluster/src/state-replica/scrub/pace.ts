@@ -17,24 +17,3 @@ export function sweepRate(
   const relaxedRate = Math.max(justInTime / PART_OF_PERIOD, CALM_BYTES_PER_SECOND);
   return Math.min(bytesPerSecondMax, justInTime + (relaxedRate - justInTime) * idle);
 }
-
-interface ProcessorTimes {
-  readonly times: {
-    readonly idle: number;
-    readonly user: number;
-    readonly sys: number;
-    readonly nice: number;
-    readonly irq: number;
-  };
-}
-
-/** The idle fraction between two CPU samples; 1 if no time has passed. */
-export function idleShare(before: readonly ProcessorTimes[], after: readonly ProcessorTimes[]): number {
-  const sum = (processors: readonly ProcessorTimes[], isAll: boolean): number =>
-    processors.reduce(
-      (total, { times: { idle, user, sys, nice, irq } }) => total + idle + (isAll ? user + sys + nice + irq : 0),
-      0,
-    );
-  const passed = sum(after, true) - sum(before, true);
-  return passed > 0 ? Math.min(1, Math.max(0, (sum(after, false) - sum(before, false)) / passed)) : 1;
-}

@@ -8,7 +8,8 @@ import { parentPort } from "node:worker_threads";
 import { type ByteRange, type Stretch, type SweepEvent, type SweepPlan, SweepReader } from "@redoubt/protocol";
 import { realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
 import { createHasher } from "../../runtime/hasher.ts";
-import { idleShare, sweepRate } from "./pace.ts";
+import { idleShare } from "../../runtime/spare-cpu.ts";
+import { sweepRate } from "./pace.ts";
 import type { ThreadOrder } from "./scrub-reader.ts";
 import { toStretch } from "./stretches.ts";
 
