@@ -3,7 +3,8 @@
  * starting worker gets only the CPU time that the servers leave. That needs a cgroup or the kernel's scheduling by session
  * (autogroups): a process's own nice value counts only within its session, and cannot be lowered again.
  */
-import { writeFileSync } from "node:fs";
+import { SESSION_RETRY_MS, setSessionNice } from "../adapters/supervisor/session-priority.ts";
+import { tryOr } from "../adapters/try-or.ts";
 import type { ControlGroup } from "./control-groups.ts";
 
 /** How long a starting worker keeps its low priority once it is needed. @limit Execution */
@@ -12,8 +13,6 @@ const YIELD_MS = 750;
 const DRY_RUN_YIELD_MS = 2_000;
 /** How long a starting worker keeps its low priority at most. While it waits for a CPU, its server counts as starved and is not replaced. @limit Execution */
 const YIELD_MAX_MS = 8_000;
-/** The kernel allows unprivileged users one change in 100 ms. */
-const RETRY_MS = 110;
 const LOWEST_NICE = 19;
 
 export class StartPriority {
@@ -50,13 +49,9 @@ export class StartPriority {
   #apply(): void {
     clearTimeout(this.#retry);
     if (this.#pid === undefined) return;
-    try {
-      if (this.#group) this.#group.setLowPriority(this.#isLow);
-      else writeFileSync(`/proc/${this.#pid}/autogroup`, String(this.#isLow ? LOWEST_NICE : 0), { flag: "r+" });
-    } catch (error) {
-      // Any other error means that the process is gone, or that this system has no autogroups.
-      if ((error as NodeJS.ErrnoException).code === "EAGAIN")
-        this.#retry = setTimeout(() => this.#apply(), RETRY_MS).unref();
-    }
+    // The group may be gone.
+    if (this.#group) tryOr(() => this.#group?.setLowPriority(this.#isLow), undefined);
+    else if (!setSessionNice(this.#pid, this.#isLow ? LOWEST_NICE : 0))
+      this.#retry = setTimeout(() => this.#apply(), SESSION_RETRY_MS).unref();
   }
 }

@@ -15,6 +15,7 @@ import { blockedBy, groupWait, queued, type Wait, working } from "../../membersh
 import type { RestartCheck, RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
 import { ToleranceTimeline } from "./tolerance-timeline.ts";
+import { type YieldingParts, yieldCopies } from "./yielding-copies.ts";
 import type { RenewalRound } from "./types.ts";
 import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
 import type { JobRunner, Jobs } from "../jobs/runner.ts";
@@ -32,6 +33,7 @@ const NEXT = queued("waiting for the next process that can be restarted safely")
 
 export interface RejuvenationParts extends BaseParts<"server" | "cluster" | "memory" | "membership" | "registry"> {
   readonly jobs: JobRunner;
+  readonly agents: YieldingParts["agents"];
   readonly degrees: Pick<Degrees, "statusOf" | "surge">;
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor">;
   readonly restartProblem: RestartCheck;
@@ -189,6 +191,7 @@ export class Rejuvenation {
   }
 
   async #poll(): Promise<void> {
+    yieldCopies(this.#parts, this.#parts.jobs.clock.now());
     if (this.jobs.running.length > 0) return;
     this.#postponed = await this.#startNext();
     if (this.#isInProgress || this.#postponed?.state === "blocked") this.#job();
