@@ -41,15 +41,14 @@ export const recoveriesOf = (views: readonly (Pick<TaskView, "progress"> | undef
 
 export const isAnyAdvancing = (tasks: readonly TaskProgress[]): boolean => tasks.some(({ isAdvancing }) => isAdvancing);
 
-function copyOf(counters: Counters, total: number): Reading {
-  const { transferBytes = 0, scrubDoneBytes = 0 } = counters;
-  const own = replicaBytes(counters);
-  // A snapshot counts among the replica's own bytes only once it is complete.
-  const done = Math.max(own, transferBytes);
-  const left = Math.max(0, total - done) + Math.max(0, Math.max(own, total) - scrubDoneBytes) / CHECK_SPEEDUP;
-  return scrubDoneBytes > 0
-    ? { task: "check", done: scrubDoneBytes, total: own, left }
-    : { task: "copy", done, total, left };
+function copyOf(counters: Counters, total: number, horizon: number): Reading {
+  // Release 0.2.0 and older count only all fetched bytes together.
+  const { horizonSlot = 0, transferBytes = 0, snapshotFetchedBytes = transferBytes, scrubDoneBytes = 0 } = counters;
+  // What it had copied before the horizon moved is replaced by the snapshot.
+  const done = horizonSlot < horizon ? snapshotFetchedBytes : replicaBytes(counters);
+  const checked = horizonSlot < horizon ? 0 : scrubDoneBytes;
+  const left = Math.max(0, total - done) + Math.max(0, Math.max(done, total) - checked) / CHECK_SPEEDUP;
+  return checked > 0 ? { task: "check", done: checked, total: done, left } : { task: "copy", done, total, left };
 }
 
 function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {
@@ -62,7 +61,8 @@ function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading
   if (component === "state-replica") {
     if (unready === undefined) return done < total ? { task: "snapshot", done, total, slot } : undefined;
     const ofMembers = typical(replicas(), replicaBytes);
-    return ofMembers ? copyOf(health.counters, ofMembers) : undefined;
+    const horizon = typical(replicas(), ({ horizonSlot }) => horizonSlot) ?? 0;
+    return ofMembers ? copyOf(health.counters, ofMembers, horizon) : undefined;
   }
   if (total > 0) return { task: "copy", done, total };
   const { databaseUp, databaseAnswers, appliedSlot = 0, decidedThrough = 0 } = health.counters;

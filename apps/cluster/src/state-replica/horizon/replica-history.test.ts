@@ -56,7 +56,7 @@ async function opened() {
     await waitUntil(() => inputs.length > 0, "the end of the build");
     return inputs[0];
   };
-  return { journal, write, counters: () => history.counters({} as StateReplica) };
+  return { journal, history, write, counters: () => history.counters({} as StateReplica) };
 }
 
 test("the thread writes the same snapshot as earlier releases, and leaves no scratch files", async () => {
@@ -80,4 +80,15 @@ test("a build that cannot create its scratch store fails, and the replica goes o
   writeFileSync(join(folder.directory, "store"), "not a folder");
   expect(await write()).toMatchObject({ result: { kind: "failed" } });
   expect(counters()).toMatchObject({ snapshotTotalBytes: 0, snapshotFailed: 1 });
+});
+
+test("the fetched bytes of a snapshot are counted, and start over with a later one", async () => {
+  const { history, counters } = await opened();
+  const fetch = async (slot: number, offset: number, expected: number) => {
+    history.perform({ kind: "writeSnapshot", token: offset, slot, offset, bytes: new Uint8Array(10) });
+    await expect.poll(() => counters().snapshotFetchedBytes).toBe(expected);
+  };
+  await fetch(5, 0, 10);
+  await fetch(5, 10, 20);
+  await fetch(6, 0, 10);
 });

@@ -50,6 +50,8 @@ export class ReplicaHistory {
   #markSlot = 0;
   /** Of the last snapshot that was begun. */
   #snapshotSlot = 0;
+  /** Of a snapshot that is coming from other replicas. */
+  #fetched = { slot: 0, bytes: 0 };
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
@@ -112,11 +114,15 @@ export class ReplicaHistory {
 
   async #useFile(effect: Extract<SnapshotEffect, { readonly token: number }>): Promise<Uint8Array | undefined> {
     if (effect.kind === "readSnapshot") return this.#folder.read(effect.slot, effect.offset, effect.length);
-    if (effect.kind === "writeSnapshot") await this.#folder.write(effect.slot, effect.offset, effect.bytes);
-    else {
+    if (effect.kind === "writeSnapshot") {
+      const { slot, offset, bytes } = effect;
+      await this.#folder.write(slot, offset, bytes);
+      this.#fetched = { slot, bytes: bytes.length + (slot === this.#fetched.slot ? this.#fetched.bytes : 0) };
+    } else {
       await this.#parts.journal.sync();
       await this.#folder.commit(effect.base);
       this.#base = effect.base;
+      this.#fetched = { slot: 0, bytes: 0 };
     }
     return DONE;
   }
@@ -191,6 +197,7 @@ export class ReplicaHistory {
       markSlot: newestMark?.slot ?? base?.horizon.slot ?? 0,
       bytesSinceMark: journal.bytesFrom(newestMark?.through ?? base?.through ?? 0),
       snapshotBytes: base?.horizon.bytes ?? 0,
+      snapshotFetchedBytes: this.#fetched.bytes,
       snapshotSlot: this.#snapshotSlot,
       snapshotDoneBytes: Math.min(total, Math.round(done)),
       snapshotTotalBytes: total,

@@ -27,11 +27,11 @@ let actions: LongActions;
 let running: RunningAction[];
 
 /** Two replicas are in sync, and the third reports this. */
-function run(seconds: number, third: (second: number) => Reported): void {
+function run(seconds: number, third: (second: number) => Reported, others = MEMBER): void {
   for (let second = 1; second <= seconds; second++) {
     vi.advanceTimersByTime(1_000);
     for (const { server, node } of placement) {
-      const { replay, role = "member", counters = MEMBER } = server === THIRD ? third(second) : {};
+      const { replay, role = "member", counters = others } = server === THIRD ? third(second) : {};
       const process = { server, incarnation: "1", pid: 1 };
       registry.takeReport(node, {
         node,
@@ -96,6 +96,17 @@ test("a degree change shows the copy and its check, and is stuck if the check on
   expect([actions.list().length, incidents()]).toEqual([1, []]);
   run(700, (second) => copied(1_000, (4 * second) % 900));
   expect(incidents()).toEqual(["Scaling has made no progress for 10 minutes"]);
+});
+
+test("a copy that starts over from a snapshot counts only the snapshot", () => {
+  running = [{ kind: "degree-change", name: component, title: "Scaling", wait: working("copying") }];
+  run(300, copied);
+  const fetching = (second: number): Reported => ({
+    role: "learner",
+    counters: { historyBytes: 300 * MIB, transferBytes: (300 + second) * MIB, snapshotFetchedBytes: second * MIB },
+  });
+  run(950, fetching, { ...MEMBER, horizonSlot: 7 });
+  expect(lines()).toEqual([expect.stringMatching(/copying data: 950.0 MiB of 1000.0 MiB, about .* left$/)]);
 });
 
 test("the first few bytes give no time left", () => {
