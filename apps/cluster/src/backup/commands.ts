@@ -44,7 +44,7 @@ export interface BackupRequest {
   /** What `restore` puts back into an existing cluster, or `accept` accepts. */
   readonly only?: readonly Part[];
   /** Set by the configuration manager. */
-  readonly scheduled?: { readonly id: string; readonly keep: number };
+  readonly scheduled?: { readonly id: string; readonly keep: number; readonly yieldMs?: number };
   /** Set by the configuration manager, for an administrator. */
   readonly requested?: { readonly id: string; readonly by: NonNullable<RunRecord["requestedBy"]> };
 }
@@ -123,7 +123,7 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     const access = isUrl(file) ? accessFor(data) : undefined;
     const storage = access && openObjectStorage(access, interrupted);
     record.site = siteOf(data, access);
-    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded, isScheduled: record.isScheduled };
+    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded, yieldMs: scheduled?.yieldMs };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
     const take = (signal: AbortSignal) =>
       withProgress(print, (progress) => {

@@ -17,8 +17,8 @@ export interface BackupOrder {
   readonly keyFile: string | undefined;
   /** A minority of the replicas' or masters' journals may be missing, and the manager's and the login database. */
   readonly allowsDegraded: boolean;
-  /** Nobody waits for it, so it gives way to requests. */
-  readonly isScheduled?: boolean;
+  /** For this long it gives way to requests. */
+  readonly yieldMs?: number | undefined;
 }
 
 export interface SnapshotTask {

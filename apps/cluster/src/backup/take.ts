@@ -82,12 +82,12 @@ export async function takeBackup(
 
 /** Writes and verifies the backup. */
 async function save(
-  { file, storage, isScheduled }: BackupOrder,
+  { file, storage, yieldMs }: BackupOrder,
   entries: AsyncIterable<Content>,
   reading: Reading,
 ): Promise<Pick<Backup, "bytes" | "etag">> {
   const { key, progress, interrupted } = reading;
-  const spare = isScheduled ? new SpareCpu() : undefined;
+  const spare = yieldMs ? new SpareCpu(yieldMs) : undefined;
   if (!storage) {
     const check = (draft: string) => verifyBackup(draft, { ...reading, spare });
     return { bytes: await writeArchive(file, entries, interrupted, { key, check, spare }) };

@@ -13,7 +13,7 @@ export interface FileRequest {
 }
 
 export interface BackupProcessRequest extends FileRequest {
-  readonly scheduled?: { readonly id: string; readonly keep: number };
+  readonly scheduled?: { readonly id: string; readonly keep: number; readonly yieldMs: number };
   readonly requested?: { readonly id: string; readonly by: NonNullable<RunRecord["requestedBy"]> };
 }
 

@@ -31,7 +31,7 @@ import { dataLayout } from "../../../runtime/data-layout.ts";
 import { type Actor, AdministrationError, type AuditTrail } from "../../api/actor.ts";
 import type { Incidents } from "../../incidents/records/incidents.ts";
 import { runBackupProcess, runVerifyProcess } from "./backup-process.ts";
-import { isOverdue, nextStartAt } from "./due-times.ts";
+import { isOverdue, nextStartAt, yieldMsOf } from "./due-times.ts";
 import { MissingFiles } from "./missing-files.ts";
 import { prepareTarget, requireFiles } from "./targets.ts";
 import type { BackupStatus, BackupSummary } from "./types.ts";
@@ -340,7 +340,8 @@ export class Backups {
   /** @param by the administrator who asked for it; undefined for the schedule */
   #launch(by?: RunRecord["requestedBy"]): void {
     const { data, cluster, runProcess = runBackupProcess } = this.#parts;
-    const { keep = 0, keyFile = null } = this.#state.schedule ?? {};
+    const { schedule } = this.#state;
+    const { keep = 0, keyFile = null } = schedule ?? {};
     const startedAt = new Date(this.#parts.jobs.clock.now()).toISOString();
     const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
     const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
@@ -350,7 +351,9 @@ export class Backups {
     const started: { run: Run; exit?: string } = { run: { ...run, ...(by && { requestedBy: by }) } };
     this.#started = started;
     this.#jobOf(started.run);
-    const origin = by ? { requested: { id, by } } : { scheduled: { id, keep } };
+    const origin = by
+      ? { requested: { id, by } }
+      : { scheduled: { id, keep, yieldMs: schedule ? yieldMsOf(schedule) : 0 } };
     void runProcess({ data, file, keyFile: keyFile ?? undefined, ...origin }).then((exit) => {
       started.exit = exit;
     });

@@ -4,6 +4,7 @@ import type { BackupSchedule, BackupState } from "../../../archive/backup-record
 const DAY_MS = 86_400_000;
 const RETRY_MS = 5 * 60_000;
 const GRACE_MS_MIN = 2 * 60_000;
+const YIELD_MS_MAX = 15 * 60_000;
 
 type Times = Pick<BackupState, "scheduledAt" | "lastScheduled" | "lastScheduledGoodAt">;
 
@@ -31,3 +32,6 @@ export function isOverdue(schedule: BackupSchedule, times: Times, clusterStarted
   const after = (share: number): number => Math.max(GRACE_MS_MIN, periodOf(schedule) * share);
   return now > dueAt(schedule, times, now) + after(0.5) && now > clusterStartedAt + after(0.1);
 }
+
+/** How long a scheduled backup gives way to requests. Much longer would make it overdue. */
+export const yieldMsOf = (schedule: BackupSchedule): number => Math.min(YIELD_MS_MAX, periodOf(schedule) / 8);
