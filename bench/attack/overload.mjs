@@ -1,7 +1,9 @@
 /** Measures what the cluster still serves to ten times the callers that saturate it, and at ten times its best rate. */
+import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { driveLoad } from "@redoubt/client";
+import { cpuOf } from "../processes.mjs";
 import { open } from "../raw-connection.mjs";
 import { honestCall } from "./traffic.mjs";
 
@@ -59,6 +61,43 @@ async function flood(service, pid, ratePerSecond, seconds) {
   clearInterval(sampling);
   const { user, system } = process.cpuUsage(cpuBefore);
   return { ...rates, generatorCores: (user + system) / 1e6 / seconds, megabytes };
+}
+
+/** The cores that this process may use. */
+function allowedCores() {
+  const list = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "";
+  return list.split(",").flatMap((range) => {
+    const [first = 0, last = first] = range.split("-").map(Number);
+    return Array.from({ length: last - first + 1 }, (_, at) => first + at);
+  });
+}
+
+/** A process may have ended meanwhile. @param {readonly number[]} pids @param {readonly number[]} cores */
+function pin(pids, cores) {
+  for (const pid of pids) {
+    const { error } = spawnSync("taskset", ["--all-tasks", "--cpu-list", "--pid", cores.join(), String(pid)]);
+    if (error) throw error;
+  }
+}
+
+/**
+ * Gives the generator a core of its own, and the cluster the others. Otherwise a flood would take the generator's CPU time
+ * from the cluster, which no real flood can.
+ * @template Result
+ * @param {import("../processes.mjs").Components} components
+ * @param {() => Promise<Result>} measure
+ */
+export async function onSeparateCores(components, measure) {
+  const pidsOfCluster = () => [...cpuOf(components).keys()];
+  const cores = allowedCores();
+  if (cores.length < 2) throw new Error("measuring an overload needs two cores");
+  pin(pidsOfCluster(), cores.slice(1));
+  pin([process.pid], cores.slice(0, 1));
+  try {
+    return await measure();
+  } finally {
+    pin([process.pid, ...pidsOfCluster()], cores);
+  }
 }
 
 /**

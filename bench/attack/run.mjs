@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { localCluster } from "../../tooling/setup/cluster.mjs";
 import { readFlags } from "../flags.mjs";
+import { componentsOf } from "../processes.mjs";
 import { writeConduitWith } from "../../tooling/test/conduit/defects.mjs";
 import { HEAVY_LOADS, keepSending } from "./heavy-loads.mjs";
-import { measureOverload } from "./overload.mjs";
+import { measureOverload, onSeparateCores } from "./overload.mjs";
 import { figuresOf, heavyFiguresOf, reportOf } from "./report.mjs";
 import { atRate, DESCRIPTION, failingRequest, honestRequest, isSuccess } from "./traffic.mjs";
 import { registerVisitors } from "../../tooling/test/conduit/visitors.mjs";
@@ -141,13 +142,8 @@ async function measure(url) {
     } else if (name === "failing") results.failing = await measureFailing(service);
     else {
       log("ten times the callers that saturate the cluster, and ten times its rate");
-      results.overload = await measureOverload({
-        pid: await regulatorPid(),
-        url,
-        users,
-        slugs: slugs.honest,
-        seconds: seconds / 5,
-      });
+      const run = { pid: await regulatorPid(), url, users, slugs: slugs.honest, seconds: seconds / 5 };
+      results.overload = await onSeparateCores(componentsOf(await cluster.status()), () => measureOverload(run));
     }
   }
   return results;
