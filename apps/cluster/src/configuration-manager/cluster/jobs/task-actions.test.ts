@@ -27,7 +27,7 @@ let actions: LongActions;
 let running: RunningAction[];
 
 /** Two replicas are in sync, and the third reports this. */
-function run(seconds: number, third: (second: number) => Reported, others = MEMBER): void {
+function run(seconds: number, third: (second: number) => Reported, others: Record<string, number> = MEMBER): void {
   for (let second = 1; second <= seconds; second++) {
     vi.advanceTimersByTime(1_000);
     for (const { server, node } of placement) {
