@@ -57,9 +57,14 @@ function copyLibrary(root, out, library) {
   writeFileSync(join(out, library, "package.json"), `${JSON.stringify({ type: "module", sideEffects: false })}\n`);
 }
 
+/** No request waits for these servers to start, so their code caches are not worth their size. */
+const unusedCache = /\/(configuration-manager|compromised-server)\.cjs\..*\.cache$/;
+
 /** @param {string} path */
 const isWanted = (path) =>
-  ![".map", ".png"].includes(extname(path)) && !/\/bank\/(dist|\.turbo|tsconfig\.json|.*\.test\.ts)$/.test(path);
+  ![".map", ".png"].includes(extname(path)) &&
+  !unusedCache.test(path) &&
+  !/\/bank\/(dist|\.turbo|tsconfig\.json|.*\.test\.ts)$/.test(path);
 
 /**
  * @param {string} root the checkout, built with the console

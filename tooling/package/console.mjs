@@ -8,8 +8,8 @@ import { join, relative } from "node:path";
 const standalone = "apps/console/.next/standalone";
 const server = "apps/console/.next";
 
-/** The console never resizes images, and the library that would is platform-specific. Only a build reads font metrics. */
-const unused = /\/node_modules\/(@img|sharp)(\/|$)|\/capsize-font-metrics\.json$/;
+/** The console never resizes images, and the library that would is platform-specific. Only a build reads font metrics and file traces. */
+const unused = /\/node_modules\/(@img|sharp)(\/|$)|\/capsize-font-metrics\.json$|\.nft\.json$/;
 
 /**
  * @param {string} folder

@@ -84,6 +84,7 @@ export async function bundlePrograms(root, out) {
     ...common,
     entryPoints: programs,
     splitting: true,
+    minifyWhitespace: true,
     chunkNames: "chunks/[name]-[hash]",
     plugins: [ownExports, ownPlaces(urlOf)],
   });
