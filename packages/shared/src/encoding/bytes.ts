@@ -225,6 +225,15 @@ export class ByteReader {
     return at;
   }
 
+  /** The number of bytes read so far. */
+  get offset(): number {
+    return this.#at;
+  }
+
+  skip(bytes: number): void {
+    this.#take(bytes);
+  }
+
   u8(): number {
     return this.#buffer[this.#take(1)] as number;
   }

@@ -2,7 +2,7 @@
  * The manager's retention loop, with the real planner, and what checkers need to know about snapshots. Simulated clients
  * retry without a time limit, so an unanswered request holds the horizon back as evidence would.
  */
-import { type Hasher, planRetention, readSnapshot, type SnapshotVersion } from "@redoubt/protocol";
+import { decodePart, type Hasher, planRetention, readSnapshot, type SnapshotVersion } from "@redoubt/protocol";
 import type { AnyMessage, RetentionStatus, ServerName, Slot } from "@redoubt/shared";
 import type { HeldSnapshot } from "../observation/observation.ts";
 import type { Host } from "../runtime/host.ts";
@@ -86,7 +86,7 @@ export function snapshotsOf(hasher: Hasher, replicas: readonly Host[]): Map<Serv
       const held = { built: shelf.built, slot: horizon?.slot ?? 0, isDamaged: shelf.hasDamage };
       const versions: SnapshotVersion[] = [];
       if (!horizon) return [server, { ...held, versions }];
-      const reading = readSnapshot(hasher, horizon, (part) => versions.push(...part));
+      const reading = readSnapshot(hasher, horizon, (part) => versions.push(...decodePart(part)));
       let next = reading.next(undefined);
       while (!next.done) next = reading.next(shelf.read(horizon.slot, next.value));
       return [server, { ...held, versions: next.value && versions }];

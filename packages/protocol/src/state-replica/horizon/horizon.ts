@@ -16,7 +16,7 @@ import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import { sourcesOf } from "../scrub/sources.ts";
 import { type JournalBase, type JournalMark, Snapshot } from "../storage/snapshot.ts";
-import type { SnapshotManifest } from "../storage/snapshot-format.ts";
+import { decodePart, type SnapshotManifest } from "../storage/snapshot-format.ts";
 import type { VerifiedState } from "../storage/verified-state.ts";
 import { endEpochsThrough, installSnapshot, loadVersions } from "./install.ts";
 import type { BuildResult } from "./snapshot-builder.ts";
@@ -129,7 +129,7 @@ export class HorizonKeeper {
   /** `objects` collects the snapshot's objects if they are to replace this replica's state. */
   #begin(replica: Replica, step: Step, horizon: Horizon, objects: VerifiedState | undefined): void {
     this.#check = new SnapshotCheck(replica, horizon, {
-      part: (later, versions) => objects && loadVersions(replica, later, objects, versions),
+      part: (later, bytes) => objects && loadVersions(replica, later, objects, decodePart(bytes)),
       ended: (later, manifest) => {
         this.#check = undefined;
         if (manifest) this.#commit(replica, later, horizon, manifest, objects);

@@ -6,30 +6,28 @@
  */
 import type { Batch, Digest, ObjectClusterNumber, Slot, SnapshotName } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { digestText } from "../../digests.ts";
 import type { HistorySources } from "../scrub/sources.ts";
 import type { Stretch } from "../scrub/sweep-reader.ts";
 import { skipRanges } from "../storage/snapshot.ts";
 import {
   type ByteRange,
+  type EncodedVersion,
   encodeManifest,
-  encodePart,
-  fingerprintOfId,
-  openPart,
+  encodeVersion,
+  RUN_BYTES,
   readSnapshot,
-  type SnapshotPart,
+  type SnapshotManifest,
   type SnapshotVersion,
+  splitPart,
 } from "../storage/snapshot-format.ts";
 import type { StateReplicaDurable } from "../types.ts";
+import { PartWriter } from "./part-writer.ts";
 import { PendingBatches } from "./pending-batches.ts";
 import { type BuildScratch, VerifiedVersions } from "./verified-versions.ts";
 
 /** How often a build reads each of its sources, for progress reports. */
 export const BUILD_PASSES = { journal: 3, snapshot: 2 } as const;
 
-/** A part ends with the version that reaches this size. Part of the format: all replicas must cut alike. */
-const PART_CHARACTERS = 32 * 1024;
-const VERSION_CHARACTERS = 160;
 /** Batches of different domains are verified out of journal order, so the last pass may step back. */
 const STRETCHES_KEPT = 2;
 
@@ -82,7 +80,7 @@ class Build {
   readonly #pending: PendingBatches;
   readonly #file: PartWriter;
   #heads = new Map<ObjectClusterNumber, Digest>();
-  #previous: readonly SnapshotPart[] = [];
+  #previous: SnapshotManifest | undefined;
   #stretches: Stretch[] = [];
 
   constructor(hasher: Hasher, plan: BuildPlan, scratch: BuildScratch) {
@@ -119,13 +117,25 @@ class Build {
 
   *loadPrevious(): Phase {
     if (!this.#plan.snapshot) return undefined;
-    const reading = readSnapshot(this.#hasher, this.#plan.snapshot, (versions) => this.#versions.begin(versions));
+    this.#previous = yield* this.#readPrevious(this.#plan.snapshot, (versions) => this.#versions.begin(versions));
+    this.#heads = new Map(this.#previous?.heads);
+    return this.#previous ? undefined : { kind: "corruptSnapshot" };
+  }
+
+  /** Undefined if it is corrupt. */
+  *#readPrevious(name: SnapshotName, take: (part: EncodedVersion[]) => void): Building<SnapshotManifest | undefined> {
+    const reading = readSnapshot(this.#hasher, name, (part) => take(splitPart(part)));
     let next = reading.next(undefined);
-    while (!next.done) next = reading.next((yield { kind: "read", ...next.value }) as Uint8Array | undefined);
-    if (!next.value) return { kind: "corruptSnapshot" };
-    this.#heads = new Map(next.value.heads);
-    this.#previous = next.value.parts;
-    return undefined;
+    while (!next.done) {
+      next = reading.next((yield { kind: "read", ...next.value }) as Uint8Array | undefined);
+      yield* this.#write();
+    }
+    return next.value;
+  }
+
+  *#write(bytesMin = RUN_BYTES): Building<void> {
+    const unwritten = this.#file.takeUnwritten(bytesMin);
+    if (unwritten) yield { kind: "write", ...unwritten };
   }
 
   *followChains(): Phase {
@@ -157,25 +167,30 @@ class Build {
 
   *copyNewest(): Phase {
     const newest = this.#versions.newest();
-    for (const part of this.#previous) {
-      const bytes = (yield { kind: "read", offset: part.offset, length: part.length }) as Uint8Array | undefined;
-      const versions = openPart(this.#hasher, part, bytes);
-      if (!versions) return { kind: "corruptSnapshot" };
-      for (const version of versions) if (newest.next().value) yield* this.#file.add(version);
-    }
+    const { snapshot } = this.#plan;
+    let position = 0;
+    const copy = (versions: readonly EncodedVersion[]): void => {
+      for (const version of versions) {
+        const fingerprint = this.#previous?.fingerprints[position++];
+        if (newest.next().value) this.#file.add(version, fingerprint);
+      }
+    };
+    if (snapshot && !(yield* this.#readPrevious(snapshot, copy))) return { kind: "corruptSnapshot" };
     for (const { record, checksums } of this.#versions.batches()) {
       const isKept = checksums.map(() => newest.next().value);
       if (!isKept.includes(true)) continue;
       const batch = batchOf(yield* this.#record(record));
       const versions = batch && versionsOf(batch, checksums);
       if (versions?.length !== checksums.length) return corrupt(record);
-      for (const version of versions.filter((_, index) => isKept[index])) yield* this.#file.add(version);
+      for (const version of versions.filter((_, index) => isKept[index])) this.#file.add(encodeVersion(version));
+      yield* this.#write();
     }
     return undefined;
   }
 
   *finish(): Building<BuildResult> {
-    yield* this.#file.flush();
+    this.#file.endPart();
+    yield* this.#write(1);
     const { parts, fingerprints, end } = this.#file;
     const { slot } = this.#plan;
     const heads = [...this.#heads].sort(([one], [other]) => one - other);
@@ -196,45 +211,4 @@ function versionsOf(batch: Batch, checksums: readonly Digest[]): SnapshotVersion
     }
   }
   return versions;
-}
-
-class PartWriter {
-  readonly parts: SnapshotPart[] = [];
-  end = 0;
-  readonly #hasher: Hasher;
-  #versions: SnapshotVersion[] = [];
-  #characters = 0;
-  #fingerprints = new Uint32Array(16);
-  #count = 0;
-
-  constructor(hasher: Hasher) {
-    this.#hasher = hasher;
-  }
-
-  get fingerprints(): Uint32Array {
-    return this.#fingerprints.subarray(0, this.#count);
-  }
-
-  *add(version: SnapshotVersion): Building<void> {
-    if (this.#count === this.#fingerprints.length) {
-      const larger = new Uint32Array(2 * this.#count);
-      larger.set(this.#fingerprints);
-      this.#fingerprints = larger;
-    }
-    this.#fingerprints[this.#count++] = fingerprintOfId(digestText(this.#hasher, "object", version.object));
-    this.#versions.push(version);
-    this.#characters += VERSION_CHARACTERS + version.object.length + version.bytes.length;
-    if (this.#characters >= PART_CHARACTERS) yield* this.flush();
-  }
-
-  *flush(): Building<void> {
-    if (this.#versions.length === 0) return;
-    const bytes = encodePart(this.#versions);
-    const digest = this.#hasher.sha256(bytes);
-    this.parts.push({ offset: this.end, length: bytes.length, digest, count: this.#versions.length });
-    yield { kind: "write", offset: this.end, bytes };
-    this.end += bytes.length;
-    this.#versions = [];
-    this.#characters = 0;
-  }
 }

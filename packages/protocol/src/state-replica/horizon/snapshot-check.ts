@@ -8,22 +8,22 @@ import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import {
   type ByteRange,
+  intactParts,
   manifestRangeOf,
   openManifest,
-  openPart,
+  RUN_BYTES,
+  rangeOf,
+  runFrom,
   type SnapshotManifest,
   type SnapshotPart,
-  type SnapshotVersion,
 } from "../storage/snapshot-format.ts";
 
-/** Checked in one step, unless a single part is larger. */
-const RUN_BYTES = 512 * 1024;
 /** The timeout doubles after each round in which no peer delivered. */
 const TIMEOUT_MS = { first: 200, max: 8_000 } as const;
 
 export interface CheckListener {
   /** Called once for each part, in order. */
-  readonly part: (step: Step, versions: readonly SnapshotVersion[]) => void;
+  readonly part: (step: Step, bytes: Uint8Array) => void;
   /** `manifest` is undefined if the disk refused a write. */
   readonly ended: (step: Step, manifest: SnapshotManifest | undefined) => void;
 }
@@ -109,14 +109,9 @@ export class SnapshotCheck {
 
   /** Passes on the parts before the first corrupt one, and returns their number. */
   #takeIntact(step: Step, run: readonly SnapshotPart[], bytes: Uint8Array | undefined): number {
-    let at = 0;
-    for (const [index, part] of run.entries()) {
-      const versions = openPart(this.#replica.hasher, part, bytes?.subarray(at, at + part.length));
-      if (!versions) return index;
-      this.#listener.part(step, versions);
-      at += part.length;
-    }
-    return run.length;
+    const intact = intactParts(this.#replica.hasher, run, bytes);
+    for (const part of intact) this.#listener.part(step, part);
+    return intact.length;
   }
 
   #read(step: Step, range: ByteRange, use: (step: Step, bytes: Uint8Array | undefined) => void): void {
@@ -166,20 +161,3 @@ export class SnapshotCheck {
     fetch.use(step, new Uint8Array(bytes));
   }
 }
-
-/** The parts from `first` on that are read together. */
-function runFrom(parts: readonly SnapshotPart[], first: number): SnapshotPart[] {
-  const run: SnapshotPart[] = [];
-  let bytes = 0;
-  for (let part = parts[first]; part; part = parts[first + run.length]) {
-    bytes += part.length;
-    if (run.length > 0 && bytes > RUN_BYTES) break;
-    run.push(part);
-  }
-  return run;
-}
-
-const rangeOf = (run: readonly SnapshotPart[]): ByteRange => ({
-  offset: run[0]?.offset ?? 0,
-  length: run.reduce((sum, { length }) => sum + length, 0),
-});

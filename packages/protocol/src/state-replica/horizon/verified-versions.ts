@@ -21,7 +21,7 @@ import {
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestText, extendC2, passDigest } from "../../digests.ts";
 import type { RowStore } from "../../store/row-store.ts";
-import type { SnapshotVersion } from "../storage/snapshot-format.ts";
+import { decodeVersion, type EncodedVersion } from "../storage/snapshot-format.ts";
 
 const PAGE_BITS = 2_048;
 const EMPTY_PAGE = new Uint8Array(PAGE_BITS / 8);
@@ -68,10 +68,11 @@ export class VerifiedVersions {
   }
 
   /** Call second, for every part of the previous snapshot. */
-  begin(versions: readonly SnapshotVersion[]): void {
-    for (const { object, number, c2 } of versions) {
-      const bit = this.#bitOf(object);
+  begin(versions: readonly EncodedVersion[]): void {
+    for (const version of versions) {
+      const bit = this.#bitOf(version.object);
       if (hasBit(this.#filter, bit)) {
+        const { object, number, c2 } = decodeVersion(version);
         setBit(this.#filter, bit + 1);
         this.#keep(this.#keyOf(object), number, c2);
       }

@@ -84,7 +84,7 @@ export class SweepReader {
     const kept = plan.keeps && new Set(plan.keeps);
     this.#plan = plan;
     this.#sweep = new Sweep(hasher, (clusters) => kept === undefined || clusters.some((cluster) => kept.has(cluster)));
-    this.#snapshot = plan.snapshot && readSnapshot(hasher, plan.snapshot, () => undefined);
+    this.#snapshot = plan.snapshot && readSnapshot(hasher, plan.snapshot);
   }
 
   order(order: Exclude<SweepOrder, { kind: "end" }>): SweepStep {

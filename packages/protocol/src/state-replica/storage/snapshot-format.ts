@@ -9,6 +9,7 @@
 import {
   ByteReader,
   ByteWriter,
+  DIGEST_BYTES,
   type Digest,
   numberInDigest,
   type ObjectClusterNumber,
@@ -26,11 +27,22 @@ import type { Hasher } from "../../core.ts";
 
 const FORMAT = "redoubt snapshot 1";
 const LIST_MAX = 0xffff_ffff;
+/** Between a version's name and its value. */
+const NUMBERS_AND_PARENT_BYTES = 4 * 8 + DIGEST_BYTES;
+/** Read and checked at once, unless a single part is larger. */
+export const RUN_BYTES = 512 * 1024;
 
 export interface SnapshotVersion extends VersionWrite {
   readonly requestId: RequestId;
   readonly executionServer: ServerName;
   readonly c2: Digest;
+}
+
+export interface EncodedVersion {
+  readonly object: string;
+  /** Of its name and value. They decide where a part ends. */
+  readonly characters: number;
+  readonly encoded: Uint8Array;
 }
 
 export interface ByteRange {
@@ -60,28 +72,99 @@ export const manifestRangeOf = ({ bytes, manifestBytes }: SnapshotName): ByteRan
   length: manifestBytes,
 });
 
-export function encodePart(versions: readonly SnapshotVersion[]): Uint8Array {
-  const writer = new ByteWriter(64 * 1024);
-  writer.list(versions, (version) => {
-    writeVersion(writer, version);
-    writer.digest(version.requestId).text(version.executionServer).digest(version.c2);
-  });
-  return writer.finish();
+export function encodeVersion(version: SnapshotVersion): EncodedVersion {
+  const { object, bytes, requestId, executionServer, c2 } = version;
+  const characters = object.length + bytes.length;
+  const writer = new ByteWriter(256 + 3 * characters);
+  writeVersion(writer, version);
+  return { object, characters, encoded: writer.digest(requestId).text(executionServer).digest(c2).finish() };
+}
+
+function readSnapshotVersion(reader: ByteReader): SnapshotVersion {
+  const { object, number, epoch, parent, bytes } = readVersion(reader);
+  const [requestId, executionServer, c2] = [readRequestId(reader), reader.text(), readDigest(reader)];
+  return { object, number, epoch, parent, bytes, requestId, executionServer, c2 };
+}
+
+export const decodeVersion = ({ encoded }: EncodedVersion): SnapshotVersion =>
+  readSnapshotVersion(new ByteReader(encoded));
+
+export function encodePart(versions: readonly EncodedVersion[]): Uint8Array {
+  const writer = new ByteWriter(versions.reduce((bytes, { encoded }) => bytes + encoded.length, 4));
+  return writer.list(versions, ({ encoded }) => writer.raw(encoded)).finish();
+}
+
+const isIntact = (hasher: Hasher, part: SnapshotPart, bytes: Uint8Array | undefined): bytes is Uint8Array =>
+  bytes !== undefined && hasher.sha256(bytes) === part.digest;
+
+/** The part must be intact. */
+export function decodePart(bytes: Uint8Array): SnapshotVersion[] {
+  const reader = new ByteReader(bytes);
+  return reader.list(() => readSnapshotVersion(reader), LIST_MAX);
+}
+
+/** Cheaper than {@link decodePart}, for versions that are only copied. The part must be intact. */
+export function splitPart(bytes: Uint8Array): EncodedVersion[] {
+  const reader = new ByteReader(bytes);
+  return reader.list(() => {
+    const { offset } = reader;
+    const object = reader.text();
+    reader.skip(NUMBERS_AND_PARENT_BYTES);
+    const characters = object.length + charactersIn(reader.bytes());
+    reader.skip(DIGEST_BYTES);
+    reader.skip(reader.u32() + DIGEST_BYTES);
+    return { object, characters, encoded: bytes.subarray(offset, reader.offset) };
+  }, LIST_MAX);
+}
+
+/** The length of the string that this UTF-8 encodes. */
+function charactersIn(text: Uint8Array): number {
+  let characters = text.length;
+  for (let at = 0; at < text.length; at++) {
+    const byte = text[at] as number;
+    if (byte < 0x80) continue;
+    // A continuation byte adds no character, and a sequence of four bytes is a surrogate pair.
+    if (byte < 0xc0) characters--;
+    else if (byte >= 0xf0) characters++;
+  }
+  return characters;
 }
 
 /** Undefined if the bytes are missing or do not match the part's digest. */
-export function openPart(
+export const openPart = (
   hasher: Hasher,
-  { digest }: SnapshotPart,
+  part: SnapshotPart,
   bytes: Uint8Array | undefined,
-): SnapshotVersion[] | undefined {
-  if (!bytes || hasher.sha256(bytes) !== digest) return undefined;
-  const reader = new ByteReader(bytes);
-  return reader.list(() => {
-    const { object, number, epoch, parent, bytes: value } = readVersion(reader);
-    const [requestId, executionServer, c2] = [readRequestId(reader), reader.text(), readDigest(reader)];
-    return { object, number, epoch, parent, bytes: value, requestId, executionServer, c2 };
-  }, LIST_MAX);
+): SnapshotVersion[] | undefined => (isIntact(hasher, part, bytes) ? decodePart(bytes) : undefined);
+
+/** The parts from `first` on that are read together. Empty at the end of the file. */
+export function runFrom(parts: readonly SnapshotPart[], first: number): SnapshotPart[] {
+  const run: SnapshotPart[] = [];
+  let bytes = 0;
+  for (let part = parts[first]; part; part = parts[first + run.length]) {
+    bytes += part.length;
+    if (run.length > 0 && bytes > RUN_BYTES) break;
+    run.push(part);
+  }
+  return run;
+}
+
+export const rangeOf = (run: readonly SnapshotPart[]): ByteRange => ({
+  offset: run[0]?.offset ?? 0,
+  length: run.reduce((sum, { length }) => sum + length, 0),
+});
+
+/** The bytes of each part before the first corrupt one. */
+export function intactParts(hasher: Hasher, run: readonly SnapshotPart[], bytes: Uint8Array | undefined): Uint8Array[] {
+  const intact: Uint8Array[] = [];
+  let at = 0;
+  for (const part of run) {
+    const content = bytes?.subarray(at, at + part.length);
+    if (!isIntact(hasher, part, content)) break;
+    intact.push(content);
+    at += part.length;
+  }
+  return intact;
 }
 
 export function encodeManifest(slot: Slot, { heads, parts, fingerprints }: SnapshotManifest): Uint8Array {
@@ -121,13 +204,15 @@ export function openManifest(
 export function* readSnapshot(
   hasher: Hasher,
   name: SnapshotName,
-  take: (versions: readonly SnapshotVersion[], part: number) => void,
+  take?: (part: Uint8Array) => void,
 ): Generator<ByteRange, SnapshotManifest | undefined, Uint8Array | undefined> {
   const manifest = openManifest(hasher, name, yield manifestRangeOf(name));
-  for (const [index, part] of manifest?.parts.entries() ?? []) {
-    const versions = openPart(hasher, part, yield { offset: part.offset, length: part.length });
-    if (!versions) return undefined;
-    take(versions, index);
+  for (let first = 0; manifest && first < manifest.parts.length; ) {
+    const run = runFrom(manifest.parts, first);
+    const intact = intactParts(hasher, run, yield rangeOf(run));
+    if (intact.length < run.length) return undefined;
+    for (const part of intact) take?.(part);
+    first += run.length;
   }
   return manifest;
 }
