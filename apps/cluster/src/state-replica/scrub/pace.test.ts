@@ -1,3 +1,4 @@
+import { ZERO_DIGEST } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { sweepRate } from "./pace.ts";
 
@@ -20,4 +21,9 @@ test("a short journal is read slowly but well within its period, and at full rat
   expect(rate(WEEK_MS, 50, 1)).toBe(MEGABYTE / 4);
   expect(rate(WEEK_MS, 50, 0)).toBeLessThan(1_000);
   expect(rate(undefined, 50, 0)).toBe(4 * MEGABYTE);
+});
+
+test("a large snapshot before a short journal is also read within the period", () => {
+  const snapshot = { slot: 1, digest: ZERO_DIGEST, bytes: 99 * MEGABYTE, manifestBytes: 0 };
+  expect(sweepRate({ withinMs: 100_000, bytesPerSecondMax: 4 * MEGABYTE, snapshot }, MEGABYTE, 0)).toBe(MEGABYTE);
 });

@@ -8,12 +8,12 @@ const CALM_BYTES_PER_SECOND = 256 * 1024;
 
 /** `idle`: the fraction of recent CPU time that was unused. */
 export function sweepRate(
-  { withinMs, bytesPerSecondMax }: Pick<SweepPlan, "withinMs" | "bytesPerSecondMax">,
+  { withinMs, bytesPerSecondMax, snapshot }: Pick<SweepPlan, "withinMs" | "bytesPerSecondMax" | "snapshot">,
   journalBytes: number,
   idle: number,
 ): number {
   if (withinMs === undefined) return bytesPerSecondMax;
-  const justInTime = (journalBytes * 1000) / withinMs;
+  const justInTime = ((journalBytes + (snapshot?.bytes ?? 0)) * 1000) / withinMs;
   const relaxedRate = Math.max(justInTime / PART_OF_PERIOD, CALM_BYTES_PER_SECOND);
   return Math.min(bytesPerSecondMax, justInTime + (relaxedRate - justInTime) * idle);
 }
