@@ -227,6 +227,8 @@ function roleReporter(core: StateMaster, { server }: ComponentBasis): () => void
   return () => {
     if (core.isPrimary === wasPrimary) return;
     wasPrimary = !wasPrimary;
+    const message = wasPrimary ? "this master is now the primary" : "this master is no longer the primary";
+    server.log.info({ decidedThrough: core.decidedThrough }, message);
     server.healthChanged();
   };
 }
