@@ -51,6 +51,15 @@ function sendMixed({ number: count }: { number: number }): Promise<void> {
   return send("get", { number }, shipmentOf(number));
 }
 
+/** Including retries. */
+const latenciesMs: number[] = [];
+
+async function sendTimed(request: { number: number }): Promise<void> {
+  const startedAt = performance.now();
+  await sendMixed(request);
+  latenciesMs.push(performance.now() - startedAt);
+}
+
 /** The most that one server of each component has used, by third of the run. Restarts and spare servers would distort a sum. */
 const peakMegabytes: Record<string, number[]> = {};
 
@@ -93,13 +102,19 @@ const soaked = step([filled], async () => {
     () => sampleMemory(Math.min(2, Math.floor(3 * progress()))).catch(() => undefined),
     5_000,
   );
-  await driveLoad({ kind: "open", ratePerSecond: RATE_PER_SECOND }, () => progress() >= 1, sendMixed);
+  await driveLoad({ kind: "open", ratePerSecond: RATE_PER_SECOND }, () => progress() >= 1, sendTimed);
   clearInterval(sampling);
   await cluster.redoubt("config", "set", "rejuvenationMs=0");
   return { before, startedAt };
 });
 
-check("no request fails after retries", [soaked], async () => expect(failures.slice(0, 10)).toEqual([]));
+check("no request fails after retries", [soaked], async () => {
+  expect(failures.slice(0, 10)).toEqual([]);
+  expect(latenciesMs.length).toBeGreaterThan((0.99 * RATE_PER_SECOND * RUN_MS) / 1_000);
+  const sorted = Float64Array.from(latenciesMs).sort();
+  const at = (share: number): string => `${sorted[Math.ceil(share * sorted.length) - 1]?.toFixed(1)} ms`;
+  return `${sorted.length} requests: median ${at(0.5)}, p95 ${at(0.95)}, p99 ${at(0.99)}, slowest ${at(1)}`;
+});
 
 check("history was dropped, backups were taken, and every server was replaced", async () => {
   const { before, startedAt } = await soaked();
