@@ -127,7 +127,8 @@ async function control(mutants, scratch) {
     const { seeds, seed, invariant, detail } = await runScenario(bundle, scenario, controlMs);
     const isWhole = seeds === scenario.through - scenario.from + 1 && invariant === undefined;
     if (!isWhole) failed.push(scenario.world);
-    const verdict = isWhole ? "passes" : `FAILS: seed ${seed}: ${invariant}: ${detail}`;
+    const problem = invariant === undefined ? "timed out" : `seed ${seed}: ${invariant}: ${detail}`;
+    const verdict = isWhole ? "passes" : `FAILS: ${problem}`;
     print(
       `unpatched in ${scenario.world} ${scenario.from}-${scenario.through}: ${verdict} (${secondsSince(startedAt)} s)`,
     );

@@ -167,7 +167,7 @@ async function run(basis: ComponentBasis): Promise<void> {
   }));
 }
 
-/** Watches the other masters' connections, and the primary regulator's heartbeats on behalf of its backups. */
+/** Watches the other masters' connections, and the primary regulator's heartbeats on behalf of its standbys. */
 function livenessHandlers(
   server: ComponentBasis["server"],
   onMasterGone: (peer: string) => void,

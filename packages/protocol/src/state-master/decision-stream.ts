@@ -257,7 +257,7 @@ export class Followers {
 
   /**
    * A new primary assumes that all followers are up to date and announces its position; any that is not sees the gap
-   * and resubscribes. The positions that it recorded as a backup are stale.
+   * and resubscribes. The positions that it recorded as a standby are stale.
    */
   takeOver(primary: ServerName): void {
     for (const follower of this.#followers.values()) {

@@ -24,7 +24,7 @@ export class ManagerCalls {
   readonly #token: string;
   readonly #connections = new Agent({ keepAlive: true });
 
-  /** @param port the administration port of this host, which a backup manager forwards to the active one */
+  /** @param port the administration port of this host, which a standby manager forwards to the active one */
   constructor(data: string, port: number) {
     this.#port = port;
     try {

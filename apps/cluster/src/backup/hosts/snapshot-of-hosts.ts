@@ -24,7 +24,7 @@ import { NODE_TIMEOUTS, type NodeTimeouts, RemoteNode } from "./remote-node.ts";
 /** What a backup leaves free on the disk of the data folder, whatever other hosts send. */
 const RESERVE_BYTES = 256 * 1024 * 1024;
 
-/** A backup manager's copy of the memory is old, but it knows of the host to which the manager has moved. */
+/** A standby manager's copy of the memory is old, but it knows of the host to which the manager has moved. */
 export function spansHosts(data: string): boolean {
   if (existsSync(dataLayout(data).nodeFile)) return true;
   try {

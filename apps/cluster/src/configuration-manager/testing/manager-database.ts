@@ -13,7 +13,7 @@ export const DATABASE_START_MS = 120_000;
 export interface TestDatabase {
   readonly folder: string;
   readonly database: ManagerDatabase;
-  /** A second handle on the same database, for a backup manager. */
+  /** A second handle on the same database, for a standby manager. */
   readonly next: ManagerDatabase;
   readonly url: string;
   readonly feed: ManagerFeed;
