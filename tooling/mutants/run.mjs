@@ -12,10 +12,11 @@ import { parseArgs } from "node:util";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { bundleSimulator } from "./bundle.mjs";
 import { applyPatch, readMutants } from "./patches.mjs";
+import { verdictOf } from "./verdict.mjs";
 
 /** @typedef {import("./patches.mjs").Mutant} Mutant */
 /** @typedef {import("./patches.mjs").Scenario} Scenario */
-/** @typedef {{ seeds: number, seed?: number, invariant?: string, detail?: string }} Outcome */
+/** @typedef {import("./verdict.mjs").Outcome} Outcome */
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -161,9 +162,9 @@ async function main(names, withControl) {
     await eachOf(mutants, async (mutant) => {
       const since = performance.now();
       const outcome = await catchMutant(mutant, scratch);
-      if (!outcome) missed.push(mutant.name);
-      const verdict = outcome ? `caught by seed ${outcome.seed}: ${outcome.invariant}: ${outcome.detail}` : "MISSED";
-      print(`${mutant.name} (${mutant.title}): ${verdict} (${secondsSince(since)} s)`);
+      const { isCaught, text } = verdictOf(outcome);
+      if (!isCaught) missed.push(mutant.name);
+      print(`${mutant.name} (${mutant.title}): ${text} (${secondsSince(since)} s)`);
     });
     const seconds = Number(secondsSince(startedAt));
     const report = { mutants: mutants.length, caught: mutants.length - missed.length, missed: missed.sort(), seconds };

@@ -12,8 +12,9 @@ export const checkLearning: Checker = ({ learning, operations }) => {
     if (client.startsWith("honest")) report(`a learned signature stopped request ${requestId} of ${client}`);
     if (learning.blockedFor.has(requestId)) report(`${client} was blocked for matching a learned signature`);
   }
-  for (const { client, operation, requestId = "", invokedAt } of operations) {
-    if (!client.startsWith("variant")) continue;
+  for (const { client, operation, input, requestId = "", invokedAt } of operations) {
+    const isOrdinary = "amount" in input && Number(input.amount) > 0;
+    if (!client.startsWith("variant") || isOrdinary) continue;
     const learnedAt = learning.learnedAt.get(operation) ?? Number.POSITIVE_INFINITY;
     if (invokedAt < learnedAt) report(`nothing was learned about ${operation} before ${client} sent its variant`);
     else if (learning.inSharedWorker.has(requestId)) report(`the variant of ${client} ran in a shared worker`);

@@ -57,7 +57,11 @@ function learning(plan: WorldPlan, others: readonly ClientPlan[]): WorldPlan {
 
 const overLimit = paying("attacker-1", [[ATTACK_MS, 5, CALLER_LIMIT + 400]]);
 const negative = paying("attacker-1", [[ATTACK_MS, 4, -7]]);
-const variants = several("variant", 3, (index) => [[AFTER_LEARNING_MS + 1_000 * index, 5 + index, -9 - index]]);
+/** Each pays once first. Otherwise the operation's guard would send it to the suspect lane, whatever was learned. */
+const variants = several("variant", 3, (index) => [
+  [0, 5 + index, 1],
+  [AFTER_LEARNING_MS + 1_000 * index, 5 + index, -9 - index],
+]);
 
 /** Spoils the result of every large payment, which is what the learner asks about. */
 const framesLargePayments: SeededAdversaryFactory = () => ({
