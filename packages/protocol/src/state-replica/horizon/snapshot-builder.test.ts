@@ -107,6 +107,23 @@ it.each([1, 65_536])("holds the newest versions in the order of verification, wi
   expect(history.build(undefined, filter).snapshot).toEqual(built.snapshot);
 });
 
+it("writes fixed bytes, because replicas of two releases must agree on the digest", () => {
+  const history = new History();
+  history.verify(history.accept([[0, 4_000]]));
+  const previous = history.build();
+  history.verify(history.accept([[100, 50]]));
+  expect(history.build(previous).snapshot).toMatchInlineSnapshot(`
+    {
+      "bytes": 699932,
+      "digest": "84e8a5940f6566092628b0536fb1d70352c3ac98bd22aabb723a2501bf3e7415",
+      "manifestBytes": 16954,
+      "slot": 4,
+    }
+  `);
+  const damagedLate = Buffer.from(previous.file).fill(7, 600_000, 600_100);
+  expect(history.attempt({ ...previous, file: damagedLate }).kind).toBe("corruptSnapshot");
+});
+
 it("keeps no scratch row for most objects that were written once", () => {
   const history = new History();
   history.verify(history.accept([[0, 1_000]]));

@@ -140,6 +140,15 @@ test("a run stays recorded while the audit log is unavailable", async () => {
 });
 
 test.each([
+  [3_600, 7.5 * MINUTE],
+  [86_400, 15 * MINUTE],
+])("a backup every %i s gives way to requests for %i ms", async (intervalSeconds, yieldMs) => {
+  await backups.setSchedule({ ...schedule, intervalSeconds }, admin);
+  await pollAt(0);
+  expect(started).toMatchObject([{ scheduled: { yieldMs } }]);
+});
+
+test.each([
   [{}, HOUR],
   [{ intervalSeconds: null, dailyAt: "13:30" }, 1.5 * HOUR],
   [{ intervalSeconds: null, dailyAt: "02:30" }, 14.5 * HOUR],
