@@ -48,7 +48,8 @@ function copyOf(counters: Counters, total: number, horizon: number): Reading {
   const done = horizonSlot < horizon ? snapshotFetchedBytes : replicaBytes(counters);
   const checked = horizonSlot < horizon ? 0 : scrubDoneBytes;
   const left = Math.max(0, total - done) + Math.max(0, Math.max(done, total) - checked) / CHECK_SPEEDUP;
-  return checked > 0 ? { task: "check", done: checked, total: done, left } : { task: "copy", done, total, left };
+  const run = { left, slot: horizon };
+  return checked > 0 ? { task: "check", done: checked, total: done, ...run } : { task: "copy", done, total, ...run };
 }
 
 function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading | undefined {

@@ -105,7 +105,9 @@ test("a copy that starts over from a snapshot counts only the snapshot", () => {
     role: "learner",
     counters: { historyBytes: 300 * MIB, transferBytes: (300 + second) * MIB, snapshotFetchedBytes: second * MIB },
   });
-  run(950, fetching, { ...MEMBER, horizonSlot: 7 });
+  run(100, fetching, { ...MEMBER, horizonSlot: 7 });
+  expect(lines()).toEqual([expect.stringMatching(/copying data: 100.0 MiB of 1000.0 MiB, about .* left$/)]);
+  run(850, (second) => fetching(100 + second), { ...MEMBER, horizonSlot: 7 });
   expect(lines()).toEqual([expect.stringMatching(/copying data: 950.0 MiB of 1000.0 MiB, about .* left$/)]);
 });
 

@@ -1,8 +1,9 @@
 /** Has the masters set marks and move the horizon as the policy demands (docs/internals/protocol.md §11). */
 import { type HistorySize, planRetention, type RetentionPlan } from "@redoubt/protocol";
-import { formatDuration, type RetentionMessage, type RetentionStatus } from "@redoubt/shared";
+import { formatDuration, type RetentionMessage, type RetentionStatus, type TaskProgress } from "@redoubt/shared";
+import { CopyHolds } from "./copy-holds.ts";
 import type { Evidence } from "./evidence.ts";
-import type { RetentionHold, RetentionPolicy } from "./types.ts";
+import type { HistoryHold, RetentionHold, RetentionPolicy } from "./types.ts";
 
 /** After this many unanswered rounds the masters' status is too old to act on. */
 const UNANSWERED_MAX = 10;
@@ -18,7 +19,9 @@ export interface MoverParts {
   /** Scheduled operations that were admitted from this time on may still be retried with their keys. */
   readonly keysNeededFrom: () => number | null;
   /** Running jobs that read the history from a slot on. */
-  readonly jobs: () => readonly { readonly job: string; readonly slot: number }[];
+  readonly jobs: () => readonly HistoryHold[];
+  /** The replicas' long tasks. */
+  readonly tasks: () => readonly TaskProgress[];
 }
 
 export class HorizonMover {
@@ -27,6 +30,7 @@ export class HorizonMover {
   hold: RetentionHold | null = null;
   problem: string | null = null;
   readonly #parts: MoverParts;
+  readonly #copies = new CopyHolds();
   #unanswered = 0;
 
   constructor(parts: MoverParts) {
@@ -45,7 +49,7 @@ export class HorizonMover {
     const isHeard = ++this.#unanswered <= UNANSWERED_MAX;
     const isDue = isHeard && this.#isDue(this.#plan(policy(), null));
     const evidence = isDue ? await this.#parts.evidence().catch(() => "unknown" as const) : undefined;
-    const holds = evidence === "unknown" ? [] : this.#holds(evidence);
+    const holds = !isDue || evidence === "unknown" ? [] : this.#holds(evidence);
     const keepFrom = !isDue || evidence === "unknown" ? 0 : (holds[0]?.from ?? null);
     const { markAfter, horizon, heldBy } = isHeard ? this.#plan(policy(), keepFrom) : ({} as RetentionPlan);
     const { windowMs } = this.#parts;
@@ -87,7 +91,8 @@ export class HorizonMover {
     const from = this.#parts.keysNeededFrom();
     const text = "A scheduled operation may still be retried, and must not run twice.";
     if (from !== null) holds.push({ from, hold: { reason: "scheduled-operation", text, path: "/effects" } });
-    for (const { job, slot } of this.#parts.jobs()) {
+    const copies = this.#copies.of(this.#parts.tasks(), this.status?.horizon?.slot ?? 0, performance.now());
+    for (const { job, slot } of [...this.#parts.jobs(), ...copies]) {
       const mark = this.status?.marks.find((each) => each.slot >= slot);
       if (mark) holds.push({ from: mark.at, hold: { reason: "job", text: `${job} is reading it.`, path: null } });
     }

@@ -1,6 +1,6 @@
 import type { HealthFigureRow } from "@redoubt/database";
-import type { RetentionMessage } from "@redoubt/shared";
-import { describe, expect, test } from "vitest";
+import type { RetentionMessage, TaskProgress } from "@redoubt/shared";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { throughSnapshot } from "../../application/state-explorer/horizon.ts";
 import { type Evidence, oldestEvidence } from "./evidence.ts";
 import { growthOf, readDiskSamples } from "./growth.ts";
@@ -48,12 +48,14 @@ describe("the horizon", () => {
     evidence: () => Promise<Evidence | undefined>,
     keysNeededFrom: number | null = null,
     jobSlots: number[] = [],
+    tasks: TaskProgress[] = [],
   ) {
     const sent: RetentionMessage[] = [];
     const mover = new HorizonMover({
       windowMs: DAY_MS,
       sendToMasters: (message) => sent.push(message),
       sizes: () => [],
+      tasks: () => tasks,
       evidence,
       keysNeededFrom: () => keysNeededFrom,
       jobs: () => jobSlots.map((slot) => ({ job: "A history check", slot })),
@@ -91,6 +93,43 @@ describe("the horizon", () => {
       100,
       200,
     ]);
+  });
+
+  const taskOf = (task: TaskProgress["task"], isAdvancing = true): TaskProgress => ({
+    server: "state-replica-4",
+    task,
+    unit: "bytes",
+    done: 1,
+    total: 9,
+    leftMs: null,
+    isAdvancing,
+  });
+
+  test("stays until a replica has copied and checked the data, which a move would restart", async () => {
+    const tasks = [taskOf("copy")];
+    const { mover, step } = moverWith(async () => undefined, null, [], tasks);
+    expect(await step()).not.toHaveProperty("horizon");
+    expect(mover.hold?.text).toBe("The state transfer to state-replica-4 is reading it.");
+    tasks[0] = taskOf("check");
+    expect(await step()).not.toHaveProperty("horizon");
+    tasks[0] = taskOf("snapshot");
+    expect((await step())?.horizon).toBe(200);
+  });
+
+  test.each([
+    ["has stalled", false, 15 * MINUTE_MS],
+    ["claims progress forever", true, DAY_MS],
+  ])("moves past a copy that %s, and then waits for its next attempt", async (_, isAdvancing, limitMs) => {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { mover, step } = moverWith(async () => undefined, null, [], [taskOf("copy", isAdvancing)]);
+    await step();
+    vi.advanceTimersByTime(limitMs);
+    expect(await step()).not.toHaveProperty("horizon");
+    vi.advanceTimersByTime(1);
+    expect((await step())?.horizon).toBe(200);
+    mover.take({ horizon: marks[0] as never, marks: marks.slice(1), newestAdmission: now });
+    expect(await step()).not.toHaveProperty("horizon");
   });
 
   test("stays while the incidents cannot be read", async () => {

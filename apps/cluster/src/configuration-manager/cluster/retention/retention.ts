@@ -63,6 +63,7 @@ export class Retention {
       evidence: () => parts.database.answering(oldestEvidence),
       keysNeededFrom: () => parts.effects.keysNeededFrom,
       jobs,
+      tasks: () => this.#replicas.flatMap(({ progress }) => progress ?? []),
     });
   }
 
