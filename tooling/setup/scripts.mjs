@@ -28,7 +28,7 @@ const resumable = {
   resume: "run only the parts that have no result on this commit",
   "not-passed": "run only the parts that have not passed on this commit",
   minutes: "<n>  start no further part after this time",
-  jobs: "<n>  how many cluster parts of test:full run at once (default 2, or 1 with --parts)",
+  jobs: "<n>  how many cluster parts run at once (default 2, or 1 with --parts)",
   list: "only print the parts that would run",
   report: "only print the recorded results",
 };

@@ -8,11 +8,14 @@ import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./long-tests.mjs";
  * @property {string} [e2e] a folder of e2e/, or a file without `.e2e.ts`; the part is a project of e2e/vitest.config.ts
  * @property {string[]} [unit] files of unit tests; empty for all quick ones
  * @property {boolean} [browser] Playwright runs it
+ * @property {string} [lock] a shared folder that it writes to; parts with the same one never overlap
  * @property {Record<string, string>} [env]
  * @property {string[]} [aliases] other names by which `--parts` selects it
  */
 
 const LONG = { REDOUBT_LONG_TESTS: "yes" };
+const PLAYWRIGHT = "Playwright's output";
+const RELEASES = "the builds of earlier releases";
 
 /** @type {Part[]} what `npm test` runs */
 export const usualParts = [
@@ -28,8 +31,8 @@ export const usualParts = [
 export const fullParts = [
   { name: "cluster", minutes: 9, e2e: "service/cluster" },
   { name: "basic", minutes: 10, e2e: "service/basic" },
-  { name: "browser-pages", minutes: 15, browser: true, env: { E2E_PAGES: "yes" } },
-  { name: "browser-more", minutes: 60, browser: true, env: LONG },
+  { name: "browser-pages", minutes: 15, browser: true, lock: PLAYWRIGHT, env: { E2E_PAGES: "yes" } },
+  { name: "browser-more", minutes: 60, browser: true, lock: PLAYWRIGHT, env: LONG },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
   { name: "client", minutes: 6, e2e: "conduit/client" },
   { name: "remote", minutes: 10, e2e: "access/remote" },
@@ -86,21 +89,28 @@ export const fullParts = [
   { name: "unit-more", minutes: 40, unit: SLOW_UNIT_TESTS, env: LONG },
 ];
 
-/** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
-export const releaseParts = [
-  { name: "upgrade-short", minutes: 16, e2e: "upgrade", env: { E2E_RELEASE: "740c09da", E2E_UPGRADE: "running" } },
+/** @type {Part[]} */
+const sharingReleaseParts = [
+  {
+    name: "upgrade-short",
+    minutes: 16,
+    lock: RELEASES,
+    e2e: "upgrade",
+    env: { E2E_RELEASE: "740c09da", E2E_UPGRADE: "running" },
+  },
   { name: "upgrade-examples", minutes: 10, e2e: "deployment/examples" },
-  { name: "upgrade", minutes: 40, e2e: "upgrade" },
-  { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
-  { name: "upgrade-ff5652bd", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
+  { name: "upgrade", minutes: 40, lock: RELEASES, e2e: "upgrade" },
+  { name: "upgrade-742ba4d", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
+  { name: "upgrade-ff5652bd", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
   {
     name: "upgrade-0.2.0",
     minutes: 40,
+    lock: RELEASES,
     e2e: "upgrade",
     env: { E2E_RELEASE: "740c09da" },
     aliases: ["upgrade-740c09da"],
   },
-  { name: "repair-ff5652bd", minutes: 60, e2e: "repair/bank", env: { E2E_RELEASE: "ff5652bd" } },
+  { name: "repair-ff5652bd", minutes: 60, lock: RELEASES, e2e: "repair/bank", env: { E2E_RELEASE: "ff5652bd" } },
   ...[1, 2, 3, 4, 5].map((shard) => ({
     name: `lifecycle-pairs-${shard}`,
     minutes: 90,
@@ -108,26 +118,31 @@ export const releaseParts = [
     env: { E2E_SHARD: `${shard}/5` },
     aliases: ["lifecycle-pairs"],
   })),
-  { name: "history", minutes: 40, e2e: "history" },
-  { name: "hosts-growth", minutes: 40, e2e: "hosts/growth", aliases: ["hosts"] },
+  { name: "hosts-growth", minutes: 40, lock: RELEASES, e2e: "hosts/growth", aliases: ["hosts"] },
   { name: "package", minutes: 10, e2e: "package" },
-  { name: "package-git", minutes: 30, e2e: "package", env: { E2E_FROM_GIT: "yes" } },
   { name: "package-node-22", minutes: 12, e2e: "package", env: { E2E_NODE: "22" } },
   { name: "package-node-24", minutes: 12, e2e: "package", env: { E2E_NODE: "24" } },
   { name: "chart", minutes: 20, e2e: "kubernetes/chart" },
-  { name: "kubernetes", minutes: 60, e2e: "kubernetes/kubernetes" },
-  { name: "kubernetes-upgrade", minutes: 60, e2e: "kubernetes/upgrade" },
-  { name: "hosts-failover", minutes: 50, e2e: "hosts/failover", aliases: ["hosts"] },
   { name: "takeovers-more", minutes: 30, e2e: "failover/takeovers" },
   { name: "manager-takeovers-more", minutes: 30, e2e: "failover/manager-takeovers" },
   { name: "degrees-more", minutes: 16, e2e: "replication/degrees", env: { E2E_FAULTS: "2" } },
   { name: "containment-more", minutes: 40, e2e: "containment/containment", env: { E2E_ATTEMPTS: "100" } },
+  { name: "torture-more", minutes: 50, e2e: "torture", env: { E2E_CYCLES: "100" } },
+];
+
+/** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
+export const releaseParts = [
+  ...sharingReleaseParts,
+  { name: "history", minutes: 40, e2e: "history" },
+  { name: "package-git", minutes: 30, e2e: "package", env: { E2E_FROM_GIT: "yes" } },
+  { name: "kubernetes", minutes: 60, e2e: "kubernetes/kubernetes" },
+  { name: "kubernetes-upgrade", minutes: 60, e2e: "kubernetes/upgrade" },
+  { name: "hosts-failover", minutes: 50, e2e: "hosts/failover", aliases: ["hosts"] },
   { name: "busy", minutes: 24, e2e: "containment/busy" },
   { name: "under-attack", minutes: 40, e2e: "containment/under-attack" },
   { name: "learning", minutes: 30, e2e: "screening/learning" },
   { name: "retention-bench", minutes: 120, e2e: "storage/retention-soak" },
   { name: "soak", minutes: 240, e2e: "storage/soak" },
-  { name: "torture-more", minutes: 50, e2e: "torture", env: { E2E_CYCLES: "100" } },
   { name: "attack", minutes: 24, unit: ATTACK_TESTS, env: LONG },
   { name: "mutants", minutes: 60, e2e: "simulator/mutants" },
   { name: "simulate-more", minutes: 60, e2e: "simulator/seeds", env: { E2E_SEEDS: "3000", E2E_FROM: "201" } },
@@ -136,4 +151,4 @@ export const releaseParts = [
 export const allParts = [...usualParts, ...fullParts, ...releaseParts];
 
 /** These may run side by side. The others use every core, or measure speed. */
-export const sharingParts = fullParts.filter(({ unit }) => unit === undefined);
+export const sharingParts = [...fullParts.filter(({ unit }) => unit === undefined), ...sharingReleaseParts];

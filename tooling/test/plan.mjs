@@ -98,8 +98,8 @@ export function partsToRun(parts, selection, results, commit) {
 
 /**
  * Runs the parts in order. Consecutive parts that can share the machine run `jobs` at a time, the longest first, so that
- * none is left to run alone at the end. Browser parts never overlap, because Playwright empties their output folder.
- * @template {{ minutes: number, browser?: boolean }} Part
+ * none is left to run alone at the end. Parts with the same lock never overlap.
+ * @template {{ minutes: number, lock?: string }} Part
  * @param {Part[]} parts
  * @param {{ jobs: number, sharing: Part[] }} options
  * @param {(part: Part) => Promise<void>} run
@@ -113,8 +113,8 @@ export async function runSideBySide(parts, { jobs, sharing }, run) {
     /** @type {Map<Part, Promise<unknown>>} */
     const running = new Map();
     while (group.length + running.size > 0) {
-      const hasBrowser = [...running.keys()].some(({ browser }) => browser);
-      const next = running.size < jobs ? group.find(({ browser }) => !(browser && hasBrowser)) : undefined;
+      const held = [...running.keys()].map(({ lock }) => lock);
+      const next = running.size < jobs ? group.find(({ lock }) => !(lock && held.includes(lock))) : undefined;
       if (next === undefined) await Promise.race(running.values());
       else {
         group.splice(group.indexOf(next), 1);

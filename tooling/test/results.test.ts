@@ -97,8 +97,8 @@ describe("flags", () => {
 describe("parts that share the machine", () => {
   const sharing = [
     { name: "short", minutes: 1 },
-    { name: "pages", minutes: 5, browser: true },
-    { name: "scenarios", minutes: 9, browser: true },
+    { name: "pages", minutes: 5, lock: "output" },
+    { name: "scenarios", minutes: 9, lock: "output" },
     { name: "middle", minutes: 2 },
   ];
   const parts = [{ name: "first", minutes: 1 }, ...sharing, { name: "last", minutes: 99 }];
@@ -118,7 +118,7 @@ describe("parts that share the machine", () => {
     return seen;
   }
 
-  it("run two at a time, the longest first, but never two browsers or beside another kind of part", async () => {
+  it("run two at a time, the longest first, but never two with one lock or beside another kind of part", async () => {
     expect(await overlaps(2)).toEqual([
       "first",
       "scenarios",
