@@ -71,7 +71,10 @@ export abstract class Cluster extends CommandLine {
     const limitMs = method === "GET" ? QUERY_LIMIT_MS : WAIT_MS;
     for (const deadline = performance.now() + FAILOVER_MS; ; await pause(100))
       try {
-        const { status, text } = await send(await this.administrator(), path, { ...options, limitMs });
+        const administrator = await this.administrator();
+        // The HTTPS port serves the console too, so the API is below /api there.
+        const prefix = administrator.secure ? "/api" : "";
+        const { status, text } = await send(administrator, `${prefix}${path}`, { ...options, limitMs });
         return new Response(text, { status });
       } catch (error) {
         const { code } = error as NodeJS.ErrnoException;
