@@ -86,7 +86,8 @@ export const call = (caller: Caller, operation: string, input: unknown, idempote
     headers: idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey },
   });
 
-const REPEATED = new Set([429, 503, 504]);
+/** Only a load balancer sends 502, when its connection to a regulator breaks. */
+const REPEATED = new Set([429, 502, 503, 504]);
 
 /**
  * Retries one operation with the same idempotency key until the response is not retryable.
