@@ -14,7 +14,6 @@ import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./long-tests.mjs";
  */
 
 const LONG = { REDOUBT_LONG_TESTS: "yes" };
-const PLAYWRIGHT = "Playwright's output";
 const RELEASES = "the builds of earlier releases";
 
 /** @type {Part[]} what `npm test` runs */
@@ -27,12 +26,10 @@ export const usualParts = [
   { name: "browser", minutes: 10, browser: true },
 ];
 
-/** @type {Part[]} what `npm run test:full` adds: every other behaviour */
-export const fullParts = [
+/** @type {Part[]} */
+const sharingFullParts = [
   { name: "cluster", minutes: 9, e2e: "service/cluster" },
   { name: "basic", minutes: 10, e2e: "service/basic" },
-  { name: "browser-pages", minutes: 15, browser: true, lock: PLAYWRIGHT, env: { E2E_PAGES: "yes" } },
-  { name: "browser-more", minutes: 60, browser: true, lock: PLAYWRIGHT, env: LONG },
   { name: "accounts", minutes: 16, e2e: "access/accounts" },
   { name: "client", minutes: 6, e2e: "conduit/client" },
   { name: "remote", minutes: 10, e2e: "access/remote" },
@@ -45,7 +42,6 @@ export const fullParts = [
   { name: "reads", minutes: 16, e2e: "conduit/reads" },
   { name: "containment", minutes: 16, e2e: "containment/containment" },
   { name: "convictions", minutes: 12, e2e: "containment/convictions" },
-  { name: "drills", minutes: 60, e2e: "containment/drills" },
   { name: "author", minutes: 10, e2e: "deployment/author" },
   { name: "versions", minutes: 10, e2e: "deployment/versions" },
   { name: "effects", minutes: 16, e2e: "effects/effects" },
@@ -86,6 +82,15 @@ export const fullParts = [
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
   { name: "torture", minutes: 10, e2e: "torture" },
+];
+
+/** @type {Part[]} what `npm run test:full` adds: every other behaviour */
+export const fullParts = [
+  ...sharingFullParts,
+  { name: "browser-pages", minutes: 15, browser: true, env: { E2E_PAGES: "yes" } },
+  { name: "browser-more", minutes: 60, browser: true, env: LONG },
+  // Drills time the failover of a silent server, which the regulator postpones while all cores are busy.
+  { name: "drills", minutes: 60, e2e: "containment/drills" },
   { name: "unit-more", minutes: 40, unit: SLOW_UNIT_TESTS, env: LONG },
 ];
 
@@ -150,5 +155,5 @@ export const releaseParts = [
 
 export const allParts = [...usualParts, ...fullParts, ...releaseParts];
 
-/** These may run side by side. The others use every core, or measure speed. */
-export const sharingParts = [...fullParts.filter(({ unit }) => unit === undefined), ...sharingReleaseParts];
+/** These may run side by side. The others use every core, as Chromium does, or measure speed. */
+export const sharingParts = [...sharingFullParts, ...sharingReleaseParts];
