@@ -2,8 +2,9 @@
  * Which cached queries each event invalidates. Covers the whole catalogue: a new kind of event must be handled here.
  */
 import type { FeedEventKind } from "@redoubt/shared";
+import type { Query, QueryClient } from "@tanstack/react-query";
 
-export type Subject =
+type Subject =
   | "cluster"
   | "degrees"
   | "quarantine"
@@ -50,3 +51,30 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
 
 /** Queries that completed requests invalidate. Only the counters signal this: versions are too many for events. */
 export const touchedByTraffic: readonly Subject[] = ["state", "masters"];
+
+/** Events come in bursts; one refetch per burst is enough. */
+const batchMs = 120;
+
+/**
+ * A query that is being fetched is invalidated only after its reply. Invalidation discards a running fetch, so a steady
+ * stream of events would otherwise keep a slow query from ever updating.
+ */
+export function batchedInvalidation(queryClient: QueryClient): (subjects: readonly Subject[]) => void {
+  const touched = new Set<Subject>();
+  let postponed: readonly Query[] = [];
+  let timer: ReturnType<typeof setTimeout> | null = null;
+  const isTouched = ({ queryKey: [path] }: Query): boolean => Array.isArray(path) && touched.has(path[0]);
+  const flush = (): void => {
+    const stale = queryClient
+      .getQueryCache()
+      .findAll({ predicate: (query) => isTouched(query) || postponed.includes(query) });
+    touched.clear();
+    postponed = stale.filter(({ state }) => state.fetchStatus === "fetching");
+    timer = postponed.length > 0 ? setTimeout(flush, batchMs) : null;
+    void queryClient.invalidateQueries({ predicate: (query) => stale.includes(query) && !postponed.includes(query) });
+  };
+  return (subjects) => {
+    for (const subject of subjects) touched.add(subject);
+    if (touched.size > 0) timer ??= setTimeout(flush, batchMs);
+  };
+}

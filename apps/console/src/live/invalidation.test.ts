@@ -1,0 +1,59 @@
+import { QueryObserver } from "@tanstack/react-query";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { batchedInvalidation } from "./invalidation.ts";
+import { makeQueryClient } from "./query-client.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** A page with one query of the quarantine for each latency. */
+function openPage(...latenciesMs: number[]) {
+  const client = makeQueryClient();
+  const refresh = batchedInvalidation(client);
+  const manager = { count: 0, running: 0, mostRunning: 0 };
+  const observers = latenciesMs.map((ms) => {
+    const queryFn = async () => {
+      const { count } = manager;
+      manager.mostRunning = Math.max(manager.mostRunning, ++manager.running);
+      await new Promise((resolve) => setTimeout(resolve, ms));
+      manager.running--;
+      return count;
+    };
+    return new QueryObserver(client, { queryKey: [["quarantine", "groups"], ms], queryFn });
+  });
+  for (const observer of observers) observer.subscribe(() => {});
+  const add = () => {
+    manager.count++;
+    refresh(["quarantine"]);
+  };
+  return { manager, add, shown: () => observers.map((observer) => observer.getCurrentResult().data) };
+}
+
+test("a slow query updates during a stream of events, with one request at a time", async () => {
+  const { manager, add, shown } = openPage(500);
+  await vi.advanceTimersByTimeAsync(500);
+  for (let event = 0; event < 100; event++) {
+    add();
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  expect(shown()[0]).toBeGreaterThan(85);
+  await vi.advanceTimersByTimeAsync(1_200);
+  expect(shown()).toEqual([100]);
+  expect(manager).toMatchObject({ mostRunning: 1, running: 0 });
+});
+
+test("an event during a query's first fetch is not lost", async () => {
+  const { add, shown } = openPage(500);
+  add();
+  await vi.advanceTimersByTimeAsync(1_200);
+  expect(shown()).toEqual([1]);
+});
+
+test("a query that hangs does not delay the others", async () => {
+  const { add, shown } = openPage(60_000, 10);
+  for (const count of [1, 2]) {
+    add();
+    await vi.advanceTimersByTimeAsync(200);
+    expect(shown()).toEqual([undefined, count]);
+  }
+});
