@@ -46,6 +46,12 @@ test("@long 200 held requests are released in their order, each with its result"
   await expect(dialog).toContainText("The 200 requests run one after another");
   await expect(dialog.getByRole("listitem")).toHaveCount(2);
   await dialog.getByLabel("Reason").fill("the payroll is honest");
+  // The live feed empties the table before the reply arrives.
+  await page.route(/quarantine\.decide/, async (route) => {
+    const response = await route.fetch({ timeout: 60_000 });
+    await expect(page.getByText("Nothing matches these filters")).toBeVisible();
+    await route.fulfill({ response });
+  });
   await dialog.getByRole("button", { name: "Run them" }).click();
 
   await expect(page.getByRole("heading", { name: "Release of 200 requests" })).toBeVisible({ timeout: 60_000 });

@@ -1,7 +1,7 @@
 "use client";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { useSearchParams } from "next/navigation";
-import { useCallback } from "react";
+import { useRouter, useSearchParams } from "next/navigation";
+import { useCallback, useState } from "react";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
@@ -10,10 +10,12 @@ import { inert } from "@/text/inert";
 import { CommandLine } from "@/ui/hash";
 import { Empty, PageHeader } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
+import { useReason } from "../shell/reason-field";
+import { type Decided, DecisionDialog } from "./decision-dialog";
 import { FilterBar } from "./filter-bar";
 import { type Filters, listInput, noFilters, readFilters, writeFilters } from "./filters";
 import { RecentJobs } from "./jobs";
-import { QuarantineTable } from "./quarantine-table";
+import { type BulkDecision, QuarantineTable } from "./quarantine-table";
 import { TwoPersonRule } from "./two-person-rule";
 
 export function QuarantinePanel() {
@@ -24,6 +26,8 @@ export function QuarantinePanel() {
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
+  // The dialog must outlive the table, whose last row can be gone before the decision's reply arrives.
+  const [deciding, setDeciding] = useState<BulkDecision | null>(null);
   // Next tracks the URL without reloading the page; the list fetches its own data.
   const change = useCallback((next: Filters) => {
     window.history.replaceState(null, "", `/quarantine${writeFilters(next)}`);
@@ -47,7 +51,7 @@ export function QuarantinePanel() {
               decided={data.counts.confirmed + data.counts.rejected + data.counts.released}
             />
           ) : (
-            <QuarantineTable key={filters.by} filters={filters} groups={data.groups} />
+            <QuarantineTable key={filters.by} filters={filters} groups={data.groups} onDecide={setDeciding} />
           )}
           <p className="mt-2 text-ink-faint text-xs" hidden={data.total === 0}>
             {plural(data.total, "request matches", "requests match")}
@@ -58,6 +62,7 @@ export function QuarantinePanel() {
           </p>
         </>
       )}
+      <BulkDialog deciding={deciding} onClose={() => setDeciding(null)} />
       <div className="mt-8 grid items-start gap-8 lg:grid-cols-2">
         <RecentJobs />
         <TwoPersonRule />
@@ -67,6 +72,19 @@ export function QuarantinePanel() {
       </div>
     </>
   );
+}
+
+function BulkDialog({ deciding, onClose }: { deciding: BulkDecision | null; onClose: () => void }) {
+  const reason = useReason("bulk reason");
+  const router = useRouter();
+  if (deciding === null) return null;
+  const close = (done?: Decided) => {
+    onClose();
+    if (done) deciding.onDone();
+    if (done?.state === "waiting-second") router.push("/approvals");
+    if (done?.jobId && done.runs.length > 0) router.push(`/quarantine/jobs/${done.jobId}`);
+  };
+  return <DecisionDialog deciding={deciding} reason={reason} onClose={close} />;
 }
 
 function Nothing({ filtered, decided }: { filtered: boolean; decided: number }) {

@@ -8,7 +8,6 @@ import {
   stopText,
 } from "@redoubt/shared";
 import Link from "next/link";
-import { useRouter } from "next/navigation";
 import { useState } from "react";
 import type { QuarantineGroup } from "@/live/types";
 import { formatCount, plural } from "@/text/format";
@@ -18,16 +17,25 @@ import { classes } from "@/ui/classes";
 import { Badge, Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
-import { useReason } from "../shell/reason-field";
 import { usePermission } from "../shell/use-permission";
-import { choiceTitle, type Decided, type Deciding, DecisionDialog } from "./decision-dialog";
+import { choiceTitle, type Deciding } from "./decision-dialog";
 import { type Filters, writeFilters } from "./filters";
 import { holdRows } from "./held-rows";
 import { listed, stateTones } from "./words";
 
 const note = "block font-normal text-2xs text-ink-faint leading-[14px]";
 
-export function QuarantineTable({ groups, filters }: { groups: readonly QuarantineGroup[]; filters: Filters }) {
+export interface BulkDecision extends Deciding {
+  onDone: () => void;
+}
+
+interface QuarantineTableProps {
+  groups: readonly QuarantineGroup[];
+  filters: Filters;
+  onDecide: (decision: BulkDecision) => void;
+}
+
+export function QuarantineTable({ groups, filters, onDecide }: QuarantineTableProps) {
   const mayDecide = usePermission("quarantine.confirm");
   const [frozen, setFrozen] = useState<readonly QuarantineGroup[] | null>(null);
   const [firstSeen] = useState(() => new Set(groups.map(({ key }) => key)));
@@ -39,7 +47,9 @@ export function QuarantineTable({ groups, filters }: { groups: readonly Quaranti
   return (
     <>
       <div className="my-2 flex min-h-9 flex-wrap items-center justify-between gap-2">
-        {mayDecide && <BulkActions undecided={undecided} selected={selected} onSelect={setSelected} />}
+        {mayDecide && (
+          <BulkActions undecided={undecided} selected={selected} onSelect={setSelected} onDecide={onDecide} />
+        )}
         <div aria-live="polite">
           {waiting > 0 && (
             <Button look="primary" size="sm" className="rounded-full" onClick={() => setFrozen(groups)}>
@@ -67,16 +77,13 @@ export function QuarantineTable({ groups, filters }: { groups: readonly Quaranti
   );
 }
 
-interface BulkActionsProps {
+interface BulkActionsProps extends Pick<QuarantineTableProps, "onDecide"> {
   undecided: readonly QuarantineGroup[];
   selected: readonly string[];
   onSelect: (keys: readonly string[]) => void;
 }
 
-function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
-  const reason = useReason("bulk reason");
-  const router = useRouter();
-  const [deciding, setDeciding] = useState<Deciding | null>(null);
+function BulkActions({ undecided, selected, onSelect, onDecide }: BulkActionsProps) {
   const chosen = undecided.filter(({ key }) => selected.includes(key));
   const count = chosen.reduce((sum, { undecidedIds }) => sum + undecidedIds.length, 0);
   const findings = chosen.flatMap((group) => group.findings);
@@ -91,13 +98,7 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
     const clients = listed([...new Set(chosen.flatMap((group) => group.clients))]);
     const rest = isCut ? ` One decision covers at most ${REVIEW_REQUESTS_MAX} requests; repeat it for the rest.` : "";
     const about = `${plural(chosen.length, "group")} from ${clients}.${rest}`;
-    setDeciding({ choice, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), about, findings });
-  };
-  const close = (done?: Decided) => {
-    setDeciding(null);
-    if (done) onSelect([]);
-    if (done?.state === "waiting-second") router.push("/approvals");
-    if (done?.jobId && done.runs.length > 0) router.push(`/quarantine/jobs/${done.jobId}`);
+    onDecide({ choice, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), about, findings, onDone: () => onSelect([]) });
   };
   return (
     <section aria-label="Bulk decision" className="flex flex-wrap items-center gap-2">
@@ -120,7 +121,6 @@ function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
         </Button>
       ))}
       {chosen.length > 0 && <span className="text-ink-soft text-xs">{plural(count, "request")} selected</span>}
-      {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={close} />}
     </section>
   );
 }
