@@ -11,11 +11,18 @@ function openPage(...latenciesMs: number[]) {
   const client = makeQueryClient();
   const refresh = batchedInvalidation(client);
   const manager = { count: 0, running: 0, mostRunning: 0 };
+  const replies: { dueAt: number; send: () => void }[] = [];
+  const advance = async (ms: number) => {
+    for (let passed = 0; passed < ms; passed += 10) {
+      await vi.advanceTimersByTimeAsync(10);
+      for (const { dueAt, send } of replies) if (dueAt <= Date.now()) send();
+    }
+  };
   const observers = latenciesMs.map((ms) => {
     const queryFn = async () => {
       const { count } = manager;
       manager.mostRunning = Math.max(manager.mostRunning, ++manager.running);
-      await new Promise((resolve) => setTimeout(resolve, ms));
+      await new Promise<void>((send) => replies.push({ dueAt: Date.now() + ms, send }));
       manager.running--;
       return count;
     };
@@ -26,34 +33,34 @@ function openPage(...latenciesMs: number[]) {
     manager.count++;
     refresh(["quarantine"]);
   };
-  return { manager, add, shown: () => observers.map((observer) => observer.getCurrentResult().data) };
+  return { manager, add, advance, shown: () => observers.map((observer) => observer.getCurrentResult().data) };
 }
 
 test("a slow query updates during a stream of events, with one request at a time", async () => {
-  const { manager, add, shown } = openPage(500);
-  await vi.advanceTimersByTimeAsync(500);
+  const { manager, add, advance, shown } = openPage(500);
+  await advance(500);
   for (let event = 0; event < 100; event++) {
     add();
-    await vi.advanceTimersByTimeAsync(100);
+    await advance(100);
   }
   expect(shown()[0]).toBeGreaterThan(85);
-  await vi.advanceTimersByTimeAsync(1_200);
+  await advance(1_200);
   expect(shown()).toEqual([100]);
   expect(manager).toMatchObject({ mostRunning: 1, running: 0 });
 });
 
 test("an event during a query's first fetch is not lost", async () => {
-  const { add, shown } = openPage(500);
+  const { add, advance, shown } = openPage(500);
   add();
-  await vi.advanceTimersByTimeAsync(1_200);
+  await advance(1_200);
   expect(shown()).toEqual([1]);
 });
 
 test("a query that hangs does not delay the others", async () => {
-  const { add, shown } = openPage(60_000, 10);
+  const { add, advance, shown } = openPage(60_000, 10);
   for (const count of [1, 2]) {
     add();
-    await vi.advanceTimersByTimeAsync(200);
+    await advance(200);
     expect(shown()).toEqual([undefined, count]);
   }
 });

@@ -75,6 +75,6 @@ export function batchedInvalidation(queryClient: QueryClient): (subjects: readon
   };
   return (subjects) => {
     for (const subject of subjects) touched.add(subject);
-    if (touched.size > 0) timer ??= setTimeout(flush, batchMs);
+    if (touched.size > 0 && timer === null) timer = setTimeout(flush, batchMs);
   };
 }
