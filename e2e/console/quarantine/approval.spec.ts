@@ -42,6 +42,21 @@ async function answer(page: Page, name: "Approve" | "Decline" | "Withdraw"): Pro
   await expect(dialog).toHaveCount(0);
 }
 
+/** The live feed removes the card and its dialog before the call fails. */
+async function withdrawAndLoseReply(page: Page): Promise<void> {
+  await page.route(/approvals\.withdraw/, async (route) => {
+    await route.fetch();
+    await expect(page.getByRole("dialog")).toHaveCount(0);
+    await route.abort();
+  });
+  await answer(page, "Withdraw");
+  const banner = page.getByRole("alert").filter({ hasText: "after its form had closed" });
+  await expect(banner).toContainText("may or may not have taken effect");
+  await expectAccessible(page, "the error of a closed form");
+  await banner.getByRole("button", { name: "Dismiss" }).click();
+  await expect(banner).toHaveCount(0);
+}
+
 test("a second person follows the link in a mail and approves a release, which runs", async ({
   page,
   browser,
@@ -64,7 +79,7 @@ test("a second person follows the link in a mail and approves a release, which r
 
     await openLive(page, `/quarantine/${requestId}`);
     await decide(page, "Run it", "by mistake");
-    await answer(page, "Withdraw");
+    await withdrawAndLoseReply(page);
     await decide(page, "Run it", "a known customer");
     await expect(page.getByRole("article")).toContainText("Mailed to");
     await expectAccessible(page, "a request that awaits approval");

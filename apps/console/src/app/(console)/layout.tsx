@@ -2,6 +2,7 @@ import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { ConnectionBanner } from "@/features/shell/connection-banner";
 import { DevelopmentNotice } from "@/features/shell/development-notice";
+import { LateErrorBanner } from "@/features/shell/late-error-banner";
 import { openIncidentsInput, undecidedInput } from "@/features/shell/open-counts";
 import { SectionTabs } from "@/features/shell/section-tabs";
 import { Sidebar } from "@/features/shell/sidebar";
@@ -47,6 +48,7 @@ export default async function ConsoleLayout({ children }: { children: ReactNode 
             <main id="content" className="mx-auto w-full max-w-[1480px] px-4 py-6 sm:px-6">
               {children}
             </main>
+            <LateErrorBanner />
           </div>
         </div>
       </HydrationBoundary>
