@@ -217,6 +217,12 @@ export class StateLink {
     return answers.flat();
   }
 
+  /** The newest changes that await the masters' decision on one replica; none if it times out. */
+  async pendingOn(server: ServerName, search: Pick<ChangeSearch, "limit" | "to">): Promise<ChangeDescription[]> {
+    const answer = await this.#askChanges(server, { ...search, reads: false, verified: [] });
+    return answer?.changes.filter(({ status }) => status === "pending") ?? [];
+  }
+
   /** The reads and writes of these verified requests, from the disk of the first replica that answers. */
   async verifiedChanges(verified: readonly RequestId[]): Promise<readonly ChangeDescription[] | undefined> {
     if (verified.length === 0) return [];

@@ -11,6 +11,7 @@ import type { HistoryHold } from "../../cluster/retention/types.ts";
 import { ChangeValues, type PlacedRecord } from "./change-values.ts";
 import { comparePlaces, cursorAfterSlot, cursorOf, type Place, parseCursor } from "./cursor.ts";
 import { DecidedOrder, droppedHistory } from "./decided-order.ts";
+import { awaitPendingChanges } from "./pending-changes.ts";
 import type { History, HistoryCursor, HistoryPage, HistoryRange, HistoryStart, HistoryValue } from "./stream-types.ts";
 import { type NeededVersion, type RecordSources, VerifiedRecords } from "./verified-records.ts";
 
@@ -21,17 +22,19 @@ const PAUSE_SHARE = 0.4;
 const PAUSE_MS_MAX = 1_000;
 
 export interface HistoryParts extends RecordSources {
-  readonly state: Pick<StateLink, "masters" | "ask" | "replicas" | "readHistory">;
+  readonly state: Pick<StateLink, "masters" | "ask" | "replicas" | "readHistory" | "pendingOn">;
   readonly hasTraffic: () => boolean;
 }
 
 export class HistoryReader implements History {
+  readonly #state: HistoryParts["state"];
   readonly #order: DecidedOrder;
   readonly #records: VerifiedRecords;
   readonly #hasTraffic: () => boolean;
   readonly #holds = new Set<HistoryHold>();
 
   constructor(parts: HistoryParts) {
+    this.#state = parts.state;
     this.#order = new DecidedOrder(parts.state);
     this.#records = new VerifiedRecords(parts);
     this.#hasTraffic = parts.hasTraffic;
@@ -53,6 +56,7 @@ export class HistoryReader implements History {
   }
 
   async end(): Promise<HistoryCursor> {
+    await awaitPendingChanges(this.#state);
     return cursorAfterSlot((await this.#order.bounds()).decidedThrough);
   }
 

@@ -41,6 +41,7 @@ export class StoredHistory {
     state: {
       masters: ["state-master-1"],
       replicas: REPLICAS,
+      pendingOn: async () => [],
       ask: async (_master, question) => this.#answer(question as HistoryQuestion),
       readHistory: async (replica, read) => (replica === REPLICAS[0] ? this.lie(this.#send(read)) : this.#send(read)),
     },

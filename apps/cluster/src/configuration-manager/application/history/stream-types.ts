@@ -55,7 +55,7 @@ export interface HistoryPage {
 export interface HistoryRange {
   /** Default: the start of history. */
   readonly from?: HistoryCursor | undefined;
-  /** Default: the end of history when reading begins. */
+  /** Default: after what the masters have verified when reading begins. */
   readonly to?: HistoryCursor | undefined;
   /** What holds the horizon back meanwhile, such as "A history check". */
   readonly job: string;
@@ -79,7 +79,7 @@ export interface History {
   /** Holds the horizon back until the loop ends. The last page's cursor is the end of the range. */
   read(range: HistoryRange): AsyncGenerator<HistoryPage, void>;
   start(): Promise<HistoryStart>;
-  /** After everything that the masters have verified. A reply may be released a moment before that. */
+  /** After every request that has been answered, unless the masters cannot verify it in time. */
   end(): Promise<HistoryCursor>;
   /** Before the first change that was verified at or after this time. Refuses a time before the horizon. */
   cursorAt(time: number): Promise<HistoryCursor>;

@@ -328,7 +328,7 @@ export class Repairs {
     };
     const release = history.hold(JOB, begin.cursor);
     try {
-      await extend(this.#parts, planner, { signal, onPage });
+      await extend(this.#parts, planner, { signal, onPage, to: await history.end() });
       await partsOf(planner, currentVersion(), record.id, false);
     } finally {
       release();
