@@ -76,8 +76,6 @@ const sharingFullParts = [
   { name: "durable-parts", minutes: 60, e2e: "storage/durable-parts" },
   { name: "external-databases", minutes: 10, e2e: "storage/external-databases" },
   { name: "files", minutes: 10, e2e: "files" },
-  { name: "import-export", minutes: 40, e2e: "storage/import-export" },
-  { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
   { name: "invariants", minutes: 15, e2e: "storage/invariants" },
   { name: "retention", minutes: 20, e2e: "storage/retention" },
   { name: "stores", minutes: 20, e2e: "storage/stores", aliases: ["wipe"] },
@@ -91,6 +89,9 @@ export const fullParts = [
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   // Drills time the failover of a silent server, which the regulator postpones while all cores are busy.
   { name: "drills", minutes: 60, e2e: "containment/drills" },
+  // These two compare the speed of one period with that of another.
+  { name: "import-export", minutes: 40, e2e: "storage/import-export" },
+  { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
   { name: "unit-more", minutes: 40, unit: SLOW_UNIT_TESTS, env: LONG },
 ];
 
