@@ -29,7 +29,8 @@ async function finished(started: Promise<{ id: number }>) {
 check("a search finds a request that has just been answered", async () => {
   for (let round = 0; round < ROUNDS; round++) {
     const requestId = await deposit();
-    expect((await cluster.api.history.search.query({ filter: { requestId } })).changes).toHaveLength(1);
+    const filter = round % 2 === 0 ? { requestId } : { requestId, until: new Date().toISOString() };
+    expect((await cluster.api.history.search.query({ filter })).changes).toHaveLength(1);
   }
 });
 

@@ -74,7 +74,9 @@ export async function rangeOf(history: History, filter: HistoryFilter): Promise<
   const earliestOf = (time: number): number => Math.min(time, Math.max(time - VERIFIED_WITHIN_MS, droppedBefore ?? 0));
   if (until !== undefined && Date.parse(until) < (droppedBefore ?? 0)) await history.cursorAt(Date.parse(until));
   const from = since === undefined ? start : await history.cursorAt(earliestOf(Date.parse(since)));
-  const last = until === undefined ? undefined : await history.cursorAt(Date.parse(until) + VERIFIED_WITHIN_MS);
+  const verifiedBy = until === undefined ? Infinity : Date.parse(until) + VERIFIED_WITHIN_MS;
+  // A time that has not come yet has no cursor.
+  const last = verifiedBy < Date.now() ? await history.cursorAt(verifiedBy) : undefined;
   const end = await history.end();
   return { from, to: last !== undefined && compareCursors(last, end) < 0 ? last : end, select: selectorOf(filter) };
 }
