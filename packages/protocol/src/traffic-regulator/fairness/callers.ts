@@ -88,7 +88,24 @@ export class Caller extends Party {
   }
 }
 
-const lighterOf = (one: Caller | undefined, other: Caller): Caller => (one && one.level <= other.level ? one : other);
+/** The two lowest levels of a sample. A burst must not raise the level that it is compared with. */
+class Lightest {
+  #caller: Caller | undefined;
+  #level = Infinity;
+  #nextLevel = Infinity;
+
+  add(caller: Caller): void {
+    const { level } = caller;
+    this.#nextLevel = Math.min(this.#nextLevel, Math.max(this.#level, level));
+    if (level >= this.#level) return;
+    this.#caller = caller;
+    this.#level = level;
+  }
+
+  levelWithout(caller: Caller): number {
+    return caller === this.#caller ? this.#nextLevel : this.#level;
+  }
+}
 
 export class Callers {
   readonly policies = new Policies();
@@ -104,8 +121,8 @@ export class Callers {
   readonly #operations = new Map<string, Usage>();
   readonly #newAccountsBusy = new Streak();
   /** At the last sample: of all active callers, and of the established users and clients. */
-  #lightest: Caller | undefined;
-  #lightestProven: Caller | undefined;
+  #lightest = new Lightest();
+  #lightestProven = new Lightest();
   #decayedAt: number | undefined;
   /** The time that the usage covers, decayed like it. */
   #usageMs = 0;
@@ -158,14 +175,14 @@ export class Callers {
   #judgeCaller(caller: Caller): void {
     const lightest = caller.isEndUser ? this.#lightest : this.#lightestProven;
     const factor = this.hasBacklog && caller.class === "established" ? BACKLOG_FACTOR : 1;
-    caller.judge(lightest?.level ?? Infinity, factor * HEAVY_DEMAND_MIN);
+    caller.judge(lightest.levelWithout(caller), factor * HEAVY_DEMAND_MIN);
   }
 
   /** Samples the demands, `elapsedMs` after the last sample, and decides who is heavy. */
   judge(now: number, elapsedMs: number): void {
     const share = 1 - Math.exp(-elapsedMs / AVERAGE_MS);
-    this.#lightest = undefined;
-    this.#lightestProven = undefined;
+    this.#lightest = new Lightest();
+    this.#lightestProven = new Lightest();
     for (const caller of this.#active) {
       if (caller.running + caller.waiting === 0 && now - caller.activeAt > ACTIVE_MS) {
         this.#active.delete(caller);
@@ -174,8 +191,8 @@ export class Callers {
       caller.averageDemand += (caller.demand - caller.averageDemand) * share;
       if (caller.class === "system") continue;
       // The members of a flood are each light, but must not get others held back.
-      if (!caller.group.isHeavy) this.#lightest = lighterOf(this.#lightest, caller);
-      if (!caller.isUnproven) this.#lightestProven = lighterOf(this.#lightestProven, caller);
+      if (!caller.group.isHeavy) this.#lightest.add(caller);
+      if (!caller.isUnproven) this.#lightestProven.add(caller);
     }
     for (const caller of this.#active) this.#judgeCaller(caller);
     this.#judgeClasses(share, now);

@@ -95,6 +95,28 @@ test("an anonymous caller cannot get a client with a key held back", () => {
   expect(report.callers[0]).toMatchObject({ name: "shop", heldBackSeconds: 0, waiting: 0 });
 });
 
+test.each([
+  { bursting: ["bob"], light: ["ann"], started: [1] },
+  { bursting: ["bob", "eve", "max"], light: ["ann"], started: [1, 1, 1] },
+  { bursting: ["bob"], light: [], started: [16] },
+])("a burst of $bursting after a very cheap request starts $started at once beside $light", (each) => {
+  const scheduler = new Scheduler<Turn>();
+  const send = (name: string, characters: number, now: number) => {
+    const request = { exchange: "", address: "", operation: "any", inputText: "x".repeat(characters) };
+    const turn = scheduler.arrive(request, name, "established", "", now);
+    if (scheduler.mayStart(turn, now)) scheduler.start(turn, turn, now);
+    else scheduler.enqueue(turn, 500, now);
+    return turn;
+  };
+  for (const name of each.light) scheduler.end(send(name, 5_000, 0), 0);
+  // Such as the check of a token.
+  for (const name of each.bursting) scheduler.end(send(name, 0, 0), 0);
+  scheduler.review(50, { waitMaxMs: 8_000, hasBacklog: false, isSetAside: () => false });
+  for (let count = 0; count < 30; count++) for (const name of each.bursting) send(name, 1_600_000, 60);
+  const running = each.bursting.map((name) => scheduler.callers.of(name, "established", 60).running);
+  expect(running).toEqual(each.started);
+});
+
 test("a weight of three gives three times the share", () => {
   const loads = ["a", "b"].map((name): Load => ({ name, class: "client", connections: 100, ms: 10 }));
   expect(run(loads, [{ scope: "caller", name: "a", weight: 3 }]).figures[0]?.share).toBeCloseTo(0.75, 1);
