@@ -84,7 +84,12 @@ export function decodeArchiveTable(bytes: Buffer): ArchiveTable | undefined {
 }
 
 /** Compresses a segment whose records start at `offsets`; `usedBytes` is where its last record ends. */
-export async function encodeArchive(segment: Buffer, offsets: readonly number[], usedBytes: number): Promise<Buffer> {
+export async function encodeArchive(
+  segment: Buffer,
+  offsets: readonly number[],
+  usedBytes: number,
+  afterBlock?: (bytes: number) => Promise<void>,
+): Promise<Buffer> {
   const plain: { offset: number; firstIndex: number; through: number }[] = [];
   for (const [index, offset] of offsets.entries()) {
     const through = offsets[index + 1] ?? usedBytes;
@@ -109,6 +114,7 @@ export async function encodeArchive(segment: Buffer, offsets: readonly number[],
       head.writeUInt32LE(value, row + 4 * column);
     pieces.push(compressed);
     filePosition += compressed.length;
+    await afterBlock?.(through - offset);
   }
   head.writeUInt32LE(crc32c(head, at + 12), at + 8);
   return Buffer.concat(pieces);
@@ -120,7 +126,7 @@ function compressBlock(bytes: Buffer): Promise<Buffer> {
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
     [constants.BROTLI_PARAM_LGWIN]: 17,
   };
-  return compress(bytes, { params, chunkSize: ARCHIVE_BLOCK_BYTES });
+  return compress(bytes, { params });
 }
 
 /**
@@ -129,7 +135,8 @@ function compressBlock(bytes: Buffer): Promise<Buffer> {
  */
 export function expandBlock(compressed: Buffer, { bytes }: ArchiveBlock): Buffer | undefined {
   try {
-    const plain = brotliDecompressSync(compressed, { maxOutputLength: bytes, chunkSize: Math.max(bytes, 64) });
+    // Node.js allocates another chunk as soon as one is full.
+    const plain = brotliDecompressSync(compressed, { maxOutputLength: bytes, chunkSize: bytes + 64 });
     return plain.length === bytes ? plain : undefined;
   } catch {
     return undefined;

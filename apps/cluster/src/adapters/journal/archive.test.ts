@@ -153,6 +153,36 @@ describe("archive of a journal", () => {
   });
 });
 
+describe("the pace of compression", () => {
+  const MIB = 1_048_576;
+  const closeSegment = (journal: Journal, segmentBytes: number): Promise<unknown> => {
+    for (let bytes = 0; bytes < segmentBytes; bytes += 60_000) journal.append(Buffer.alloc(60_000, "text"));
+    return new Promise((resolve) => journal.append(payload(0), "synced", resolve));
+  };
+  const archived = () => waitUntil(() => !files("segment").includes("0000000001.segment"), "the archive");
+
+  it("takes about a second for each MiB", async () => {
+    const journal = await open({ segmentBytes: MIB / 2, keepSegments: 0 });
+    const startedAt = performance.now();
+    await closeSegment(journal, MIB / 2);
+    await archived();
+    expect(performance.now() - startedAt).toBeGreaterThan(400);
+  });
+
+  it.each<[string, (journal: Journal) => Promise<unknown>]>([
+    ["the journal is closed", (journal) => journal.close()],
+    ["a repair waits", (journal) => journal.repair(0, Buffer.alloc(60_000, "text"))],
+    ["the next segment is due", (journal) => closeSegment(journal, 8 * MIB)],
+  ])("is not limited once %s", async (_when, act) => {
+    const journal = await open({ segmentBytes: 8 * MIB, keepSegments: 0 });
+    await closeSegment(journal, 8 * MIB);
+    const startedAt = performance.now();
+    await act(journal);
+    await archived();
+    expect(performance.now() - startedAt).toBeLessThan(7_000);
+  });
+});
+
 describe("truncating the start of a journal", () => {
   it("removes whole segments below the number, keeps the numbers of the rest, and remembers it after reopening", async () => {
     const journal = await open({ mayBeCut: true, keepSegments: 1 });

@@ -9,6 +9,7 @@
  */
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import { archiveFileName, decodeArchiveTable, encodeArchive, expandBlock } from "./archive-format.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
@@ -16,6 +17,12 @@ import type { SegmentCatalogue, SegmentEntry } from "./segments/segment-catalogu
 import { SEGMENT_HEADER_BYTES, segmentFileName } from "./segments/segment-format.ts";
 import { JournalDamagedError, loadSegmentFile } from "./segments/segment-load.ts";
 import { scanRecords } from "./segments/segment-scan.ts";
+
+/**
+ * The pace of compressing and of reading back. All replicas close a segment at about the same change, so at full speed
+ * they would delay every request.
+ */
+const BYTES_PER_MS = 2_048;
 
 export interface RetentionOptions {
   /** How many closed segments stay uncompressed; Infinity for all. */
@@ -48,7 +55,9 @@ export async function archiveSegment(
   directory: string,
   catalogue: SegmentCatalogue,
   entry: SegmentEntry,
+  isUrgent: () => boolean,
 ): Promise<void> {
+  const rest = (bytes: number): Promise<void> => (isUrgent() ? nextTurn() : pause(bytes / BYTES_PER_MS));
   const { segmentNumber } = entry.header;
   const original = segmentFileName(segmentNumber);
   const { header, bytes } = await loadSegmentFile(disk, directory, { segmentNumber, kind: "segment" });
@@ -67,8 +76,8 @@ export async function archiveSegment(
   }
   const usedBytes = step.value.offset;
   const name = archiveFileName(segmentNumber);
-  await publishFile(disk, directory, name, [await encodeArchive(bytes, offsets, usedBytes)]);
-  if (!(await isReadBack(disk, directory, name, bytes, usedBytes))) {
+  await publishFile(disk, directory, name, [await encodeArchive(bytes, offsets, usedBytes, rest)]);
+  if (!(await isReadBack(disk, directory, name, bytes, usedBytes, rest))) {
     await disk.remove(join(directory, name));
     throw new JournalDamagedError(name, 0, "the archive read back is not what was written");
   }
@@ -84,6 +93,7 @@ async function isReadBack(
   name: string,
   segment: Buffer,
   usedBytes: number,
+  rest: (bytes: number) => Promise<void>,
 ): Promise<boolean> {
   const descriptor = await disk.open(join(directory, name), "r");
   try {
@@ -99,7 +109,7 @@ async function isReadBack(
       const plain = block.offset === reached ? expandBlock(compressed, block) : undefined;
       reached += block.bytes;
       if (plain?.compare(segment, block.offset, reached) !== 0) return false;
-      await new Promise((resolve) => setImmediate(resolve));
+      await rest(block.bytes);
     }
     return reached === usedBytes;
   } finally {

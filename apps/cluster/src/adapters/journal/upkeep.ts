@@ -30,6 +30,7 @@ export class Upkeep {
   /** Damaged segments: compressed only after a repair. */
   readonly #damaged = new Set<number>();
   #last: Promise<unknown> = Promise.resolve();
+  #waiting = 0;
   #archiving = false;
   #closed = false;
 
@@ -38,7 +39,11 @@ export class Upkeep {
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
+    this.#waiting++;
+    const result = this.#last.then(() => {
+      this.#waiting--;
+      return work();
+    });
     this.#last = result.catch(() => undefined);
     return result;
   }
@@ -84,8 +89,9 @@ export class Upkeep {
       const entry = await findDue(directory, catalogue, openSegment(), retention, this.#damaged);
       if (entry === undefined) return false;
       const { segmentNumber } = entry.header;
+      const isBehind = (): boolean => openSegment() - segmentNumber > retention.keepSegments + 1;
       try {
-        await archiveSegment(disk, directory, catalogue, entry);
+        await archiveSegment(disk, directory, catalogue, entry, () => this.#closed || this.#waiting > 0 || isBehind());
       } catch (error) {
         if (error instanceof JournalDamagedError) this.#damaged.add(segmentNumber);
         else throw error;
