@@ -7,6 +7,7 @@ import { homedir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
 import { SINGLE_SIGN_ON_FILE, type ServerOrder } from "@redoubt/shared";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { settledVersion } from "../../adapters/disk/file-version.ts";
 import { isServerId } from "../../adapters/supervisor/index.ts";
 import { tryOr } from "../../adapters/try-or.ts";
 import { inheritedEnvironment } from "../../env.ts";
@@ -62,6 +63,7 @@ export class GivenFiles {
   readonly variables: Record<string, string> = {};
   /** The original of each copy. */
   readonly #originals = new Map<string, string>();
+  readonly #read = new Map<string, { readonly version: string; readonly content: string }>();
   readonly #written = new Map<string, string | undefined>();
 
   constructor(data: string, node: string, order: ServerOrder) {
@@ -98,7 +100,7 @@ export class GivenFiles {
 
   /** Brings the copies up to date. An original that cannot be read has no copy, which the server reports if it needs one. */
   refresh(): void {
-    for (const [copy, original] of this.#originals) this.write(copy, contentOf(original));
+    for (const [copy, original] of this.#originals) this.write(copy, this.#contentOf(original));
   }
 
   /** A write that fails on a full disk is repeated at the next call. */
@@ -115,6 +117,16 @@ export class GivenFiles {
     });
   }
 
+  /** One character for each byte. A file of trusted authorities is too large to read every second. */
+  #contentOf(file: string): string | undefined {
+    const [version, known] = [settledVersion(file), this.#read.get(file)];
+    if (known && known.version === version) return known.content;
+    const content = tryOr(() => readFileSync(file, "latin1"), undefined);
+    if (version === undefined || content === undefined) this.#read.delete(file);
+    else this.#read.set(file, { version, content });
+    return content;
+  }
+
   #add(original: string, name: string): string {
     const copy = join(this.folder, name);
     this.#originals.set(copy, original);
@@ -128,9 +140,4 @@ export class GivenFiles {
     chownSync(folder, 0, gid);
     chmodSync(folder, 0o750);
   }
-}
-
-/** One character for each byte. */
-function contentOf(file: string): string | undefined {
-  return tryOr(() => readFileSync(file, "latin1"), undefined);
 }

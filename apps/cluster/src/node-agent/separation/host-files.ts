@@ -7,6 +7,7 @@ import { replaceFile } from "../../adapters/disk/replace-file.ts";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { versionOf } from "../../adapters/disk/file-version.ts";
 import type { Mount } from "./view.ts";
 
 /** Name resolution, the dynamic loader's cache, and the trusted authorities of systems that keep them in one file. */
@@ -58,7 +59,7 @@ export class HostFiles {
   #copy(name: string): void {
     const [original, copy] = [join(this.#etc, name), this.#copyOf(name)];
     const found = statSync(original, { throwIfNoEntry: false });
-    const version = found ? `${found.dev} ${found.ino} ${found.ctimeMs} ${found.size}` : "missing";
+    const version = versionOf(found);
     if (this.#copied.get(name) === version) return;
     if (found) replaceFile(copy, readFileSync(original), { flush: false, prepare: (draft) => chmodSync(draft, 0o644) });
     else rmSync(copy, { force: true });

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from "node:path";
 import type { ServerOrder } from "@redoubt/shared";
 import { pino } from "pino";
-import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
@@ -60,7 +60,29 @@ test("a master gets the URL of its own database, with a copy of its certificate 
   expect(secretsOf(provisions)).toEqual(["database.json", "root.crt"]);
 });
 
-test("a regulator's copies follow a renewed and a removed certificate", () => {
+test("a master notices at once that its database was restarted", async () => {
+  const { files } = provide(MASTER);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const urls: string[] = [];
+  const database = new GivenDatabase(files.folder, () => urls.push(database.url()));
+  await database.start();
+  onTestFinished(() => database.stop());
+  const file = dataLayout(files.folder).givenDatabase;
+  files.write(file, JSON.stringify({ url: "polled" }));
+  vi.advanceTimersByTime(1_250);
+  expect(urls).toEqual(["polled"]);
+  vi.useRealTimers();
+  files.write(file, JSON.stringify({ url: "watched" }));
+  await vi.waitFor(() => expect(urls).toEqual(["polled", "watched"]));
+});
+
+test.each([
+  { ageMs: 0, renewed: "new" },
+  { ageMs: 60_000, renewed: "newer" },
+])("a regulator's copies follow a renewed and a removed certificate after $ageMs ms", ({ ageMs, renewed }) => {
+  vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + ageMs });
+  onTestFinished(() => void vi.useRealTimers());
   const settings = {
     clientCertificate: put(join(data, "site.crt"), "old"),
     clientKey: put(join(data, "site.key"), ""),
@@ -68,9 +90,9 @@ test("a regulator's copies follow a renewed and a removed certificate", () => {
   const provisions = provide({ ...ORDER, server: "traffic-regulator-1", component: "traffic-regulator", settings });
   const copy = provisions.files.settings.clientCertificate ?? "";
   expect(secretsOf(provisions)).toEqual(["clientCertificate.pem", "clientKey.pem", "user-key"]);
-  put(settings.clientCertificate, "new");
+  put(settings.clientCertificate, renewed);
   provisions.refresh();
-  expect(readFileSync(copy, "utf8")).toBe("new");
+  expect(readFileSync(copy, "utf8")).toBe(renewed);
   rmSync(settings.clientCertificate);
   provisions.refresh();
   expect(existsSync(copy)).toBe(false);
