@@ -79,6 +79,7 @@ export function createRegulatorState(
       hasSurvivors: (domain) => regulator.lifecycle.survivors.holdsUp(domain),
       exonerated: (requestId) => withdrawLessons(regulator, requestId),
       examplesOf: (record) => regulator.learning.sample.successesOf(record),
+      occupancy: () => regulator.lifecycle.scheduler.occupancyAt(regulator.step.now),
     }),
     learning: createLearningState(),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax), configuration.windowScale),

@@ -39,6 +39,8 @@ export interface LifecycleCallbacks {
   exonerated(requestId: RequestId): void;
   /** Inputs of this request's operation that have succeeded, those of other callers first. */
   examplesOf(record: AdmittedRecord): readonly string[];
+  /** The recent average number of ordinary requests in flight. */
+  occupancy(): number;
 }
 
 export interface AttributionState {

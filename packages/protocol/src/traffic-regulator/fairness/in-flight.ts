@@ -72,6 +72,11 @@ export class InFlight {
     return requests < this.#scale * WINDOW_REQUESTS || cost < this.#scale * costMax;
   }
 
+  occupancyAt(now: number): number {
+    this.#advance(now);
+    return this.#occupancy;
+  }
+
   /** The more the others wait, the narrower the window of heavy end users. */
   hasRoomForHeavy(heavyCost: number, isEndUser: boolean, now: number, entitledCost = 0): boolean {
     const isEntitled = Math.max(this.#heavy.cost, heavyCost) <= this.#scale * Math.min(entitledCost, WINDOW_COST);

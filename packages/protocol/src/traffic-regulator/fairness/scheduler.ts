@@ -96,6 +96,11 @@ export class Scheduler<Key> {
     return !this.#inFlight.isEmpty && now - this.#inFlight.progressAt > forMs;
   }
 
+  /** The average number of requests in flight in about the last second, without those of heavy callers. */
+  occupancyAt(now: number): number {
+    return this.#inFlight.occupancyAt(now);
+  }
+
   #demandOf(turn: Turn): number {
     const { costs, running } = turn.caller;
     const cost = Math.max(estimateOf(turn), running > 0 && costs.size === 0 ? UNMEASURED_COST : 0);

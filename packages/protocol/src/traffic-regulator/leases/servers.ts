@@ -48,7 +48,7 @@ const STRIKE_MS = 10 * 60_000;
 /** Time after an execution server's failure in which samples and dry runs wait for the backlog. @limit Sanctions */
 const RECOVERY_MS = 8_000;
 /** Requests in progress from which the start of a worker, which takes a core for a moment, would delay clients. */
-const BUSY_FROM = 4;
+export const BUSY_FROM = 4;
 const DISCARDED_KEPT_MAX = 1_024;
 
 export interface ChoiceRules {
@@ -155,7 +155,11 @@ export class ExecutionServers {
 
   /** True while the requests that arrived during a failover are being served. */
   hasBacklog(now: number): boolean {
-    return this.isBusy && this.hasFailedSince(now - RECOVERY_MS);
+    return this.isBusy && this.isRecovering(now);
+  }
+
+  isRecovering(now: number): boolean {
+    return this.hasFailedSince(now - RECOVERY_MS);
   }
 
   strikes(server: ServerName, now: number): number {

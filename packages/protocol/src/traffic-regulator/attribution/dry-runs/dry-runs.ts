@@ -16,7 +16,7 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../../application-port.ts";
 import { isPrimary } from "../../context.ts";
-import { type Access, findAccess } from "../../leases/index.ts";
+import { type Access, BUSY_FROM, findAccess } from "../../leases/index.ts";
 import { describeProblems } from "../../problems.ts";
 import type { RegulatedApplication } from "../../types.ts";
 import type { AttributionContext } from "../state.ts";
@@ -28,6 +28,8 @@ import { retryDryRun } from "./results.ts";
 export const DRY_RUNS_MAX = 2;
 /** How long a dry run that looks for a failure's cause waits for a moment in which the cluster is not busy. @limit Sanctions */
 const YIELD_MS = 1_500;
+/** How long such a dry run waits in all, because its wait begins again whenever another one ends. @limit Sanctions */
+const YIELD_MAX_MS = 7_000;
 const QUEUED_MAX = 256;
 const URGENT_QUEUED_MAX = 8;
 /** Time for the queue, the start of a worker on a busy machine, the test and retries. */
@@ -139,7 +141,11 @@ function mustYield({ leases: { servers }, attribution, step: { now } }: Attribut
   const { yieldsToClients, isReadsOnly } = run.order;
   if (!yieldsToClients || isReadsOnly) return false;
   if ([...attribution.dryRuns.active.values()].some(({ order }) => order.yieldsToClients)) return true;
-  return servers.hasBacklog(now) || (servers.isBusy && now - run.orderedAt < YIELD_MS);
+  if (servers.hasBacklog(now)) return true;
+  // Reads need no execution server, and even a busy one has a quiet moment every so often.
+  const isBusy = servers.isBusy || attribution.callbacks.occupancy() >= BUSY_FROM;
+  if (!isBusy || now - run.orderedAt >= YIELD_MAX_MS) return false;
+  return servers.isRecovering(now) || now - Math.max(run.orderedAt, attribution.dryRuns.yieldedAt) < YIELD_MS;
 }
 
 function review(regulator: AttributionContext, run: DryRun): void {

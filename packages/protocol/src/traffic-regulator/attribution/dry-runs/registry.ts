@@ -92,6 +92,8 @@ export class DryRuns {
   wakeAt = Number.POSITIVE_INFINITY;
   /** Since when every live execution server has been a lease holder. */
   onlyHoldersSince: number | undefined;
+  /** The end of the last run that yielded to clients. Its server then starts another spare worker. */
+  yieldedAt = Number.NEGATIVE_INFINITY;
 
   at(server: ServerName): DryRun[] {
     return [...this.active.values()].filter(({ attempt }) => attempt?.server === server);
@@ -104,6 +106,7 @@ export class DryRuns {
 
   finish(run: DryRun, verdict: DryRunVerdict, now: number, testers: readonly ServerName[] = []): void {
     this.remove(run);
+    if (run.attempt && run.order.yieldsToClients && !run.order.isReadsOnly) this.yieldedAt = now;
     const { server = "", incarnation = "" } = run.attempt ?? {};
     this.finished.push({ run, outcome: { ...verdict, server, incarnation, testers, ms: now - run.orderedAt } });
     this.wakeAt = now;
