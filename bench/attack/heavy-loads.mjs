@@ -6,11 +6,17 @@ import { honestRequest } from "./traffic.mjs";
 
 /** @typedef {import("../../tooling/test/conduit/visitors.mjs").Answer} Answer */
 /** @typedef {(() => Promise<Answer>)[]} Connections each sends one request after another */
+/**
+ * @typedef {object} HeavyLoad
+ * @property {string} title
+ * @property {true} [isContinuous] it is not measured in turns
+ * @property {(url: string, slugs: readonly string[]) => Promise<Connections>} prepare
+ */
 
 /** Shorter than `Retry-After` asks for. */
 const BACKOFF_MS = 200;
 
-/** @type {Record<string, { title: string, prepare: (url: string, slugs: readonly string[]) => Promise<Connections> }>} */
+/** @type {Record<string, HeavyLoad>} */
 export const HEAVY_LOADS = {
   lists: {
     title: "one address that asks for long lists on 60 connections",
@@ -35,6 +41,8 @@ export const HEAVY_LOADS = {
   },
   accounts: {
     title: "500 new accounts",
+    // After a pause they could count as established.
+    isContinuous: true,
     prepare: async (url, slugs) => {
       let number = 0;
       const accounts = await registerVisitors(url, "new", 500, 34);

@@ -76,12 +76,19 @@ export function missedTargets({ underAttack, attack, p95Ratio, sanctioned, disca
 
 /**
  * @param {string} load
- * @param {Record<"quiet" | "beside", readonly import("./traffic.mjs").Checked[]> & { own: readonly Answer[] }} run
+ * @param {readonly (Record<"quiet" | "beside", readonly import("./traffic.mjs").Checked[]> & { own: readonly Answer[] })[]} turns
  */
-export function heavyFiguresOf(load, { quiet, beside, own }) {
+export function heavyFiguresOf(load, turns) {
+  const beside = turns.flatMap((turn) => turn.beside);
+  const alone = summaryOf(turns.flatMap((turn) => turn.quiet));
+  const own = summaryOf(turns.flatMap((turn) => turn.own));
+  const p95MsByTurn = turns.map((turn) => ({
+    alone: summaryOf(turn.quiet).p95Ms,
+    beside: summaryOf(turn.beside).p95Ms,
+  }));
   const honest = summaryOf(beside);
   const wrongReplies = beside.filter(({ isWrong }) => isWrong).length;
-  return { load, honest, own: summaryOf(own), p95Ratio: honest.p95Ms / summaryOf(quiet).p95Ms, wrongReplies };
+  return { load, honest, own, p95Ratio: honest.p95Ms / alone.p95Ms, p95MsByTurn, wrongReplies };
 }
 
 /** @param {string} name @param {Figures["attack"]} summary */

@@ -31,6 +31,11 @@ test.each([
   [answers(1, 200, 31), 200, /^honest p95/],
   [answers(1, 200), 429, /^the service also answers/],
 ])("so is each target beside a heavy load, case %#", (beside, status, missed) => {
-  const heavy = [heavyFiguresOf("a crawler", { quiet: good.quiet, beside, own: answers(1, status) })];
+  const heavy = [heavyFiguresOf("a crawler", [{ quiet: good.quiet, beside, own: answers(1, status) }])];
   expect(reportOf({ capacity: 90, heavy }).missed.join()).toMatch(missed);
+});
+
+test("one slow turn of four is not averaged away", () => {
+  const turns = [10, 40, 10, 10].map((ms) => ({ quiet: good.quiet, beside: answers(100, 200, ms), own: [] }));
+  expect(heavyFiguresOf("a crawler", turns).p95Ratio).toBe(4);
 });

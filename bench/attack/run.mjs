@@ -19,6 +19,8 @@ const USERS = 50;
 const WARM_UP_REQUESTS = 40;
 const WARM_UP_ROUNDS = 3;
 const CAPACITY_SECONDS = 10;
+/** A heavy load alternates with its baseline, so that a slow minute of the machine affects both. */
+const TURNS = 4;
 const POISONED_ARTICLES = 7;
 const LIST_MAX = 500;
 const ARTICLES_PER_USER = 6;
@@ -30,7 +32,7 @@ const USAGE = `npm run bench:attack -- [flags]
 Conduit with three planted defects serves ${USERS} established users at a third of its capacity, alone, beside heavy
 callers, and while fresh accounts send failing requests. Exits with 1 if a target is missed.
 
-  --seconds <n>    duration of the failing requests (default: 300); every other period lasts a fifth of that
+  --seconds <n>    duration of the failing requests (default: 300); every other period is in proportion
   --only <loads>   some of ${LOADS.join(",")}
   --rate <n>       failing requests a second, each from an account and an address of its own (default: 5)
   --data <folder>  --port-base <n>  --json  --help
@@ -120,7 +122,7 @@ async function calibrate({ users, slugs }) {
     atRate(capacity / 3, duration, (number) =>
       honestRequest(/** @type {Visitor} */ (users[number % USERS]), slugs.honest, number),
     );
-  log(`${(capacity / 3).toFixed(0)} honest requests a second for ${seconds / 5} s`);
+  log(`${(capacity / 3).toFixed(0)} honest requests a second`);
   return { capacity, serve };
 }
 
@@ -134,11 +136,7 @@ async function measure(url) {
     const load = HEAVY_LOADS[name];
     if (load) {
       log(`the same beside ${load.title}`);
-      const connections = await load.prepare(url, slugs.honest);
-      const { serve } = await calibrate(service);
-      const quiet = await serve(seconds / 5);
-      const [beside, own] = await Promise.all([serve(seconds / 5), keepSending(connections, seconds / 5)]);
-      results.heavy.push(heavyFiguresOf(load.title, { quiet, beside, own }));
+      results.heavy.push(await measureHeavy(service, load));
     } else if (name === "failing") results.failing = await measureFailing(service);
     else {
       log("ten times the callers that saturate the cluster, and ten times its rate");
@@ -149,12 +147,25 @@ async function measure(url) {
   return results;
 }
 
+/** @param {Awaited<ReturnType<typeof prepare>>} service @param {import("./heavy-loads.mjs").HeavyLoad} load */
+async function measureHeavy(service, load) {
+  const connections = await load.prepare(service.url, service.slugs.honest);
+  const { serve } = await calibrate(service);
+  const turns = [];
+  for (const duration of load.isContinuous ? [seconds / 5] : Array(TURNS).fill(seconds / 10)) {
+    const quiet = await serve(duration);
+    const [beside, own] = await Promise.all([serve(duration), keepSending(connections, duration)]);
+    turns.push({ quiet, beside, own });
+  }
+  return heavyFiguresOf(load.title, turns);
+}
+
 /** @param {Awaited<ReturnType<typeof prepare>>} service */
 async function measureFailing({ url, users, slugs }) {
   log(`registering ${rate * seconds} accounts for the attack`);
   const attackers = await registerVisitors(url, "fresh", rate * seconds, 31);
   const { capacity, serve } = await calibrate({ url, users, slugs });
-  const quiet = await serve(seconds / 5);
+  const quiet = await serve(seconds);
   log(`${rate} failing requests a second for ${seconds} s`);
   const attack = atRate(rate, seconds, (number) =>
     failingRequest(/** @type {Visitor} */ (attackers[number]), slugs, number),

@@ -145,7 +145,7 @@ export const releaseParts = [
   { name: "kubernetes-upgrade", minutes: 60, e2e: "kubernetes/upgrade" },
   { name: "hosts-failover", minutes: 50, e2e: "hosts/failover", aliases: ["hosts"] },
   { name: "busy", minutes: 24, e2e: "containment/busy" },
-  { name: "under-attack", minutes: 40, e2e: "containment/under-attack" },
+  { name: "under-attack", minutes: 52, e2e: "containment/under-attack" },
   { name: "learning", minutes: 30, e2e: "screening/learning" },
   { name: "retention-bench", minutes: 120, e2e: "storage/retention-soak" },
   { name: "soak", minutes: 240, e2e: "storage/soak" },
