@@ -212,6 +212,17 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(second.through - first.through).toBeGreaterThanOrEqual(64 * first.bytes);
   });
 
+  it("waits four times the usual interval after a very large checkpoint, and no longer", async () => {
+    const saved: { through: number }[] = [];
+    const driver = await start({}, 500, { bytesPerRecord: 1e-6, onSaved: (each: never) => saved.push(each) });
+    await driver.add(500);
+    await waitUntil(() => saved.length === 1, "the first checkpoint");
+    for (let round = 0; round < 4; round++) await driver.add(500);
+    await waitUntil(() => saved.length > 1, "the second checkpoint");
+    await driver.stop();
+    expect(saved.map(({ through }) => through)).toEqual([500, 2_500]);
+  });
+
   it("reports corrupt records to the core and keeps the numbers of the others", async () => {
     const first = await start();
     // Several batches, because corruption in the last one is indistinguishable from a torn write.

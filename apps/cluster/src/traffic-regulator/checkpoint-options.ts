@@ -6,13 +6,13 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 
 /** Identifies a regulator's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "traffic-regulator 1";
-/** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
+/** Records between small checkpoints, at most: few enough that a restart replays them within half a second. */
 const CHECKPOINT_RECORDS = 16_000;
 /** A standby's journal is short even if its first snapshot was large. */
 const CHECKPOINT_RECORDS_MIN = 4_000;
 /** A checkpoint holds all cached replies and pauses requests, so the interval grows with the journal. */
 const CHECKPOINT_GROWTH_SHARE = 8;
-/** Large replies make a checkpoint large early on. This keeps its cost near that of the records. */
+/** Large replies make a checkpoint large. This keeps its cost near that of the records. */
 const CHECKPOINT_BYTES_PER_RECORD = 1024;
 
 export const checkpointOptions = (

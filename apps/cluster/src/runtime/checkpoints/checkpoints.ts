@@ -21,6 +21,8 @@ const STORED_CHECKPOINT_BYTES = 32 * 1024 * 1024;
 const CHECKPOINT_RECORDS_FIRST = 500;
 /** In a cold process, replaying a record costs ten times as much as writing its share of a checkpoint. */
 const GROWTH_SHARE = 32;
+/** A large checkpoint lengthens the interval, and so the replay after a crash, by at most this factor. */
+const LARGE_FACTOR_MAX = 4;
 /** If the core has no checkpoint to give, it is asked again after this many records. */
 const AGAIN_RECORDS = 500;
 /** At a stop, fewer records than this are replayed faster than a checkpoint file is written. */
@@ -55,13 +57,13 @@ export interface StoreBase {
 export interface CheckpointOptions {
   /** Identifies the state and its format; checkpoints of other owners are ignored. */
   readonly owner: string;
-  /** The maximum interval in records; it is shorter while the journal is short. */
+  /** The usual interval in records; it is shorter while the journal is short. */
   readonly everyRecords?: number;
   /** The minimum interval in records, unless {@link CHECKPOINT_BYTES} is reached; default 500. */
   readonly fewestRecords?: number;
   /** A checkpoint is taken when the journal has grown by 1/growthShare; default 32. */
   readonly growthShare?: number;
-  /** After a large checkpoint, the interval is at least its size divided by this, up to `everyRecords`. */
+  /** After a large checkpoint, the interval is at least its size divided by this, up to four times `everyRecords`. */
   readonly bytesPerRecord?: number;
   readonly companion?: Companion;
   /** Holds the rows of the core and its companion. */
@@ -169,7 +171,8 @@ export class Checkpoints {
     const { everyRecords = CHECKPOINT_RECORDS, growthShare = GROWTH_SHARE } = this.#options;
     const { fewestRecords = CHECKPOINT_RECORDS_FIRST } = this.#options;
     const forSize = this.#lastBytes / (this.#options.bytesPerRecord ?? Number.POSITIVE_INFINITY);
-    return records + Math.floor(Math.min(everyRecords, Math.max(fewestRecords, records / growthShare, forSize)));
+    const usual = Math.min(everyRecords, Math.max(fewestRecords, records / growthShare));
+    return records + Math.floor(Math.max(usual, Math.min(forSize, LARGE_FACTOR_MAX * everyRecords)));
   }
 
   /** Takes the final checkpoint at a clean stop. Call between steps. */
