@@ -94,7 +94,7 @@ export const CLIENT_API_LIMITS: ClientApiLimits = {
   lingerMs: 30_000,
   /** Lingering close: idle time after which it ends early. */
   lingerSilenceMs: 5_000,
-  /** Open connections; more get 503 `overloaded`. */
+  /** Open connections; more get 503 `overloaded`. As many may wait to be accepted, up to `net.core.somaxconn`. */
   connectionsMax: 10_000,
   /** Requests that are waiting for a response; more get 503 `overloaded`. */
   exchangesMax: 16_384,

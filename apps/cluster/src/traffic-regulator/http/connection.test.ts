@@ -1,4 +1,5 @@
 /** How connections close, what they may buffer, and which errors clients get when the transport fails. */
+import { spawnSync } from "node:child_process";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { createClient } from "@redoubt/client";
 import { afterEach, expect, test } from "vitest";
@@ -87,6 +88,14 @@ test("a connection beyond the limit gets an error response", async () => {
   second.send(pay(1));
   expect(await second.read()).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
   expect(listener.paid).toEqual([]);
+});
+
+test("a thousand clients can connect while the regulator is busy", async () => {
+  const { api } = await openListener();
+  const clients = `let left = 1000;
+    for (let count = left; count > 0; count--) net.connect(${api.port}, "127.0.0.1", () => --left || process.exit());`;
+  // This process accepts no connection until that one has exited.
+  expect(spawnSync(process.execPath, ["-e", clients], { timeout: 10_000 }).status).toBe(0);
 });
 
 test("incomplete requests share a memory limit, and release their part when they close", async () => {

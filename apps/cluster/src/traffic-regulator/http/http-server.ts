@@ -100,7 +100,8 @@ export class HttpServer implements ConnectionPorts {
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
       server.once("error", reject);
-      server.listen({ host, port }, () => {
+      // With Node's backlog of 511, the kernel drops the rest of a burst, and those clients back off for up to a minute.
+      server.listen({ host, port, backlog: server.maxConnections }, () => {
         server.off("error", reject);
         resolve((server.address() as AddressInfo).port);
       });
