@@ -4,10 +4,11 @@
  */
 import { replaceFile } from "../disk/replace-file.ts";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { decodeTextFile } from "@redoubt/shared";
 import { tryWrite } from "../disk/file-systems.ts";
+import { fileVersion } from "../disk/file-version.ts";
 import { succeeds } from "../try-or.ts";
 
 export interface CertificateFiles {
@@ -93,15 +94,7 @@ export interface CertificateListeners {
 
 /** Changes with the contents and with the targets of links. */
 function stateOf({ certificate, key }: CertificateFiles): string {
-  const stateOfFile = (file: string): string => {
-    try {
-      const { ino, mtimeMs, size } = statSync(file);
-      return `${ino}:${mtimeMs}:${size}`;
-    } catch {
-      return "";
-    }
-  };
-  return `${stateOfFile(certificate)}/${stateOfFile(key)}`;
+  return `${fileVersion(certificate)}/${fileVersion(key)}`;
 }
 
 /** Unusable files are tried again at each poll, since time or a change of permissions can fix them. Returns a function that stops. */

@@ -3,9 +3,10 @@
  * derived. After a rotation it holds JSON: a new secret, and those keys of the earlier ones on which stored data depends.
  */
 import { createHmac, hkdfSync } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { SignCode } from "@redoubt/application";
 import { z } from "zod";
+import { fileVersion } from "../../adapters/disk/file-version.ts";
 import { tryOr } from "../../adapters/try-or.ts";
 
 const SECRET_LENGTH_MIN = 32;
@@ -109,8 +110,7 @@ export function followUserKeys(file: string): () => UserKeys {
   let keys: UserKeys | undefined;
   let known = "";
   return () => {
-    const stat = tryOr(() => statSync(file), undefined);
-    const state = `${stat?.ino} ${stat?.mtimeMs} ${stat?.size}`;
+    const state = fileVersion(file);
     keys ??= readUserKeys(file);
     if (state === known) return keys;
     const next = tryOr(() => readUserKeys(file), undefined);
