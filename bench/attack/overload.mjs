@@ -11,9 +11,18 @@ import { honestCall } from "./traffic.mjs";
 /** @typedef {{ url: string, users: readonly Visitor[], slugs: readonly string[] }} Service */
 
 const FACTOR = 10;
+/** The speed of a shared machine changes by more between two loads than the target allows. */
+const ROUNDS = 3;
 const SATURATING = /** @type {const} */ ({ kind: "closed", callers: 100 });
 /** Below the regulator's limit. */
 const CONNECTIONS_MAX = 8_000;
+
+/** Only a response shows that the regulator has accepted the connection. @param {string} url @param {string} address */
+async function openAccepted(url, address) {
+  const connection = await open(url, address);
+  await connection.exchange("GET /healthz HTTP/1.1\r\nhost: conduit\r\n\r\n");
+  return connection;
+}
 
 /** Requests per second. @param {Service} service @param {Parameters<typeof driveLoad>[0]} pacing @param {number} seconds */
 async function ratesOf({ url, users, slugs }, pacing, seconds) {
@@ -21,7 +30,7 @@ async function ratesOf({ url, users, slugs }, pacing, seconds) {
   // The kernel would otherwise keep most of the load from the regulator, by delaying new connections.
   const connections = pacing.kind === "open" ? Math.min(2 * pacing.ratePerSecond, CONNECTIONS_MAX) : pacing.callers;
   for (const { user, idle } of pools)
-    while (idle.length < connections / pools.length) idle.push(await open(url, user.address));
+    while (idle.length < connections / pools.length) idle.push(await openAccepted(url, user.address));
   const endsAt = performance.now() + 1_000 * seconds;
   const isOver = () => performance.now() > endsAt;
   const counts = { offered: 0, served: 0 };
@@ -106,12 +115,36 @@ export async function onSeparateCores(components, measure) {
  */
 export async function measureOverload({ pid, seconds, ...service }) {
   const saturate = async () => (await ratesOf(service, SATURATING, seconds / 3)).served;
-  const first = await saturate();
-  const crowded = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds / 2);
-  const second = await saturate();
-  const flooded = await flood(service, pid, FACTOR * Math.max(second, crowded.served), seconds);
-  const third = await saturate();
-  const crowdedShare = crowded.served / ((first + second) / 2);
-  const best = Math.round((Math.max(1, crowdedShare) * (second + third)) / 2);
-  return { saturated: [first, second, third], crowdedShare, best, ...flooded };
+  let first = await saturate();
+  /** @type {Round[]} */
+  const rounds = [];
+  while (rounds.length < ROUNDS) {
+    const crowded = await ratesOf(service, { kind: "closed", callers: FACTOR * SATURATING.callers }, seconds / 2);
+    const second = await saturate();
+    const flooded = await flood(service, pid, FACTOR * Math.max(second, crowded.served), seconds);
+    const third = await saturate();
+    rounds.push({ first, crowded: crowded.served, second, third, ...flooded });
+    first = third;
+  }
+  return overloadFiguresOf(rounds);
+}
+
+/** @typedef {Record<"first" | "crowded" | "second" | "third", number> & Awaited<ReturnType<typeof flood>>} Round */
+
+/** The means of all rounds. Memory is that of the first flood, because later ones reuse it. @param {Round[]} rounds */
+export function overloadFiguresOf(rounds) {
+  const { first, megabytes } = /** @type {Round} */ (rounds[0]);
+  /** @param {Exclude<keyof Round, "megabytes">} name */
+  const mean = (name) => rounds.reduce((sum, round) => sum + round[name], 0) / rounds.length;
+  const crowdedShare = mean("crowded") / ((mean("first") + mean("second")) / 2);
+  return {
+    saturated: [first, ...rounds.flatMap(({ second, third }) => [second, third])],
+    crowdedShare,
+    best: Math.round((Math.max(1, crowdedShare) * (mean("second") + mean("third"))) / 2),
+    offered: Math.round(mean("offered")),
+    served: Math.round(mean("served")),
+    generatorCores: mean("generatorCores"),
+    megabytes,
+    rounds,
+  };
 }

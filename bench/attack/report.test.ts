@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { overloadFiguresOf } from "./overload.mjs";
 import { figuresOf, heavyFiguresOf, missedTargets, reportOf } from "./report.mjs";
 
 const answers = (count: number, status: number, ms = 10, isWrong = false) =>
@@ -38,4 +39,14 @@ test.each([
 test("one slow turn of four is not averaged away", () => {
   const turns = [10, 40, 10, 10].map((ms) => ({ quiet: good.quiet, beside: answers(100, 200, ms), own: [] }));
   expect(heavyFiguresOf("a crawler", turns).p95Ratio).toBe(4);
+});
+
+test.each([
+  [[100, 100, 100], /^$/],
+  [[99, 99, 99], /^a flooded cluster/],
+  [[125, 0, 125], /^a flooded cluster/],
+])("every flood counts, and is compared with the better of the other loads: %j", (floods, missed) => {
+  const round = { first: 100, crowded: 125, second: 100, third: 100, offered: 1_250, generatorCores: 0 };
+  const overload = overloadFiguresOf(floods.map((served) => ({ ...round, served, megabytes: [1, 1] })));
+  expect(reportOf({ capacity: 90, heavy: [], overload }).missed.join()).toMatch(missed);
 });
