@@ -1,7 +1,10 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { OUTBOX_PRINCIPAL } from "@redoubt/shared";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { Approvals } from "../../quarantine/approvals/approvals.ts";
 import type { Actor } from "../../api/actor.ts";
+import { systemClock } from "../../cluster/jobs/clock.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 import type { RepairsParts } from "./repairs.ts";
 import { ADMIN, TestRepairs } from "./testing/test-repairs.test-support.ts";
 
@@ -252,9 +255,9 @@ describe("applying", () => {
   test("needs another person under the two-person rule", async () => {
     const { run, attack, balances } = await attacked(() => ({ needsTwoPersons: () => true }));
     const plan = await run.plan([attack]);
-    expect(() => run.repairs.approve(1, "test", APPROVER)).toThrow("no administrator is asking");
+    await expect(run.repairs.approve(1, "test", APPROVER)).rejects.toThrow("no administrator is asking");
     expect((await run.apply(plan)).state).toBe("awaiting-approval");
-    expect(() => run.repairs.approve(1, "test", { ...APPROVER, name: ADMIN.name })).toThrow("another person");
+    await expect(run.repairs.approve(1, "test", { ...APPROVER, name: ADMIN.name })).rejects.toThrow("another person");
     expect(balances()[0]).toEqual({ balance: 110 });
     expect((await run.outcomeOf(run.repairs.approve(1, "test", APPROVER))).state).toBe("applied");
   });
@@ -342,4 +345,35 @@ describe("applying", () => {
     await run.apply(await run.undo(1));
     expect([run.cluster.objects(), run.incidents.size]).toEqual([recorded, 0]);
   });
+});
+
+test("the next order is accepted as soon as a repair is shown as ended, while that is still being stored", async () => {
+  const { run, attack } = await attacked(({ store }) => {
+    const update = store.update.bind(store);
+    store.update = (...change) =>
+      update(...change)
+        .then(nextTurn)
+        .then(nextTurn);
+    return { jobs: new TestJobs(undefined, { sleep: systemClock.sleep }) };
+  });
+  const { repairs } = run;
+  const shown = async (started: Promise<{ id: number }>, state: string) => {
+    const { id } = await started;
+    void run.idle();
+    while (run.store?.get(id).state !== state) await nextTurn();
+    expect(repairs.jobs.running).toHaveLength(1);
+  };
+  await run.plan([attack]);
+  await shown(repairs.apply(ORDER, ADMIN), "applied");
+  await shown(repairs.undo(1, { dropConflicts: false }, ADMIN), "planned");
+  await shown(repairs.apply({ ...ORDER, id: 2 }, ADMIN), "applied");
+  expect(await run.plan([attack])).toMatchObject({ id: 3, state: "planned" });
+});
+
+test("an approval does not cover options that were asked for while it waited", async () => {
+  const { run, attack } = await attacked(() => ({ needsTwoPersons: () => true }));
+  await run.apply(await run.plan([attack]));
+  const again = run.repairs.apply({ ...ORDER, sendNewEffects: true }, ADMIN);
+  await expect(run.repairs.approve(1, "test", APPROVER)).rejects.toThrow("asked for again");
+  expect(await again).toMatchObject({ state: "awaiting-approval" });
 });

@@ -56,6 +56,7 @@ const OPEN_PLANS_MAX = 20;
 /** How long a restarted manager waits for the cluster before it gives up a repair that has written nothing yet. */
 const RESUME_MS = 120_000;
 const RESUME_RETRY_MS = 1_000;
+const ENDING_WAIT_MS = 5_000;
 
 const actOf = ({ name }: Actor, reason: string): RepairAct => ({ by: name, at: new Date().toISOString(), reason });
 
@@ -139,7 +140,8 @@ export class Repairs {
     return removed;
   }
 
-  plan(selection: Selection, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+  async plan(selection: Selection, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+    await this.#untilEndingStored();
     return this.#create({ selection: describeSelection(selection), undoes: null }, options, actor, async (signal) => {
       const changes = await select(this.#parts, selection, signal);
       const from = earliest(changes.map(({ position }) => position));
@@ -149,7 +151,8 @@ export class Repairs {
   }
 
   /** Plans to remove a repair's writes. Later requests are re-executed as in any repair. */
-  undo(id: number, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+  async undo(id: number, options: PlanOptions, actor: Actor): Promise<RepairSummary> {
+    await this.#untilEndingStored();
     const undone = this.#parts.store.get(id);
     const { writtenAt: from, undoes, state } = undone;
     if (!isInEffect(undone) || from === null)
@@ -170,6 +173,7 @@ export class Repairs {
     order: ApplyOptions & { id: number; reason: string; revision?: number | undefined },
     actor: Actor,
   ): Promise<RepairSummary> {
+    await this.#untilEndingStored();
     const { id, reason, revision, includeLater, sendNewEffects } = order;
     const record = this.#parts.store.get(id);
     if (!isOpen(record))
@@ -191,15 +195,19 @@ export class Repairs {
     return summaryOf(record);
   }
 
-  approve(id: number, reason: string, actor: Actor): Promise<RepairSummary> {
+  async approve(id: number, reason: string, actor: Actor): Promise<RepairSummary> {
     const record = this.#parts.store.get(id);
+    const { requested } = record;
+    await this.#untilEndingStored();
     if (record.state !== "awaiting-approval")
       throw new AdministrationError(
         "conflict",
         `Repair ${id} is ${record.state}; no administrator is asking to apply it.`,
         "id",
       );
-    if (record.requested?.by === actor.name)
+    if (record.requested !== requested)
+      throw new AdministrationError("conflict", `Repair ${id} was asked for again just now. Review it again.`, "id");
+    if (requested?.by === actor.name)
       throw new AdministrationError("refused", "You asked for this repair yourself; another person must approve it.");
     return this.#begin(record, { approved: actOf(actor, reason) });
   }
@@ -238,6 +246,11 @@ export class Repairs {
       await store.update(record, { notice: ended.notice, state: "rolling-back", rollback });
     }
     return summaryOf(record);
+  }
+
+  /** A repair is shown as ended while its job still stores that. The next order waits for this instead of being refused. */
+  async #untilEndingStored(): Promise<void> {
+    if (!this.#parts.store.records.some(isBusy)) await this.jobs.running[0]?.untilEnded(ENDING_WAIT_MS);
   }
 
   #checkIdle(): void {

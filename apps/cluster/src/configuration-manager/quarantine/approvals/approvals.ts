@@ -49,7 +49,7 @@ export class Approvals {
   async answer(outcome: ApprovalAnswer["outcome"], order: Answering, actor: Actor): Promise<ApprovalAnswer> {
     const { approvalId, reason } = order;
     const ask = (await this.#parts.quarantine.asks.list()).find(({ id }) => id === approvalId);
-    // Nothing is awaited from here to the change of a repair, so it cannot be asked for anew in between.
+    // Nothing is awaited from here to the call that changes a repair, so that call sees the same request.
     const approval = ask ? ofRelease(ask) : this.ofRepairs.find((each) => each.approvalId === approvalId);
     if (!approval)
       throw new AdministrationError("not-found", "approvalId: nothing with this ID awaits approval.", "approvalId");
