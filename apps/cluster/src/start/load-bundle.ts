@@ -7,9 +7,10 @@
  * The source map is read when the first trace is needed.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire, SourceMap, type SourceMapPayload } from "node:module";
+import { createRequire, type SourceMapPayload } from "node:module";
 import { dirname, resolve } from "node:path";
 import { Script } from "node:vm";
+import { SourcePositions } from "./source-positions.ts";
 
 /** The name includes the architecture and version, so that a build can move to another CPU or Node.js. */
 const cacheOf = (file: string): string => `${file}.${process.arch}-${process.version}.cache`;
@@ -54,16 +55,16 @@ export function keepCode(file: string): void {
 
 /** Makes stack traces show source positions for code in `file`. */
 export function mapStacks(file: string): void {
-  let map: SourceMap | undefined;
+  let map: SourcePositions | undefined;
   const positionIn = (frame: NodeJS.CallSite): string => {
     const text = String(frame);
     const [line, column] = [frame.getLineNumber(), frame.getColumnNumber()];
     if (frame.getFileName() !== file || line === null || column === null) return text;
-    map ??= new SourceMap(JSON.parse(readFileSync(`${file}.map`, "utf8")) as SourceMapPayload);
-    const found = map.findEntry(line - 1, column - 1);
-    if (!("originalSource" in found)) return text;
-    const source = resolve(dirname(file), found.originalSource);
-    return text.replace(`${file}:${line}:${column}`, `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`);
+    map ??= new SourcePositions(JSON.parse(readFileSync(`${file}.map`, "utf8")) as SourceMapPayload);
+    const found = map.find(line - 1, column - 1);
+    if (!found) return text;
+    const source = resolve(dirname(file), found.source);
+    return text.replace(`${file}:${line}:${column}`, `${source}:${found.line + 1}:${found.column + 1}`);
   };
   Error.prepareStackTrace = (error, frames) => {
     try {
