@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { EventEmitter, once } from "node:events";
 import { OUTBOX_PRINCIPAL } from "@redoubt/shared";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { Approvals } from "../../quarantine/approvals/approvals.ts";
@@ -348,19 +348,25 @@ describe("applying", () => {
 });
 
 test("the next order is accepted as soon as a repair is shown as ended, while that is still being stored", async () => {
+  const database = new EventEmitter();
   const { run, attack } = await attacked(({ store }) => {
     const update = store.update.bind(store);
-    store.update = (...change) =>
-      update(...change)
-        .then(nextTurn)
-        .then(nextTurn);
-    return { jobs: new TestJobs(undefined, { sleep: systemClock.sleep }) };
+    store.update = async (record, changes) => {
+      await update(record, changes);
+      if (database.emit(record.state)) await once(database, "stored");
+    };
+    // The database answers only once somebody waits for the job.
+    const sleep: typeof systemClock.sleep = (ms, signal) => {
+      database.emit("stored");
+      return systemClock.sleep(ms, signal);
+    };
+    return { jobs: new TestJobs(undefined, { sleep }) };
   });
   const { repairs } = run;
-  const shown = async (started: Promise<{ id: number }>, state: string) => {
-    const { id } = await started;
+  const shown = async (started: Promise<unknown>, state: string) => {
+    await started;
     void run.idle();
-    while (run.store?.get(id).state !== state) await nextTurn();
+    await once(database, state);
     expect(repairs.jobs.running).toHaveLength(1);
   };
   await run.plan([attack]);

@@ -11,6 +11,7 @@ import { type Actor, AdministrationError } from "../../api/actor.ts";
 import { isAllowed } from "../../api/permissions.ts";
 import type { HistoryCursor } from "../history/stream-types.ts";
 import { describeChanges } from "../../quarantine/review/replay-changes.ts";
+import { checkApplicable, checkApprovable, isOpen } from "./order-checks.ts";
 import { objectRepairs, partsOf } from "./planning/parts.ts";
 import { emptyPlan, Planner } from "./planning/planner.ts";
 import { extend, Preparation, type PreparingParts } from "./preparing.ts";
@@ -59,8 +60,6 @@ const RESUME_RETRY_MS = 1_000;
 const ENDING_WAIT_MS = 5_000;
 
 const actOf = ({ name }: Actor, reason: string): RepairAct => ({ by: name, at: new Date().toISOString(), reason });
-
-const isOpen = ({ state }: RepairRecord): boolean => state === "planned" || state === "awaiting-approval";
 
 export class Repairs {
   readonly #parts: RepairsParts;
@@ -176,19 +175,7 @@ export class Repairs {
     await this.#untilEndingStored();
     const { id, reason, revision, includeLater, sendNewEffects } = order;
     const record = this.#parts.store.get(id);
-    if (!isOpen(record))
-      throw new AdministrationError("conflict", `Repair ${id} is ${record.state}, so it cannot be applied.`, "id");
-    if (revision !== undefined && revision !== record.revision)
-      throw new AdministrationError(
-        "conflict",
-        "The plan has changed since it was shown. Review it again.",
-        "revision",
-      );
-    if (record.counts.conflicts > 0 && !record.dropConflicts)
-      throw new AdministrationError(
-        "refused",
-        `${record.counts.conflicts} of the re-executed requests fail. Plan the repair again and drop its conflicts, or deploy a version that can run them.`,
-      );
+    checkApplicable(record, revision);
     const asked = { requested: actOf(actor, reason), options: { includeLater, sendNewEffects }, notice: null };
     if (!this.#parts.needsTwoPersons()) return this.#begin(record, asked);
     await this.#parts.store.update(record, { ...asked, state: "awaiting-approval" });
@@ -199,16 +186,7 @@ export class Repairs {
     const record = this.#parts.store.get(id);
     const { requested } = record;
     await this.#untilEndingStored();
-    if (record.state !== "awaiting-approval")
-      throw new AdministrationError(
-        "conflict",
-        `Repair ${id} is ${record.state}; no administrator is asking to apply it.`,
-        "id",
-      );
-    if (record.requested !== requested)
-      throw new AdministrationError("conflict", `Repair ${id} was asked for again just now. Review it again.`, "id");
-    if (requested?.by === actor.name)
-      throw new AdministrationError("refused", "You asked for this repair yourself; another person must approve it.");
+    checkApprovable(record, requested, actor);
     return this.#begin(record, { approved: actOf(actor, reason) });
   }
 
