@@ -3,7 +3,6 @@ import { OUTBOX_PRINCIPAL } from "@redoubt/shared";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { Approvals } from "../../quarantine/approvals/approvals.ts";
 import type { Actor } from "../../api/actor.ts";
-import { systemClock } from "../../cluster/jobs/clock.ts";
 import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 import type { RepairsParts } from "./repairs.ts";
 import { ADMIN, TestRepairs } from "./testing/test-repairs.test-support.ts";
@@ -356,11 +355,11 @@ test("the next order is accepted as soon as a repair is shown as ended, while th
       if (database.emit(record.state)) await once(database, "stored");
     };
     // The database answers only once somebody waits for the job.
-    const sleep: typeof systemClock.sleep = (ms, signal) => {
+    const untilJobEnds = async (_ms: number, signal: AbortSignal) => {
       database.emit("stored");
-      return systemClock.sleep(ms, signal);
+      await once(signal, "abort");
     };
-    return { jobs: new TestJobs(undefined, { sleep }) };
+    return { jobs: new TestJobs(undefined, { sleep: untilJobEnds }) };
   });
   const { repairs } = run;
   const shown = async (started: Promise<unknown>, state: string) => {
