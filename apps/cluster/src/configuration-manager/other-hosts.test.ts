@@ -14,11 +14,11 @@ import { hostArchives, shortenedArchives } from "../node-agent/requests/list-arc
 import { stage, stageBundle, stagedBundlePath } from "../node-agent/requests/stage-bundle.ts";
 import { serveFiles } from "../node-agent/served-files.ts";
 import { Calls } from "../runtime/calls/calls.ts";
-import { readThrough, tailLog } from "./cluster/servers/log-tail.ts";
 import { fetchMissingBundles } from "./application/versions/missing-bundles.ts";
-import type { NodeView } from "./membership/registry.ts";
 import { Agents } from "./cluster/nodes/agents.ts";
+import { readThrough, tailLog } from "./cluster/servers/log-tail.ts";
 import { ArchiveIndex } from "./incidents/isolation/archive-index.ts";
+import type { NodeView } from "./membership/views.ts";
 
 const NODES = ["b", "c"];
 const scratch = useScratch();

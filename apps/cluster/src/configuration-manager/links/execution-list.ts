@@ -3,7 +3,8 @@
  * service, so a server stays listed until there is evidence against it. The list is saved for the next manager.
  */
 import type { RegulatorConfigurationMessage, ServerName } from "@redoubt/shared";
-import type { Registry, ServerView } from "../membership/registry.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { ServerView } from "../membership/views.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 
 type Entry = RegulatorConfigurationMessage["executionServers"][number];

@@ -2,7 +2,8 @@
 import type { ServerComponent } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { Membership } from "./membership.ts";
-import { type Registry, writeFaultOf } from "./registry.ts";
+import type { Registry } from "./registry.ts";
+import { writeFaultOf } from "./views.ts";
 
 const SERVERS_NAMED = 3;
 

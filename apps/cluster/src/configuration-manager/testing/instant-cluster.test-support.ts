@@ -8,7 +8,7 @@ import { NodeRecords } from "../cluster/nodes/node-records.ts";
 import type { PlacementAnswer } from "../links/state-link.ts";
 import { CertificateIssuer } from "../membership/certificates.ts";
 import { Membership } from "../membership/membership.ts";
-import type { NodeView, ServerView } from "../membership/registry.ts";
+import type { NodeView, ServerView } from "../membership/views.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 
 export const wanted = {

@@ -3,10 +3,11 @@
  * memory file, where backups are checked against it. A server that has lost its data does not count as up until it is rebuilt.
  */
 import type { ServerName } from "@redoubt/shared";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import type { Registry, ServerView } from "../../membership/registry.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { PlacementAnswer, StateLink } from "../../links/state-link.ts";
+import type { Registry } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { JournalReport, MemoryFile } from "../../storage/memory.ts";
 
 /** While nothing changes, the masters are asked and the file is written only this often. */

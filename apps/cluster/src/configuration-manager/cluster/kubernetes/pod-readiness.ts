@@ -1,8 +1,9 @@
 /** When a pod counts as ready. Upgrades and disruption budgets wait for that before they stop the next pod. */
 import type { ServerName } from "@redoubt/shared";
-import { isLive, isReady, type Registry, type ServerView } from "../../membership/registry.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { StateLink } from "../../links/state-link.ts";
+import type { Registry } from "../../membership/registry.ts";
+import { isLive, isReady, type ServerView } from "../../membership/views.ts";
 
 export interface ReadinessParts {
   readonly registry: Pick<Registry, "servers">;

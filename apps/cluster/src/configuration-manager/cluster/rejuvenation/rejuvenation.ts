@@ -8,18 +8,18 @@ import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
 import { z } from "zod";
 import { startedAtOf } from "../../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import type { NodeView } from "../../membership/views.ts";
+import { blockedBy, groupWait, queued, type Wait, working } from "../../membership/waits.ts";
 import type { Degrees } from "../../replication/degrees/degrees.ts";
 import type { MemberAdmission } from "../../replication/degrees/member-admission.ts";
-import type { NodeView } from "../../membership/registry.ts";
-import { blockedBy, groupWait, queued, type Wait, working } from "../../membership/waits.ts";
+import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
+import type { JobRunner, Jobs } from "../jobs/runner.ts";
 import type { RestartCheck, RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
 import { ToleranceTimeline } from "./tolerance-timeline.ts";
-import { type YieldingParts, yieldCopies } from "./yielding-copies.ts";
 import type { RenewalRound } from "./types.ts";
-import { cancelled, done, failed, type Job, type Status } from "../jobs/job.ts";
-import type { JobRunner, Jobs } from "../jobs/runner.ts";
-import type { BaseParts } from "../../links/base-parts.ts";
+import { type YieldingParts, yieldCopies } from "./yielding-copies.ts";
 
 /** The polling interval while a process is being replaced, because the next ones wait for it. */
 const FOLLOW_MS = 200;

@@ -8,10 +8,11 @@ import type { Calls } from "../../../runtime/calls/calls.ts";
 import { followRotation, type RotationState } from "../../../runtime/calls/rotation-operations.ts";
 import { publicNodeKey } from "../../../runtime/joining/client.ts";
 import type { ServerProcess } from "../../../runtime/server-process.ts";
-import type { Registry, ServerView } from "../../membership/registry.ts";
+import type { Registry } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import { type Wait, working } from "../../membership/waits.ts";
-import type { NodeRecords } from "../nodes/node-records.ts";
 import type { StoredRotation } from "../../storage/stored-rotation.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
 import { rotatedFiles } from "./secret-versions.ts";
 
 const CALL_TIMEOUT_MS = 8_000;

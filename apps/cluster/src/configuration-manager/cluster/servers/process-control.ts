@@ -7,7 +7,7 @@ import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/s
 import { messageOf } from "../../../archive/file-errors.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { CertificateIssuer } from "../../membership/certificates.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 
 const DISCARDED_MAX = 200;
 /** An agent that still reports a discarded process as running this much later has not received the order. */

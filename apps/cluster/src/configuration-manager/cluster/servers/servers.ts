@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import { startedAtOf } from "../../../runtime/incarnation.ts";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import { awaitSpare, toleratedWith } from "../../replication/degrees/spare.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
+import { awaitSpare, toleratedWith } from "../../replication/degrees/spare.ts";
 import type { Agents } from "../nodes/agents.ts";
 import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Rejuvenation } from "../rejuvenation/rejuvenation.ts";

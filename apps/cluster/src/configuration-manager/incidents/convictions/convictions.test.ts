@@ -4,10 +4,10 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { Actor } from "../../api/actor.ts";
 import type { PlacementAnswer } from "../../links/state-link.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
+import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 import { Convictions } from "./convictions.ts";
 import type { ConvictionParts } from "./parts.ts";
-import { TestJobs } from "../../testing/test-jobs.test-support.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
 const namesOf = (component: string): string[] => [1, 2, 3].map((number) => `${component}-${number}`);

@@ -1,6 +1,7 @@
 /** The reasons for which a convicted server is not replaced now. Each is a sentence for its incident. */
-import { isReady } from "../../membership/registry.ts";
+
 import type { PlacementAnswer } from "../../links/state-link.ts";
+import { isReady } from "../../membership/views.ts";
 import { type ConvictionRecord, isOpen } from "../../storage/conviction-records.ts";
 import type { ConvictionParts } from "./parts.ts";
 

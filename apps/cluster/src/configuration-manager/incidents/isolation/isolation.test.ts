@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { useScratch } from "../../../adapters/testing/scratch.test-support.ts";
 import { writeDescription } from "../../../isolation/archives.ts";
 import type { Actor } from "../../api/actor.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import { ArchiveIndex, type ArchiveIndexParts } from "./archive-index.ts";
 import { Isolation } from "./isolation.ts";
 import type { IsolationPolicy } from "./types.ts";

@@ -1,8 +1,8 @@
 import type { ServerReport } from "@redoubt/shared";
 import { beforeEach, expect, test } from "vitest";
+import type { ServerView } from "../../membership/views.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import { Failures } from "./failures.ts";
-import type { ServerView } from "../../membership/registry.ts";
 
 let counted: string[];
 let isExpected: boolean;

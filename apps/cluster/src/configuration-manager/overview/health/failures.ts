@@ -4,8 +4,8 @@
  */
 import { DISCARDED, type EndedProcess } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
+import type { NodeView, ServerView } from "../../membership/views.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
-import type { NodeView, ServerView } from "../../membership/registry.ts";
 
 /** Exit causes that indicate a requested stop. */
 const ASKED: ReadonlySet<string> = new Set(["exit code 0", "signal SIGTERM", "signal SIGINT"]);

@@ -2,10 +2,10 @@ import type { FeedEvent } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { describe, expect, it } from "vitest";
 import { Incidents } from "../../incidents/records/incidents.ts";
+import type { ServerView } from "../../membership/views.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";
 import type { ManagerFeed } from "../../storage/feed.ts";
 import { reportServerState, reportViolations } from "./health-events.ts";
-import type { ServerView } from "../../membership/registry.ts";
 
 interface Row {
   readonly id: string;

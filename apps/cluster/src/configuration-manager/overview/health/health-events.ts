@@ -2,8 +2,8 @@
 import { isDeliberateStop, SERVER_REMOVED } from "@redoubt/protocol";
 import type { NodeState, ServerCondition, ServerName, ServerState } from "@redoubt/shared";
 import type { Incidents } from "../../incidents/records/incidents.ts";
+import type { NodeView, ServerView } from "../../membership/views.ts";
 import type { ManagerFeed } from "../../storage/feed.ts";
-import type { NodeView, ServerView } from "../../membership/registry.ts";
 
 const LINK_VIOLATION = "link-violation";
 

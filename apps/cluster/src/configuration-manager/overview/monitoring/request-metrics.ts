@@ -2,7 +2,7 @@
 import { latencyBinLimitMs, latencyBinMiddleMs } from "@redoubt/protocol";
 import { quarantineReasons } from "@redoubt/shared";
 import type { Metrics } from "../../../adapters/metrics/index.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import type { TrafficView } from "../health/traffic.ts";
 
 export interface RequestMetricsParts {

@@ -1,6 +1,6 @@
 import { degreeStatus, type IncidentFact, type ServerComponent } from "@redoubt/protocol";
 import { describe, expect, test } from "vitest";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import type { ManagerMemory } from "../../storage/memory.ts";
 import { ServiceMonitor, type ServiceMonitorParts } from "./service-monitor.ts";
 

@@ -1,10 +1,11 @@
 /** Takes samples of the service from what the manager knows: the servers' reports and the regulator's counters. */
 import type { GroupSample, ServerComponent, ServiceSample } from "@redoubt/protocol";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import type { Registry, ServerView } from "../../membership/registry.ts";
-import type { TrafficView } from "../health/traffic.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
+import type { Registry } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
+import type { TrafficView } from "../health/traffic.ts";
 
 export interface SamplerParts {
   readonly registry: Pick<Registry, "of" | "server">;

@@ -1,6 +1,6 @@
 /** Metrics of the regulators' span export. A regulator has series only while tracing is on. */
 import type { LabelledValue, Metrics } from "../../../adapters/metrics/index.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 
 export function addTracingMetrics(metrics: Metrics, registry: { readonly servers: readonly ServerView[] }): void {
   const series = (counter: string, labels: Record<string, string> = {}): LabelledValue[] =>

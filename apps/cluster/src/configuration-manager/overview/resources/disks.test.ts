@@ -8,7 +8,7 @@ import {
 } from "../../../../../../tooling/test/private-mounts.ts";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import { MemoryFile } from "../../storage/memory.ts";
 import { Disks } from "./disks.ts";
 

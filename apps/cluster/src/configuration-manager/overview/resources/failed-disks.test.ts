@@ -5,7 +5,7 @@ import { testFolder } from "../../../../../../tooling/test/test-folder.test-supp
 import { tryWrite } from "../../../adapters/disk/file-systems.ts";
 import { replaceFileCall } from "../../../adapters/testing/file-faults.test-support.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import { Disks } from "./disks.ts";
 
 test.for(["stat", "statfs"] as const)(

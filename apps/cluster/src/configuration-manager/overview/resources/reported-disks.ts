@@ -1,7 +1,7 @@
 /** Warns of little free space on other hosts, from what their agents report about their data folders. */
-import type { NodeView } from "../../membership/registry.ts";
-import { formatSize, isLow } from "./disks.ts";
+import type { NodeView } from "../../membership/views.ts";
 import type { Finding, ResourceCheck } from "../health/finding.ts";
+import { formatSize, isLow } from "./disks.ts";
 
 export class ReportedDisks implements ResourceCheck {
   readonly #nodes: () => readonly Pick<NodeView, "name" | "address" | "disk">[];

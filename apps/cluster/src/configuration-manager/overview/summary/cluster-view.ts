@@ -8,18 +8,18 @@ import { buildsInUse } from "../../../adapters/postgres/index.ts";
 import { hostPid } from "../../../adapters/supervisor/index.ts";
 import { portsOf } from "../../../runtime/ports.ts";
 import type { Backups } from "../../cluster/backups/backups.ts";
+import type { LongActions } from "../../cluster/jobs/long-actions.ts";
+import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
 import type { Convictions } from "../../incidents/convictions/convictions.ts";
-import type { Degrees } from "../../replication/degrees/degrees.ts";
-import type { TrafficView } from "../health/traffic.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
 import type { LeaseHolders } from "../../links/lease-holders.ts";
-import type { LongActions } from "../../cluster/jobs/long-actions.ts";
-import { type NodeView, type ServerView, writeFaultOf } from "../../membership/registry.ts";
-import type { ClusterHealth } from "../monitoring/types.ts";
-import type { NodeRecords } from "../../cluster/nodes/node-records.ts";
+import { type NodeView, type ServerView, writeFaultOf } from "../../membership/views.ts";
+import type { Signatures } from "../../quarantine/signatures/signatures.ts";
+import type { Degrees } from "../../replication/degrees/degrees.ts";
 import { layoutOf } from "../../replication/placement/layout.ts";
 import type { Moves } from "../../replication/placement/moves.ts";
-import type { Signatures } from "../../quarantine/signatures/signatures.ts";
+import type { TrafficView } from "../health/traffic.ts";
+import type { ClusterHealth } from "../monitoring/types.ts";
 import { usageOf } from "./node-usage.ts";
 import type {
   ClusterSettings,

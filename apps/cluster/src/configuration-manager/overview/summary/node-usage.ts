@@ -1,4 +1,4 @@
-import type { NodeView } from "../../membership/registry.ts";
+import type { NodeView } from "../../membership/views.ts";
 import { isLow } from "../resources/disks.ts";
 import type { NodeUsage, Usage } from "./types.ts";
 

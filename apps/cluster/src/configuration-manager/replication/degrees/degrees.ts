@@ -8,7 +8,7 @@
  * is a standby.
  */
 import { randomUUID } from "node:crypto";
-import type { DegreePlan as PlanRow, ManagerOpening } from "@redoubt/database";
+import type { ManagerOpening, DegreePlan as PlanRow } from "@redoubt/database";
 import {
   countForFaults,
   type DegreePlanning,
@@ -21,20 +21,20 @@ import {
 } from "@redoubt/protocol";
 import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
-import type { Incidents } from "../../incidents/records/incidents.ts";
+import { cancelled, failed, type Job } from "../../cluster/jobs/job.ts";
+import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 import type { Pods } from "../../cluster/kubernetes/pods.ts";
+import type { Incidents } from "../../incidents/records/incidents.ts";
 import type { BaseParts } from "../../links/base-parts.ts";
-import type { ServerView } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 import { type CopyEstimate, withCopyEstimate } from "./copy-estimate.ts";
 import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
 import { type Change, changeDegree, changeOf, changeSchema, jobOf, waitForSize } from "./degree-run.ts";
 import type { MemberAdmission } from "./member-admission.ts";
-import { Shortage } from "./shortage.ts";
 import { decisionOf } from "./policies.ts";
+import { Shortage } from "./shortage.ts";
 import { SurgeServers } from "./surge-servers.ts";
 import type { DegreeChange, DegreeDetail, DegreePlan, DegreeStatus } from "./types.ts";
-import { cancelled, failed, type Job } from "../../cluster/jobs/job.ts";
-import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 
 const PLAN_LIFETIME_MS = 10 * 60_000;
 

@@ -6,10 +6,11 @@
 import { keepsState, type ServerComponent } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../../../runtime/server-process.ts";
-import type { Registry, ServerView } from "../../membership/registry.ts";
 import type { RegulatorLink } from "../../links/regulator-link.ts";
 import type { StateLink } from "../../links/state-link.ts";
 import type { Membership } from "../../membership/membership.ts";
+import type { Registry } from "../../membership/registry.ts";
+import type { ServerView } from "../../membership/views.ts";
 
 const are = (servers: readonly ServerName[]): string => `${servers.join(", ")} ${servers.length === 1 ? "is" : "are"}`;
 

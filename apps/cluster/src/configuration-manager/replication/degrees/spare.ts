@@ -1,6 +1,7 @@
 /** Whether a group can do without one of its servers, before an administrator stops or isolates that one. */
 import { setTimeout as pause } from "node:timers/promises";
-import { isLive, type Registry, type ServerView } from "../../membership/registry.ts";
+import type { Registry } from "../../membership/registry.ts";
+import { isLive, type ServerView } from "../../membership/views.ts";
 import type { Degrees } from "./degrees.ts";
 
 /** A server that has just started is usually ready within this time. */

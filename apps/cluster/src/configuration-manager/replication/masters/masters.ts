@@ -6,8 +6,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { majority } from "@redoubt/protocol";
 import type { BaseParts } from "../../links/base-parts.ts";
 import { type MasterDigestAnswer, METADATA_TIMEOUT_MS } from "../../links/state-link.ts";
-import type { ServerView } from "../../membership/registry.ts";
-import type { MastersComparison, MastersStatus, MasterStatus, ScrubStatus } from "./types.ts";
+import type { ServerView } from "../../membership/views.ts";
+import type { MasterStatus, MastersComparison, MastersStatus, ScrubStatus } from "./types.ts";
 
 const COMPARE_LIMIT_MS = 8_000;
 const COMPARE_PAUSE_MS = 150;

@@ -1,8 +1,9 @@
 /** The cluster's machines and failure domains, and where its servers are among them. */
 import { domainTolerance, type Layout, machineOf, type PlaceableNode, type Placement } from "@redoubt/protocol";
-import type { HealthFinding } from "../../overview/health/types.ts";
 import type { Membership } from "../../membership/membership.ts";
-import { isReady, type Registry } from "../../membership/registry.ts";
+import type { Registry } from "../../membership/registry.ts";
+import { isReady } from "../../membership/views.ts";
+import type { HealthFinding } from "../../overview/health/types.ts";
 
 export interface LayoutParts {
   readonly membership: Pick<Membership, "placement"> & { readonly nodes: readonly PlaceableNode[] };

@@ -1,8 +1,9 @@
 /** Which servers a move may rely on. A server that only looks up, such as a replica that is still copying, is not ready. */
 import type { ServerName } from "@redoubt/shared";
-import { isReady, type Registry } from "../../membership/registry.ts";
 import type { PlacementAnswer } from "../../links/state-link.ts";
 import type { PlacedServer } from "../../membership/orders.ts";
+import type { Registry } from "../../membership/registry.ts";
+import { isReady } from "../../membership/views.ts";
 import { provedServers } from "../../storage/conviction-records.ts";
 import type { MemoryFile } from "../../storage/memory.ts";
 
