@@ -6,8 +6,9 @@ import { defineOperation } from "../../runtime/calls/operation.ts";
 /** Takes the name of a server. */
 export const yieldCpu = defineOperation("server.yieldCpu", z.string(), z.null(), { isRepeatable: true });
 
-/** About a tenth of the usual share. */
 const NICE = 10;
+/** At that priority, a server on a busy machine is about this many times slower. */
+export const YIELD_SLOWDOWN = 10;
 export const YIELD_MS = 5_000;
 
 export class YieldingServers {

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { processIncarnation } from "../../../runtime/incarnation.ts";
 import { type YieldingParts, yieldCopies } from "./yielding-copies.ts";
 
@@ -19,11 +19,13 @@ test.each([
   const { ageMs, isSurge, tolerated, ...progress } = { ...usual, ...change };
   const report = { incarnation: processIncarnation("a", NOW - ageMs, 1) };
   const asked: string[] = [];
+  const noteYielding = vi.fn();
   const parts = {
-    registry: { servers: [{ server: "state-replica-4", node: "node-2", progress, report }] },
+    registry: { servers: [{ server: "state-replica-4", node: "node-2", progress, report }], noteYielding },
     agents: { ask: async (node: string, _operation: unknown, server: string) => asked.push(`${server} on ${node}`) },
     degrees: { surge: { has: () => isSurge }, statusOf: () => ({ faultsToleratedNow: tolerated }) },
   };
   yieldCopies(parts as unknown as YieldingParts, NOW);
   expect(asked).toEqual(yields ? ["state-replica-4 on node-2"] : []);
+  expect(noteYielding.mock.calls).toEqual(yields ? [["state-replica-4"]] : []);
 });

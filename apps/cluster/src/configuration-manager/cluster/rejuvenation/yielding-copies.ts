@@ -23,6 +23,7 @@ export function yieldCopies({ registry, agents, degrees }: YieldingParts, now: n
     const ageMs = now - ((report && startedAtOf(report.incarnation)) ?? 0);
     if ((progress.leftMs ?? 0) < LEFT_MS_MIN || ageMs > COPY_YIELD_MS) continue;
     if (!degrees.surge.has(component) || degrees.statusOf(component).faultsToleratedNow < 1) continue;
+    registry.noteYielding(server);
     // An agent of an earlier release refuses, and the copy keeps its priority.
     agents.ask(node, yieldCpu, server, { timeoutMs: AGENT_TIMEOUT_MS }).catch(() => undefined);
   }
