@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { expect, test } from "vitest";
 import { locate, sections } from "./navigation.ts";
@@ -22,4 +22,26 @@ test.each([
   ["/servers/state-replica-1", "Cluster", "Servers"],
 ])("%s is under %s, %s", (path, section, tab) => {
   expect(locate(path)).toMatchObject({ section: { title: section }, tab: { title: tab } });
+});
+
+const docs = join(import.meta.dirname, "../../../../../docs");
+const read = (page: string): string => readFileSync(join(docs, page), "utf8");
+
+test("the manual lists the tabs of every section", () => {
+  const lines = read("operate/console.md")
+    .replace(/\[([^\]]+)\]\([^)]+\)/g, "$1")
+    .split("\n");
+  const rows = sections
+    .filter(({ tabs }) => tabs.length > 1)
+    .map(({ title, tabs }) => `| ${title} | ${tabs.map((tab) => tab.title).join(", ")} |`);
+  expect(rows.filter((row) => !lines.includes(row))).toEqual([]);
+});
+
+test("the manual sends readers only to tabs that exist", () => {
+  const existing = sections.flatMap(({ title, tabs }) => tabs.map((tab) => `*${title} → ${tab.title}*`));
+  const named = readdirSync(docs, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".md"))
+    .flatMap((page) => read(page).match(/\*\w+ → [\w ]+\*/g) ?? []);
+  expect(named).not.toEqual([]);
+  expect(named.filter((path) => !existing.includes(path))).toEqual([]);
 });
