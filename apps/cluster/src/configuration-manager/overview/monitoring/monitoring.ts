@@ -3,27 +3,28 @@ import { existsSync } from "node:fs";
 import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../../runtime/in-step.ts";
 import type { Alerts } from "../../alerts/delivery/alerts.ts";
-import type { Convictions } from "../../incidents/convictions/convictions.ts";
 import type { ApplicationVersions } from "../../application/versions/application-versions.ts";
+import type { LongActions } from "../../cluster/jobs/long-actions.ts";
+import type { JobRunner } from "../../cluster/jobs/runner.ts";
 import { refusedWebhooksOf } from "../../effects/refused-webhooks.ts";
+import type { Convictions } from "../../incidents/convictions/convictions.ts";
+import type { Incidents } from "../../incidents/records/incidents.ts";
+import type { BaseParts } from "../../links/base-parts.ts";
+import { domainFindings, strandedFindings } from "../../replication/placement/layout.ts";
+import type { MemoryFile } from "../../storage/memory.ts";
 import { type Finding, withFindings } from "../health/finding.ts";
 import { closeIncidentsOfRemoved, reportCondition } from "../health/health-events.ts";
 import type { TrafficView } from "../health/traffic.ts";
 import type { HealthFinding, ServiceCheck } from "../health/types.ts";
-import type { Incidents } from "../../incidents/records/incidents.ts";
-import type { BaseParts } from "../../links/base-parts.ts";
-import type { LongActions } from "../../cluster/jobs/long-actions.ts";
-import { domainFindings, strandedFindings } from "../../replication/placement/layout.ts";
 import { FindingIncidents } from "../resources/finding-incidents.ts";
 import { type ResourceParts, Resources } from "../resources/resources.ts";
-import type { MemoryFile } from "../../storage/memory.ts";
 import { applicationFindings } from "./application-findings.ts";
+import { ExpectedSlowdowns } from "./expected-slowdowns.ts";
 import { loadFindings } from "./load-findings.ts";
 import { LOST_EVENTS_AFTER_MS, repeatLostEvents } from "./lost-events.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
 import type { ClusterHealth } from "./types.ts";
-import type { JobRunner } from "../../cluster/jobs/runner.ts";
 
 const SAMPLE_MS = 1_000;
 
@@ -44,6 +45,7 @@ export class Monitoring {
   readonly #resources: Resources;
   readonly #findingIncidents: FindingIncidents;
   readonly #parts: MonitoringParts;
+  readonly #slowdowns = new ExpectedSlowdowns();
   #servers: readonly string[] = [];
   #conditions: Promise<void> = Promise.resolve();
   #isOpen = false;
@@ -63,9 +65,7 @@ export class Monitoring {
       degrees,
       regulator,
       traffic,
-      isPlanned: () =>
-        parts.jobs.active("degree-change", "moves", "rejuvenation").length > 0 ||
-        parts.configuration.rollout.isAdvancing,
+      isPlanned: () => this.#isPlanned,
       isShuttingDown: () => existsSync(server.layout.ending),
     });
     this.#resources = new Resources(parts);
@@ -103,9 +103,15 @@ export class Monitoring {
     return withFindings(this.service.check(), [...this.#findings, ...this.#ofApplication]);
   }
 
+  get #isPlanned(): boolean {
+    const { jobs, configuration } = this.#parts;
+    return jobs.active("degree-change", "moves", "rejuvenation").length > 0 || configuration.rollout.isAdvancing;
+  }
+
   get #ofApplication(): Finding[] {
     const { registry, regulator, applications } = this.#parts;
-    const operations = registry.server(regulator.name)?.health?.operations?.operations ?? [];
+    const measured = registry.server(regulator.name)?.health?.operations?.operations ?? [];
+    const operations = this.#slowdowns.observe(measured, this.#isOpen && this.#isPlanned, performance.now());
     const { failedBuild } = applications;
     return applicationFindings({ refused: refusedWebhooksOf(registry), operations, failedBuild }, Date.now());
   }
