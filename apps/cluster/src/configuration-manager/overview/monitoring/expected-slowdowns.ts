@@ -1,4 +1,4 @@
-/** Restarted servers are slow until their caches are warm, which is no reason to alert anybody after planned work. Pure. */
+/** Restarts slow requests down for a short time, which is no reason to alert anybody if they were planned. Pure. */
 import type { OperationFigures } from "@redoubt/shared";
 
 /** The regulator takes half a minute to confirm a slowdown, so planned work still counts for this long after its end. */
