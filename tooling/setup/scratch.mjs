@@ -42,14 +42,36 @@ export function scratchEnvironment(scratch) {
 }
 
 /**
+ * The folders in which a cluster has run. Tests keep further clusters in subfolders, and benchmarks in
+ * `PART/SYSTEM/cluster`. Links are not followed, because they could lead to somebody else's cluster.
+ * @param {string} folder
+ * @param {number} [depth] levels of subfolders to search
+ * @returns {string[]}
+ */
+export function dataFoldersIn(folder, depth = 4) {
+  const below = depth > 0 ? subfoldersOf(folder).flatMap((each) => dataFoldersIn(each, depth - 1)) : [];
+  return existsSync(join(folder, "run")) ? [folder, ...below] : below;
+}
+
+/** @param {string} folder @returns {string[]} */
+function subfoldersOf(folder) {
+  try {
+    return readdirSync(folder, { withFileTypes: true })
+      .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
+      .map(({ name }) => join(folder, name));
+  } catch {
+    // A running server may have removed the folder, or it may belong to the database's user.
+    return [];
+  }
+}
+
+/**
  * @param {Scratch} scratch
  * @param {{ keepFolder?: boolean }} [options] `keepFolder`: leave the logs for somebody to read
  */
 export async function closeScratch(scratch, options = {}) {
-  // A test that needs several clusters keeps them in subfolders.
-  const subfolders = existsSync(scratch.data) ? readdirSync(scratch.data).map((name) => join(scratch.data, name)) : [];
-  for (const data of [scratch.data, ...subfolders]) {
-    if (existsSync(join(data, "run")) && existsSync(redoubtProgram))
+  for (const data of dataFoldersIn(scratch.data)) {
+    if (existsSync(redoubtProgram))
       await runToEnd(process.execPath, [redoubtProgram, "down", "--data", data], { cwd: projectRoot, show: false });
   }
   if (options.keepFolder) return;

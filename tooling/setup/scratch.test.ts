@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { removeData } from "./scratch.mjs";
+import { dataFoldersIn, removeData } from "./scratch.mjs";
 
 const made: string[] = [];
 afterEach(() => {
@@ -41,4 +41,15 @@ test("removing a data folder removes its relocated databases, and nothing else t
 
 test("removing a missing data folder does nothing", () => {
   expect(() => removeData(join(tmpdir(), `redoubt-${randomBytes(8).toString("hex")}`))).not.toThrow();
+});
+
+test("the clean-up finds the clusters of tests and benchmarks, but none behind a link", () => {
+  const data = folder(mkdtempSync(join(tmpdir(), "redoubt-scratch-test-")));
+  const foreign = folder(mkdtempSync(join(tmpdir(), "redoubt-scratch-foreign-")));
+  const clusters = [data, join(data, "retention/unlimited/cluster"), join(data, "second")];
+  for (const each of [...clusters, foreign, join(data, "node_modules/tool")]) folder(join(each, "run"));
+  symlinkSync(foreign, join(data, "link"));
+
+  expect(dataFoldersIn(data).sort()).toEqual(clusters);
+  expect(dataFoldersIn(join(data, "missing"))).toEqual([]);
 });
