@@ -53,11 +53,14 @@ export function dataFoldersIn(folder, depth = 4) {
   return existsSync(join(folder, "run")) ? [folder, ...below] : below;
 }
 
+/** Folders named `run` below these belong to a package or a single server. */
+const NOT_SEARCHED = new Set(["node_modules", "nodes"]);
+
 /** @param {string} folder @returns {string[]} */
 function subfoldersOf(folder) {
   try {
     return readdirSync(folder, { withFileTypes: true })
-      .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
+      .filter((entry) => entry.isDirectory() && !NOT_SEARCHED.has(entry.name))
       .map(({ name }) => join(folder, name));
   } catch {
     // A running server may have removed the folder, or it may belong to the database's user.

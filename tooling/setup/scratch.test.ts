@@ -48,6 +48,7 @@ test("the clean-up finds the clusters of tests and benchmarks, but none behind a
   const foreign = folder(mkdtempSync(join(tmpdir(), "redoubt-scratch-foreign-")));
   const clusters = [data, join(data, "retention/unlimited/cluster"), join(data, "second")];
   for (const each of [...clusters, foreign, join(data, "node_modules/tool")]) folder(join(each, "run"));
+  folder(join(data, "nodes/node-1/console.given/run"));
   symlinkSync(foreign, join(data, "link"));
 
   expect(dataFoldersIn(data).sort()).toEqual(clusters);
