@@ -104,7 +104,8 @@ async function runParts(parts, { isFull, minutes, limitMs, jobs }, commit) {
  */
 function summarize(wanted, known, { isJson }) {
   const total = sum(known);
-  if (isInterrupted) total.failed += 1;
+  // An interrupted part has counted itself, but a run that is interrupted between two parts must fail too.
+  if (isInterrupted) total.failed = Math.max(1, total.failed);
   const notRun = wanted.map(({ name }) => name).filter((name) => !known.some((result) => result.name === name));
   for (const line of known.flatMap((result) => describeFailures(result.name, result))) print(line);
   if (notRun.length > 0) print(`Not run on this commit: ${notRun.join(", ")}`);
