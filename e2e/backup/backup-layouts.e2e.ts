@@ -7,9 +7,10 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { canMount, MountNamespace, NO_MOUNTS } from "../../tooling/test/mount-namespace.ts";
 import { callUntilAnswered, closeConnections } from "../harness/http.ts";
+import { clusterIn, shellIn } from "../harness/in-namespace.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
-import { canMount, MountNamespace, NO_MOUNTS } from "../harness/mount-namespace.ts";
 import { scratch } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
 import { balance } from "../load/bank.ts";
@@ -77,7 +78,7 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   namespace = await MountNamespace.open();
-  cluster = namespace.cluster(scratch);
+  cluster = clusterIn(namespace, scratch);
   otherDisk = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "redoubt-disk-"));
   chmodSync(otherDisk, 0o755);
   keyFile = join(scratch.data, "backup.key");
@@ -108,7 +109,7 @@ const soon = <Value>(what: string, probe: () => Promise<Value | undefined | fals
 async function prepare({ script }: Layout): Promise<string> {
   const parent = join(scratch.data, `layout-${parents.length + 1}`);
   const variables = { PARENT: parent, DATA: join(parent, "data"), DISK: join(otherDisk, basename(parent)) };
-  await namespace.shell(`mkdir $PARENT $DISK; ${script}`, variables);
+  await shellIn(namespace, `mkdir $PARENT $DISK; ${script}`, variables);
   parents.push(parent);
   return variables.DATA;
 }
@@ -160,7 +161,7 @@ beforeAll(async () => {
 
 const audited = (action: string) => redoubt("audit", "list", "--action", action);
 const journalOf = (server: string) =>
-  namespace.shell("dirname $(ls $DATA/nodes/*/$SERVER/journal/0000000001.segment)", {
+  shellIn(namespace, "dirname $(ls $DATA/nodes/*/$SERVER/journal/0000000001.segment)", {
     DATA: cluster.data,
     SERVER: server,
   });
@@ -200,12 +201,12 @@ describe("operations", () => {
 
   test("a real backup fails verification and restore without a journal, a key, rows or a bundle file", async () => {
     const variables = { FROM: join(scratch.data, "manual.backup"), TO: join(scratch.data, "removed.backup") };
-    const entries = (await namespace.shell("tar -tzf $FROM", variables)).split("\n");
+    const entries = (await shellIn(namespace, "tar -tzf $FROM", variables)).split("\n");
     for (const part of ["/state-replica-2/", "secrets/user-key", "databases/manager/", "/execution.mjs"]) {
       const NAME = entries.find((name) => name.includes(part)) as string;
       const remove =
         "gunzip <$FROM >$TO.tar; truncate -s %10240 $TO.tar; tar --delete -f $TO.tar $NAME; gzip -1 <$TO.tar >$TO";
-      await namespace.shell(remove, { ...variables, NAME });
+      await shellIn(namespace, remove, { ...variables, NAME });
       await expectRefusal(["backup", "verify", variables.TO], `${NAME} is missing`);
     }
     const restore = await cluster.with({ data: join(scratch.data, "refused") }).command(["restore", variables.TO]);
@@ -215,12 +216,12 @@ describe("operations", () => {
   test("a full disk is named, and leaves neither a backup nor a restored folder", async ({ skip }) => {
     skip(!canMount, NO_MOUNTS);
     const DISK = join(scratch.data, "small");
-    await namespace.shell("mkdir $DISK; mount -t tmpfs -o size=64k,mode=755 small $DISK", { DISK });
+    await shellIn(namespace, "mkdir $DISK; mount -t tmpfs -o size=64k,mode=755 small $DISK", { DISK });
     await expectRefusal(["backup", `${DISK}/b`], `cannot write ${DISK}/b: its disk is full`);
     expect((await audited("backup.create"))[0]).toMatchObject({ subject: `${DISK}/b`, outcome: "failed" });
     const restore = await cluster.with({ data: DISK }).command(["restore", join(scratch.data, "manual.backup")]);
     expect([restore.code, restore.stderr]).toEqual([1, expect.stringMatching(/small\/postgres.*No space left/s)]);
-    expect(await namespace.shell("ls -A $DISK", { DISK })).toBe("");
+    expect(await shellIn(namespace, "ls -A $DISK", { DISK })).toBe("");
   });
 
   test("a backup that is killed during the pause leaves no file, is audited, and the cluster goes on", async () => {
@@ -271,7 +272,8 @@ describe("schedules, spare servers and lost data", () => {
 
   test("rejuvenation leaves no spare replica or master on disk, also the second time", async () => {
     const spares = () =>
-      namespace.shell(
+      shellIn(
+        namespace,
         "ls -d $DATA/nodes/*/state-replica-[45] $DATA/nodes/*/state-master-[45] $DATA/postgres/master-[45] || :",
         {
           DATA: cluster.data,
@@ -297,12 +299,12 @@ describe("schedules, spare servers and lost data", () => {
     const journals = await Promise.all([1, 2, 3].map((number) => journalOf(`state-replica-${number}`)));
     await redoubt("down");
     const file = join(scratch.data, "degraded.backup");
-    await namespace.shell("rm -r $JOURNAL/*", { JOURNAL: journals[0] as string });
+    await shellIn(namespace, "rm -r $JOURNAL/*", { JOURNAL: journals[0] as string });
     await expectRefusal(["backup", file], "state-replica-1: nodes/");
     expect((await redoubt("backup", file, "--allow-degraded")).warnings).toEqual([
       expect.stringContaining("state-replica-1"),
     ]);
-    for (const JOURNAL of journals) await namespace.shell("rm -rf $JOURNAL/*", { JOURNAL });
+    for (const JOURNAL of journals) await shellIn(namespace, "rm -rf $JOURNAL/*", { JOURNAL });
     cluster.spawn(["up", "--detach"]);
     const status = await soon("three replicas without data", async () => {
       const seen = await cluster.status();

@@ -7,7 +7,7 @@ import { mkdtempSync, readlinkSync, renameSync, rmSync, statfsSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { NO_PRIVATE_MOUNTS, openPrivateMounts, type PrivateMounts } from "../../tooling/test/private-mounts.ts";
+import { canMount, MountNamespace, NO_MOUNTS } from "../../tooling/test/mount-namespace.ts";
 import { checkMetrics, firingAlerts, NO_PROMTOOL, SCRAPE_SECONDS } from "../../tooling/test/promtool.ts";
 import type { Running } from "../harness/command.ts";
 import { call, callUntilAnswered } from "../harness/http.ts";
@@ -29,7 +29,7 @@ const cluster = inside.with({});
 const { caller } = cluster;
 const certificates = mkdtempSync(join(tmpdir(), "redoubt-tls-"));
 const scrapes: { at: number; page: string }[] = [];
-let mounts: PrivateMounts | undefined;
+let mounts: MountNamespace;
 let receiver: WebhookReceiver;
 let up: Running;
 let scraper: NodeJS.Timeout | undefined;
@@ -87,12 +87,13 @@ async function expectShown(failedAt: number, { state, problem, series, alert }: 
 }
 
 beforeAll(async () => {
-  mounts = NO_PRIVATE_MOUNTS === null ? await openPrivateMounts() : undefined;
-  mounts?.mount("-t", "tmpfs", "-o", "size=2g,mode=755", "tmpfs", inside.data);
-  Object.assign(cluster, { data: mounts?.outside(inside.data) ?? inside.data, portBase: inside.portBase });
+  mounts = await MountNamespace.open();
+  mounts.stopAtEnd(inside.data);
+  if (canMount) mounts.mount("-t", "tmpfs", "-o", "size=2g,mode=755", "tmpfs", inside.data);
+  Object.assign(cluster, { data: mounts.outside(inside.data), portBase: inside.portBase });
   writeCertificate(certificates, Date.now() + YEAR_MS);
   const tls = ["--tls-cert", join(certificates, "cert.pem"), "--tls-key", join(certificates, "key.pem")];
-  const node = [...(mounts?.prefix ?? []), process.execPath];
+  const node = mounts.inside(process.execPath);
   up = inside.with({ node }).spawn(["up", "--port-base", String(inside.portBase), ...tls], { limitMs: 0 });
   await until("redoubt up", 240_000, () => output().includes("Ctrl-C stops") || up.child.exitCode !== null);
   expect(up.child.exitCode, output()).toBeNull();
@@ -108,7 +109,7 @@ afterAll(async () => {
   clearInterval(scraper);
   up.signal("SIGTERM");
   await up.ended;
-  mounts?.close();
+  await mounts.close();
   await receiver?.close();
   rmSync(certificates, { recursive: true });
 });
@@ -121,7 +122,7 @@ test("without a terminal, up names the files of the key and the password instead
   for (const name of ["client-key", "initial-admin-password", "admin-token", "user-key", "auth-secret", "webhook-key"])
     expect(output()).not.toContain(cluster.secret(name));
   const example = /Try: +(curl.*?)\n +Stop:/s.exec(output())?.[1] ?? "";
-  const [shell = "", ...words] = [...(mounts?.prefix ?? []), "sh", "-c", `${example} -o /dev/null -w '%{http_code}'`];
+  const [shell = "", ...words] = mounts.inside("sh", "-c", `${example} -o /dev/null -w '%{http_code}'`);
   expect(execFileSync(shell, words, { encoding: "utf8" })).toBe("200");
   const url = `http://127.0.0.1:${cluster.portBase + 1}`;
   const password = cluster.secret("initial-admin-password");
@@ -142,7 +143,7 @@ test("a healthy cluster has no findings and fires no rule", async () => {
   if (NO_PROMTOOL !== null) return;
   checkMetrics(pages.at(-1) ?? "");
   // The machine's own disk may be low where the data folder is not on a tmpfs.
-  expect(firingAlerts(pages).filter((alert) => mounts || alert !== "RedoubtDiskLow")).toEqual([]);
+  expect(firingAlerts(pages).filter((alert) => canMount || alert !== "RedoubtDiskLow")).toEqual([]);
 });
 
 test("the check stays ok under load", async () => {
@@ -244,8 +245,8 @@ test("a certificate is a warning before it expires, and an outage after", async 
 });
 
 test("a disk is a warning before it is full, and an outage after", async ({ annotate, skip }) => {
-  skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
-  const resize = (bytes: number) => mounts?.mount("-o", `remount,size=${bytes}`, inside.data);
+  skip(!canMount, NO_MOUNTS);
+  const resize = (bytes: number) => mounts.mount("-o", `remount,size=${bytes}`, inside.data);
   const { blocks, bfree, bsize } = statfsSync(cluster.data);
   resize((blocks - bfree) * bsize + 64 * MIB);
   await eventually("the warning", LIMIT_MS, async () =>

@@ -6,10 +6,11 @@ import { randomUUID } from "node:crypto";
 import { chownSync, copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { canMount, MountNamespace } from "../../tooling/test/mount-namespace.ts";
 import type { Cluster, Server } from "../harness/cluster.ts";
 import { closeConnections } from "../harness/http.ts";
+import { clusterIn, shellIn } from "../harness/in-namespace.ts";
 import type { LocalCluster } from "../harness/local-cluster.ts";
-import { canMount, MountNamespace } from "../harness/mount-namespace.ts";
 import { processesUsing } from "../harness/processes.ts";
 import { scratch } from "../harness/suite.ts";
 import { until } from "../harness/wait.ts";
@@ -79,7 +80,7 @@ const ADD_BUBBLEWRAP = `mkdir $FOLDER; cd $FOLDER
 beforeAll(async () => {
   namespace = await MountNamespace.open();
   if (hasBubblewrap || !canMount || !existsSync("/usr/bin/apt-get")) return;
-  await namespace.shell(ADD_BUBBLEWRAP, { FOLDER: join(scratch.data, "bubblewrap") });
+  await shellIn(namespace, ADD_BUBBLEWRAP, { FOLDER: join(scratch.data, "bubblewrap") });
   hasBubblewrap = true;
 });
 
@@ -200,7 +201,7 @@ async function checkAdoptionAndCapture(cluster: LocalCluster, server: Running): 
 }
 
 async function checkCluster(cluster: LocalCluster, each: Case, marker: string): Promise<string> {
-  const starter = namespace.cluster({ ...scratch, data: cluster.data, node: each.command(cluster.data) });
+  const starter = clusterIn(namespace, { ...scratch, data: cluster.data, node: each.command(cluster.data) });
   const started = await starter.attempt("up", "--detach", "--port-base", String(cluster.portBase), ...FLAGS);
   expect(started.code, started.stderr).toBe(0);
   const caller = Object.assign(cluster.caller, started.value.client);
@@ -235,7 +236,7 @@ describe("a probe in an execution server", () => {
       skip(each.needsRoot === true && !canMount, "needs root");
       skip(each.expected.mechanism === "bubblewrap" && !hasBubblewrap, "install bubblewrap, or run as root on Debian");
 
-      const cluster = namespace.cluster({ ...scratch, data: join(scratch.data, `cluster-${index + 1}`) });
+      const cluster = clusterIn(namespace, { ...scratch, data: join(scratch.data, `cluster-${index + 1}`) });
       const marker = `redoubt-probe-${randomUUID()}`;
       mkdirSync(cluster.data);
       namespace.stopAtEnd(cluster.data);

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { NO_PRIVATE_MOUNTS, openPrivateMounts } from "../../../../tooling/test/private-mounts.ts";
+import { canMount, MountNamespace, NO_MOUNTS } from "../../../../tooling/test/mount-namespace.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { readProcessIdentity } from "../adapters/supervisor/index.ts";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
@@ -87,8 +87,8 @@ test("on a full disk a stop proceeds, a start is refused, and neither leaves a f
 test.for(["no free inodes", "read-only"])(
   "a cluster is stopped on a file system that is broken: %s",
   async (fault, { skip }) => {
-    skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
-    const mounts = await openPrivateMounts();
+    skip(!canMount, NO_MOUNTS);
+    const mounts = await MountNamespace.open();
     onTestFinished(() => mounts.close());
     mounts.mount("-t", "tmpfs", "-o", "size=1m,nr_inodes=20", "tmpfs", scratch.path);
     const data = mounts.outside(scratch.path);
@@ -107,3 +107,18 @@ test.for(["no free inodes", "read-only"])(
     expect(existsSync(ending)).toBe(fault !== "read-only");
   },
 );
+
+test("a cluster on a test's private mount is stopped when its namespace closes", async ({ skip }) => {
+  skip(!canMount, NO_MOUNTS);
+  const mounts = await MountNamespace.open();
+  onTestFinished(() => mounts.close());
+  mounts.mount("-t", "tmpfs", "-o", "size=1m", "tmpfs", scratch.path);
+  const agent = spawn("/bin/cat");
+  onTestFinished(() => void agent.kill("SIGKILL"));
+  const exited = once(agent, "exit");
+  recordProcess(dataLayout(mounts.outside(scratch.path)).run, "node-1", agent.pid as number);
+  expect(readdirSync(scratch.path)).toEqual([]);
+  mounts.stopAtEnd(scratch.path);
+  await mounts.close();
+  expect(await exited).toEqual([null, "SIGTERM"]);
+});

@@ -1,11 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import {
-  NO_PRIVATE_MOUNTS,
-  openPrivateMounts,
-  type PrivateMounts,
-} from "../../../../../../tooling/test/private-mounts.ts";
+import { canMount, MountNamespace, NO_MOUNTS } from "../../../../../../tooling/test/mount-namespace.ts";
 import { testFolder } from "../../../../../../tooling/test/test-folder.test-support.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
 import type { ServerView } from "../../membership/views.ts";
@@ -13,17 +9,17 @@ import { MemoryFile } from "../../storage/memory.ts";
 import { Disks } from "./disks.ts";
 
 let folder: string;
-let mounts: PrivateMounts | undefined;
+let mounts: MountNamespace | undefined;
 /** A tmpfs that holds the journal of state-replica-2 alone. */
 let small: string;
 let servers: ServerView[];
 let disks: Disks;
 
 beforeEach(async ({ skip }) => {
-  skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
+  skip(!canMount, NO_MOUNTS);
   folder = testFolder();
   mkdirSync(join(folder, "small"));
-  mounts = await openPrivateMounts();
+  mounts = await MountNamespace.open();
   mounts.mount("-t", "tmpfs", "-o", "size=1g,nr_inodes=100", "tmpfs", join(folder, "small"));
   small = mounts.outside(join(folder, "small"));
   const data = join(folder, "data");
@@ -36,10 +32,7 @@ beforeEach(async ({ skip }) => {
   );
   disks = new Disks({ data, registry: { servers } });
 });
-afterEach(() => {
-  if (mounts === undefined) return;
-  mounts.close();
-});
+afterEach(() => mounts?.close());
 
 const remount = (options: string) => mounts?.mount("-o", `remount,${options}`, join(folder, "small"));
 const addFiles = (from: number, to: number) => {
