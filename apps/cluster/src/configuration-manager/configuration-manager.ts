@@ -155,7 +155,7 @@ function openLeaderLock(server: ServerProcess, cluster: ClusterFile): LeaderLock
         log.error({ port }, "the manager's port is held by a process that is not a manager of this cluster");
         return;
       }
-      log.error({ server: name, pid: record.pid }, "the primary manager is unresponsive; killing it");
+      log.error({ server: name, serverPid: record.pid }, "the primary manager is unresponsive; killing it");
       kill(record);
     },
   });

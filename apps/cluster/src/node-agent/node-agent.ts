@@ -97,7 +97,7 @@ class NodeAgent {
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
       onEnd: (record, end) => {
-        server.log.warn({ process: record.name, pid: record.pid, ...end }, "process ended");
+        server.log.warn({ process: record.name, processPid: record.pid, ...end }, "process ended");
         this.#runners.get(record.name)?.ended(record, end);
       },
     });

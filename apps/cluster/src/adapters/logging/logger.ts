@@ -8,6 +8,17 @@
 import { type DestinationStream, destination, type Logger, pino, stdTimeFunctions } from "pino";
 import { foldRepeated } from "./repeated-lines.ts";
 
+declare module "pino" {
+  /** Every line has these already. Pino would write the key twice, and a log collector would keep only one value. */
+  interface LogFnFields {
+    level?: never;
+    time?: never;
+    name?: never;
+    pid?: never;
+    msg?: never;
+  }
+}
+
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
