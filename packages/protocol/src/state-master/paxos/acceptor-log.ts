@@ -6,12 +6,17 @@
  * A decided entry learned from a peer is stored as if it had been accepted here. That is safe because its ballot is at
  * least the one in which it was chosen, and every later ballot proposes the same value.
  *
+ * An entry is final if it is known to be the decided one. Final entries beyond a gap are marked in memory only, and
+ * become part of the decided prefix when the gap closes. A master that waits for a snapshot collects them, because its
+ * peers will have dropped them by the time that it arrives.
+ *
  * Memory holds the undecided entries and a bounded window of decided ones; a peer that needs older ones gets a snapshot
  * (`snapshots.ts`). This file knows nothing about messages or who owns a ballot.
  */
 import { assert, type Ballot, type MasterMembership, type PaxosEntry, type Slot } from "@redoubt/shared";
-import { NO_BALLOT } from "./ballot.ts";
+import { areBallotsEqual, NO_BALLOT } from "./ballot.ts";
 import type { SlotState } from "./paxos-types.ts";
+import { SlotRanges } from "./slot-ranges.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 /** A run of entries that fits one message; `through` is set when there are more. */
@@ -31,6 +36,10 @@ export class AcceptorLog<Command> {
   /** The voters as of {@link decidedThrough}. */
   masters: MasterMembership;
   mastersSlot: Slot = 0;
+  /** The highest slot that a leader has reported as decided. */
+  announcedThrough: Slot = 0;
+  /** The slots after {@link decidedThrough} whose entries are final. */
+  readonly #finalAhead = new SlotRanges();
   readonly #entries = new Map<Slot, PaxosEntry<Command>>();
   readonly #sizeOf: (command: Command) => number;
   readonly #keptSlotsMax: number;
@@ -92,6 +101,8 @@ export class AcceptorLog<Command> {
 
   store(entry: PaxosEntry<Command>): void {
     assert(entry.slot > this.decidedThrough, `I8: slot ${entry.slot} is decided and cannot be replaced`);
+    // Only a leader replaces a final entry, when it proposes the slot again.
+    if (this.#finalAhead.has(entry.slot)) this.#finalAhead.clear();
     this.#put(entry);
   }
 
@@ -123,9 +134,43 @@ export class AcceptorLog<Command> {
     const entry = this.#entries.get(this.decidedThrough + 1);
     assert(entry, `slot ${this.decidedThrough + 1} has no entry to decide`);
     this.decidedThrough += 1;
+    this.#finalAhead.deleteThrough(this.decidedThrough);
     if (!entry.masters) return;
     this.masters = entry.masters;
     this.mastersSlot = entry.slot;
+  }
+
+  isFinal(slot: Slot): boolean {
+    return slot <= this.decidedThrough || this.#finalAhead.has(slot);
+  }
+
+  /** The entry held for this slot is the decided one. */
+  markFinal(slot: Slot): void {
+    if (slot > this.decidedThrough + 1) this.#finalAhead.add(slot);
+    else this.markDecided();
+    this.extendDecided();
+  }
+
+  /** Extends the decided prefix by the final entries that follow it. */
+  extendDecided(): void {
+    while (this.#finalAhead.has(this.decidedThrough + 1)) this.markDecided();
+  }
+
+  /** A leader proposes one value per slot, so an entry accepted from it in a slot that it reports as decided is final. */
+  learn(ballot: Ballot, decidedThrough: Slot): void {
+    const becomesFinal = (slot: Slot): boolean => {
+      const entry = slot <= decidedThrough && !this.isFinal(slot) ? this.#entries.get(slot) : undefined;
+      return entry !== undefined && areBallotsEqual(entry.ballot, ballot);
+    };
+    this.announcedThrough = Math.max(this.announcedThrough, decidedThrough);
+    this.extendDecided();
+    while (becomesFinal(this.decidedThrough + 1)) this.markFinal(this.decidedThrough + 1);
+    for (let slot = decidedThrough; becomesFinal(slot); slot--) this.markFinal(slot);
+  }
+
+  /** Where the newest run of slots begins that are decided, but not final here. Only slots after `after` count. */
+  newestGap(after: Slot): Slot | undefined {
+    return this.#finalAhead.lastGap(Math.max(after, this.decidedThrough) + 1, this.announcedThrough);
   }
 
   /** A slot known as decided from the journal; stops where entries are missing because their records were cut. */
@@ -190,15 +235,18 @@ export class AcceptorLog<Command> {
 
   /** Replays a truncation: records through this slot are gone or no longer needed. */
   truncated(state: SlotState): void {
-    this.truncatedThrough = Math.max(this.truncatedThrough, state.through);
     this.markDecidedThrough(state.through);
-    if (this.decidedThrough >= state.through) return;
-    this.#jump(state);
+    this.skip(state);
+  }
+
+  /** Replays the loss of the state through a slot. Entries that are held for those slots may be undecided ones. */
+  skip(state: SlotState): void {
+    this.truncatedThrough = Math.max(this.truncatedThrough, state.through);
+    if (this.decidedThrough < state.through) this.#jump(state);
   }
 
   /** Replaces the applied state with that after `through`. Later entries stay. */
   install(state: SlotState): void {
-    this.markDecidedThrough(state.through);
     this.#jump(state);
     this.#taken = state.through;
     this.durableThrough = this.decidedThrough;
@@ -207,6 +255,7 @@ export class AcceptorLog<Command> {
   /** Marks everything through a slot as decided and dropped. Later entries may already be known as decided. */
   #jump({ through, masters, mastersSlot }: SlotState): void {
     this.#forgetThrough(through);
+    this.#finalAhead.deleteThrough(through);
     if (this.decidedThrough < through) {
       this.decidedThrough = through;
       this.masters = masters;

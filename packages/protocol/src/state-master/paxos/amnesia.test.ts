@@ -40,6 +40,7 @@ function runSeed(seed: number, totals: Totals): void {
   const f = faultsTolerated(names.length);
   const pick = () => names[Math.floor(random() * names.length)] as string;
   network.faults = random() < 0.8 ? ROUGH : CALM;
+  network.snapshotWriteMs = seed % 2 === 0 ? 150 : 0;
   const violence = random();
   let number = 0;
   for (let round = 0; round < 250; round++) {

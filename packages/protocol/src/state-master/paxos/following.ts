@@ -6,6 +6,7 @@ import { areBallotsEqual, compareBallots } from "./ballot.ts";
 import { reconfigured, startCandidacyAtOnce } from "./election.ts";
 import type { Machine, MessageOf } from "./machine.ts";
 import { senderIdentity } from "./membership.ts";
+import { sendUndecided } from "./replication.ts";
 import { sendDecided } from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
@@ -33,7 +34,7 @@ export function onAccept<Command>(machine: Machine<Command>, from: ServerName, m
   const slots: Slot[] = [];
   for (const entry of message.entries as readonly PaxosEntry<Command>[]) {
     slots.push(entry.slot);
-    if (entry.slot > machine.log.decidedThrough) storeEntry(machine, entry);
+    if (!machine.log.isFinal(entry.slot)) storeEntry(machine, entry);
   }
   learn(machine, from, ballot, message.decidedThrough);
   answerLeader(machine, from, ballot, slots);
@@ -82,28 +83,27 @@ function storeEntry<Command>(machine: Machine<Command>, entry: PaxosEntry<Comman
   machine.append({ kind: "accepted", entry });
 }
 
-/** A leader proposes one value per slot, so an entry accepted from it in a slot that it reports as decided is final. */
 function learn<Command>(machine: Machine<Command>, from: ServerName, ballot: Ballot, decidedThrough: Slot): void {
-  while (machine.log.decidedThrough < decidedThrough) {
-    const entry = machine.log.get(machine.log.decidedThrough + 1);
-    if (!entry || !areBallotsEqual(entry.ballot, ballot)) break;
-    machine.log.markDecided();
-  }
-  const isBehind = machine.log.decidedThrough < decidedThrough || machine.log.isHollow;
-  if (isBehind && machine.now >= machine.caughtUpAt + PAXOS_LIMITS.catchUpMs && !machine.snapshots.fetched) {
-    machine.askToCatchUp(from);
-  }
+  const { log, snapshots } = machine;
+  log.learn(ballot, decidedThrough);
+  const isBehind = snapshots.fetched
+    ? machine.newestGap !== undefined
+    : log.decidedThrough < decidedThrough || log.isHollow;
+  if (isBehind && machine.now >= machine.caughtUpAt + PAXOS_LIMITS.catchUpMs) machine.askToCatchUp(from);
 }
 
 /** Serves a learner. A server outside the membership is sent to from now on. */
 export function onCatchUp<Command>(machine: Machine<Command>, from: ServerName, fromSlot: Slot): void {
-  const { strangers, role } = machine;
+  const { strangers, role, snapshots } = machine;
   if (!machine.otherMembers.includes(from) && strangers.size < PAXOS_LIMITS.strangersMax) strangers.add(from);
   if (role.kind === "leader") role.proposer.addPeer(from);
+  const wasWaiting = snapshots.waiting.has(from);
   sendDecided(machine, from, fromSlot);
+  // The snapshot that has just been ordered may end before the slots in flight, which the peer may have missed.
+  if (role.kind === "leader" && !wasWaiting && snapshots.waiting.has(from)) sendUndecided(machine, role.proposer, from);
 }
 
-/** A leader learns only from its own votes. Others take what extends their log, and keep asking until nothing comes. */
+/** A leader learns only from its own votes. Others keep asking while the answers extend their decided prefix. */
 export function onDecided<Command>(
   machine: Machine<Command>,
   from: ServerName,
@@ -112,9 +112,9 @@ export function onDecided<Command>(
   if (machine.role.kind === "leader") return;
   const { decidedThrough: before, mastersSlot } = machine.log;
   for (const entry of entries) {
-    if (entry.slot !== machine.log.decidedThrough + 1) continue;
+    if (machine.log.isFinal(entry.slot)) continue;
     storeEntry(machine, entry);
-    machine.log.markDecided();
+    machine.log.markFinal(entry.slot);
   }
   if (machine.log.mastersSlot > mastersSlot) reconfigured(machine);
   if (machine.log.decidedThrough > before) machine.askToCatchUp(from);

@@ -9,7 +9,7 @@ import type { Machine, MessageOf } from "./machine.ts";
 import { isIdentity, isVoting, voterIdOf, withoutServer, withVoter } from "./membership.ts";
 import type { Proposer } from "./proposer.ts";
 import { countVotes, fillSlots, sendAccepts, sendHeartbeat } from "./replication.ts";
-import { dropServed } from "./snapshots.ts";
+import { maintainServed } from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 /** Proposes queued commands, and starts a new election once the membership has changed. */
@@ -23,8 +23,8 @@ export function lead<Command>(machine: Machine<Command>, proposer: Proposer<Comm
     machine.follow(undefined);
     return;
   }
-  dropServed(machine);
-  machine.log.forget(proposer.durableEverywhere(machine.log.durableThrough));
+  maintainServed(machine);
+  machine.log.forget(proposer.durableEverywhere(machine.log.durableThrough, machine.now));
   machine.truncatable = Math.max(machine.truncatable, proposer.appliedByMajority(machine.appliedThrough) ?? 0);
   for (const peer of proposer.peers.keys()) {
     const overdue = proposer.takeOverdue(peer, machine.log.decidedThrough, machine.now);

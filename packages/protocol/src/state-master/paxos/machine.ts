@@ -196,15 +196,27 @@ export class Machine<Command> {
     return this.leader !== undefined && this.now < this.leaderAt + this.#timeoutFactor * this.#electionTimeoutMs;
   }
 
-  /** Requests missing slots from `of`, or from each peer in turn. */
+  /** The first of the newest missing slots that the snapshot on its way does not cover. */
+  get newestGap(): Slot | undefined {
+    return this.log.newestGap(this.snapshots.fetched?.offer.through ?? 0);
+  }
+
+  /**
+   * Requests missing slots from `of`, or from each peer in turn: the oldest ones, unless a snapshot is on its way, and
+   * the newest ones, while the peers still have them.
+   */
   askToCatchUp(of?: ServerName): void {
-    const { others } = this;
+    const { others, log, newestGap } = this;
     const to = of ?? others[this.#asked++ % Math.max(1, others.length)];
     if (to === undefined) return;
     this.caughtUpAt = this.now;
-    const fromSlot = this.log.decidedThrough + 1;
-    if (this.log.isHollow) this.send(to, { kind: "wantSnapshot", fromSlot: this.log.forgottenThrough });
-    else this.send(to, { kind: "catchUp", fromSlot });
+    const { fetched } = this.snapshots;
+    const slots = new Set(newestGap === undefined ? [] : [newestGap]);
+    // A new leader knows a learner only by its requests, so ask even if nothing is known to be missing.
+    if (fetched) slots.add(newestGap ?? Math.max(log.announcedThrough, log.decidedThrough, fetched.offer.through) + 1);
+    else if (log.isHollow) this.send(to, { kind: "wantSnapshot", fromSlot: log.forgottenThrough });
+    else slots.add(log.decidedThrough + 1);
+    for (const fromSlot of slots) this.send(to, { kind: "catchUp", fromSlot });
   }
 
   #checkpoint(): void {
@@ -268,7 +280,7 @@ export class Machine<Command> {
         break;
       case "installed":
         if (this.snapshots.install(record.through, record.parts)) this.log.install(record);
-        else this.log.truncated(record);
+        else this.log.skip(record);
         break;
     }
   }

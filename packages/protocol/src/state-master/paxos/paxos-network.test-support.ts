@@ -7,7 +7,7 @@
 import type { PaxosEntry, PaxosMessage, ServerName } from "@redoubt/shared";
 import type { Random } from "../../core.ts";
 import { createPaxos } from "./paxos.ts";
-import type { Paxos, PaxosCheckpoint, PaxosEffect, PaxosRecord, PaxosWindow } from "./paxos-types.ts";
+import type { Paxos, PaxosCheckpoint, PaxosEffect, PaxosRecord, PaxosWindow, ServedSnapshot } from "./paxos-types.ts";
 
 /** mulberry32: small, fast, 2^32 states. */
 export function seededRandom(seed: number): Random {
@@ -47,7 +47,16 @@ interface Master {
   pending: PaxosEffect<string>[];
   syncAt: number;
   decided: PaxosEntry<string>[];
+  /** It handles no message or timer until then. */
+  stalledUntil: number;
+  /** The snapshot that it has been asked for. */
+  writing: { readonly doneAt: number; readonly snapshot: ServedSnapshot } | undefined;
+  snapshotsWritten: number;
+  snapshotsInstalled: number;
 }
+
+/** A written snapshot is discarded if nobody asks for it within this time. */
+const FRESH_MS = 1_000;
 
 interface SavedCheckpoint {
   readonly paxos: PaxosCheckpoint<string>;
@@ -67,6 +76,7 @@ export class PaxosNetwork {
   readonly random: Random;
   faults: NetworkFaults = CALM;
   now = 0;
+  snapshotWriteMs = 0;
   /** Pairs "from>to" that get nothing through. */
   readonly cut = new Set<string>();
   /** First decision seen for each slot, by anybody, ever (I8). */
@@ -83,24 +93,29 @@ export class PaxosNetwork {
     this.window = window;
     const names = Array.from({ length: count }, (_, index) => `state-master-${index + 1}`);
     this.#first = names;
-    for (const name of names) {
-      const paxos = this.#create(name, names);
-      this.masters.set(name, {
-        name,
-        paxos,
-        isUp: false,
-        incarnation: 0,
-        durable: [],
-        cutBefore: 0,
-        checkpoints: [],
-        identity: undefined,
-        hasDatabase: true,
-        pending: [],
-        syncAt: Number.POSITIVE_INFINITY,
-        decided: [],
-      });
-    }
+    for (const name of names) this.#add(name, undefined);
     for (const name of names) this.startMaster(name);
+  }
+
+  #add(name: ServerName, identity: string | undefined): void {
+    this.masters.set(name, {
+      name,
+      paxos: this.#create(name, this.#first),
+      isUp: false,
+      incarnation: 0,
+      durable: [],
+      cutBefore: 0,
+      checkpoints: [],
+      identity,
+      hasDatabase: true,
+      pending: [],
+      syncAt: Number.POSITIVE_INFINITY,
+      decided: [],
+      stalledUntil: 0,
+      writing: undefined,
+      snapshotsWritten: 0,
+      snapshotsInstalled: 0,
+    });
   }
 
   #create(name: ServerName, members: readonly ServerName[]): Paxos<string> {
@@ -112,12 +127,22 @@ export class PaxosNetwork {
       sizeOf: (command) => command.length,
       ...(identity === undefined ? {} : { identity }),
       ...(this.window ? { window: this.window } : {}),
-      snapshot: () => {
-        const { paxos, decided } = this.master(name);
-        const { taken, masters, mastersSlot } = paxos.checkpoint();
-        return { state: { through: taken, masters, mastersSlot }, parts: splitState(decided) };
-      },
+      snapshot: () => this.#snapshotOf(this.master(name)),
     });
+  }
+
+  /** As in a process, it holds the state at the first request, and is ready {@link snapshotWriteMs} later. */
+  #snapshotOf(master: Master): ServedSnapshot | undefined {
+    if (!master.writing || this.now > master.writing.doneAt + FRESH_MS) {
+      const { taken, masters, mastersSlot } = master.paxos.checkpoint();
+      const snapshot = { state: { through: taken, masters, mastersSlot }, parts: splitState(master.decided) };
+      master.writing = { doneAt: this.now + this.snapshotWriteMs, snapshot };
+      master.snapshotsWritten += 1;
+    }
+    const { doneAt, snapshot } = master.writing;
+    if (this.now < doneAt) return undefined;
+    master.writing = undefined;
+    return snapshot;
   }
 
   /** The servers that every master is configured with. Later ones are learners until they are added. */
@@ -125,22 +150,7 @@ export class PaxosNetwork {
 
   /** Adds a server that is not a member yet. */
   addLearner(name: ServerName): void {
-    const identity = `journal of ${name}`;
-    const paxos = this.#create(name, this.#first);
-    this.masters.set(name, {
-      name,
-      paxos,
-      isUp: false,
-      incarnation: 0,
-      durable: [],
-      cutBefore: 0,
-      checkpoints: [],
-      identity,
-      hasDatabase: true,
-      pending: [],
-      syncAt: Number.POSITIVE_INFINITY,
-      decided: [],
-    });
+    this.#add(name, `journal of ${name}`);
     this.startMaster(name);
   }
 
@@ -219,10 +229,16 @@ export class PaxosNetwork {
     const master = this.master(name);
     if (!master.isUp) return;
     master.isUp = false;
+    master.writing = undefined;
     const appends = master.pending.flatMap((effect) => (effect.kind === "append" ? [effect.record] : []));
     master.durable.push(...appends.slice(0, Math.floor(this.random() * (appends.length + 1))));
     master.pending = [];
     master.syncAt = Number.POSITIVE_INFINITY;
+  }
+
+  /** Its timers then run before the messages that have waited, as in Node's event loop. */
+  stall(name: ServerName, ms: number): void {
+    this.master(name).stalledUntil = this.now + ms;
   }
 
   propose(name: ServerName, commands: readonly string[]): void {
@@ -258,7 +274,8 @@ export class PaxosNetwork {
     let next = Number.POSITIVE_INFINITY;
     for (const flight of this.#flights) next = Math.min(next, flight.at);
     for (const master of this.masters.values()) {
-      if (master.isUp) next = Math.min(next, master.syncAt, Math.max(this.now, Math.ceil(master.paxos.wakeAt)));
+      const wakeAt = Math.max(this.now, master.stalledUntil, Math.ceil(master.paxos.wakeAt));
+      if (master.isUp) next = Math.min(next, master.syncAt, wakeAt);
     }
     return next;
   }
@@ -270,11 +287,15 @@ export class PaxosNetwork {
     for (const flight of due) {
       const master = this.master(flight.to);
       if (!master.isUp || this.cut.has(`${flight.from}>${flight.to}`)) continue;
+      if (this.now < master.stalledUntil) {
+        this.#flights.push({ ...flight, at: master.stalledUntil + 1 });
+        continue;
+      }
       const { message } = flight;
       this.#perform(master, master.paxos.receive(flight.from, message, { now: this.now, wall: this.now }));
     }
     for (const master of this.masters.values()) {
-      if (!master.isUp || master.paxos.wakeAt > this.now) continue;
+      if (!master.isUp || Math.max(master.paxos.wakeAt, master.stalledUntil) > this.now) continue;
       this.#perform(master, master.paxos.tick({ now: this.now, wall: this.now }));
       if (master.paxos.wakeAt <= this.now) throw new Error("a tick must move the time of the next one");
     }
@@ -297,6 +318,7 @@ export class PaxosNetwork {
   #installed(master: Master, through: number, decided: PaxosEntry<string>[]): void {
     if (decided.length !== through) throw new Error(`a snapshot of slot ${through} holds ${decided.length}`);
     master.decided = decided;
+    master.snapshotsInstalled += 1;
     for (const entry of decided) this.#agree(master, entry);
   }
 

@@ -37,7 +37,7 @@ import type {
 } from "./paxos-types.ts";
 import {
   askForPart,
-  dropServed,
+  maintainServed,
   offerSnapshot,
   onFetchSnapshot,
   onSnapshotOffer,
@@ -84,7 +84,7 @@ class PaxosMachine<Command> implements Paxos<Command> {
   receive(from: ServerName, message: PaxosMessage, instant: Instant): PaxosEffect<Command>[] {
     const machine = this.#machine;
     machine.at(instant);
-    dropServed(machine);
+    maintainServed(machine);
     if (from !== machine.self && (machine.isKnown(from) || isLearning(message))) route(machine, from, message);
     return machine.takeEffects();
   }

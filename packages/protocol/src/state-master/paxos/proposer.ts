@@ -227,8 +227,9 @@ export class Proposer<Command> {
     return this.#byMajority(Number.MAX_SAFE_INTEGER, (peer) => peer.answered) ?? 0;
   }
 
-  /** The slot that every peer durably knows as decided. */
-  durableEverywhere(own: Slot): Slot {
+  /** The slot that every peer durably knows as decided. It is 0 while there may be learners that it has not heard of. */
+  durableEverywhere(own: Slot, now: number): Slot {
+    if (now < this.#now + PAXOS_LIMITS.strangersWaitMs) return 0;
     let through = own;
     for (const peer of this.peers.values()) through = Math.min(through, peer.durableThrough);
     return through;

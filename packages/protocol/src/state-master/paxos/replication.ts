@@ -94,9 +94,19 @@ export function sendAccepts<Command>(
   if (part.length > 0) machine.send(peer, { kind: "accept", ballot, entries: part, decidedThrough });
 }
 
+export function sendUndecided<Command>(machine: Machine<Command>, proposer: Proposer<Command>, peer: ServerName): void {
+  const { log } = machine;
+  const entries: PaxosEntry<Command>[] = [];
+  for (let slot = log.decidedThrough + 1; slot < proposer.nextSlot; slot++) {
+    const entry = log.get(slot);
+    if (entry) entries.push(entry);
+  }
+  sendAccepts(machine, peer, proposer.ballot, entries);
+}
+
 export function sendHeartbeat<Command>(machine: Machine<Command>, proposer: Proposer<Command>, peer: ServerName): void {
   const { decidedThrough, durableThrough } = machine.log;
-  const forgetThrough = proposer.durableEverywhere(durableThrough);
+  const forgetThrough = proposer.durableEverywhere(durableThrough, machine.now);
   const truncateThrough = proposer.appliedByMajority(machine.appliedThrough) ?? 0;
   const { ballot } = proposer;
   const question = machine.question === 0 ? {} : { question: machine.question };

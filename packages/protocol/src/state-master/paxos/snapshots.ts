@@ -29,7 +29,11 @@ interface Fetched {
   readonly parts: number;
   done: number;
   askAt: number;
-  heardAt: number;
+  resendMs: number;
+  /** The time allowed for the requests since the last part. A stall of this process does not add to it. */
+  waitedMs: number;
+  /** The last part that was requested more than once. */
+  repeated?: number;
 }
 
 /** Maximum parts per snapshot: 256 GiB. */
@@ -37,6 +41,8 @@ const PARTS_MAX = 2 ** 20;
 
 export class Snapshots {
   served: Served | undefined;
+  /** The peers that asked for a snapshot before one was ready, and the slot that each needs. */
+  readonly waiting = new Map<ServerName, Slot>();
   fetched: Fetched | undefined;
   /** Size of the last snapshot installed by this process. */
   bytes = 0;
@@ -89,15 +95,19 @@ export function receivePart<Command>(machine: Machine<Command>, part: number, vi
 
 /**
  * Offers the snapshot already being served if it is still useful, or else a new one. A large one falls behind the kept
- * entries while it is made and sent, but its receiver accepts the leader's entries meanwhile.
+ * entries while it is made and sent, but its receiver collects the newer entries meanwhile.
  */
 export function offerSnapshot<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
   const { snapshots, log, configuration } = machine;
+  snapshots.waiting.delete(to);
   if (!configuration.snapshot || log.isHollow || log.taken < fromSlot) return;
   let { served } = snapshots;
   if (!served || served.state.through < Math.max(fromSlot, served.isSent ? log.forgottenThrough : 0)) {
     const snapshot = configuration.snapshot();
-    if (!snapshot) return;
+    if (!snapshot) {
+      snapshots.waiting.set(to, fromSlot);
+      return;
+    }
     served = { ...snapshot, id: Math.floor(configuration.random() * 2 ** 32), askedAt: 0, isSent: false };
     snapshots.serve(served);
   }
@@ -127,8 +137,8 @@ export function onFetchSnapshot<Command>(
 }
 
 /** The more has arrived, the longer its source is waited for, because another source starts from the beginning. */
-const lostAt = ({ heardAt, done }: Fetched): number =>
-  heardAt + Math.min(PAXOS_LIMITS.snapshotKeptMs, PAXOS_LIMITS.snapshotLostMs * Math.max(1, done / 16));
+const isLost = ({ waitedMs, done }: Fetched): boolean =>
+  waitedMs >= Math.min(PAXOS_LIMITS.snapshotKeptMs, PAXOS_LIMITS.snapshotLostMs * Math.max(1, done / 16));
 
 const isOf = ({ offer }: Fetched, through: Slot, id: number | undefined): boolean =>
   offer.through === through && offer.streamed?.id === id;
@@ -143,10 +153,12 @@ export function onSnapshotOffer<Command>(
   const { parts } = offer.streamed ?? offer;
   if (parts < 1 || parts > PARTS_MAX) return;
   const { fetched } = snapshots;
-  const isBusy = fetched && now < lostAt(fetched) && isWanted(machine, fetched.offer);
+  // A copy is useless if entries that follow it are gone, and a peer then offers a snapshot that includes them.
+  const closesGap = offer.through >= (machine.newestGap ?? Number.POSITIVE_INFINITY);
+  const isBusy = fetched && !closesGap && isWanted(machine, fetched.offer);
   if (isBusy && (fetched.from !== from || isOf(fetched, offer.through, offer.streamed?.id))) return;
   assert(offer.through >= log.forgottenThrough, "a snapshot covers what is missing");
-  snapshots.fetched = { from, offer, parts, done: 0, askAt: now, heardAt: now };
+  snapshots.fetched = { from, offer, parts, done: 0, askAt: now, resendMs: PAXOS_LIMITS.snapshotResendMs, waitedMs: 0 };
   askForPart(machine);
 }
 
@@ -158,12 +170,14 @@ function isWanted<Command>({ log }: Machine<Command>, { through }: MessageOf<"sn
 export function askForPart<Command>(machine: Machine<Command>): void {
   const { fetched } = machine.snapshots;
   if (!fetched || machine.now < fetched.askAt) return;
-  if (machine.now >= lostAt(fetched) || !isWanted(machine, fetched.offer)) {
+  if (isLost(fetched) || !isWanted(machine, fetched.offer)) {
     machine.snapshots.fetched = undefined;
     machine.snapshots.received = undefined;
     return;
   }
-  fetched.askAt = machine.now + PAXOS_LIMITS.snapshotResendMs;
+  if (fetched.waitedMs > 0) fetched.repeated = fetched.done;
+  fetched.askAt = machine.now + fetched.resendMs;
+  fetched.waitedMs += fetched.resendMs;
   machine.send(fetched.from, {
     kind: "fetchSnapshot",
     through: fetched.offer.through,
@@ -179,10 +193,13 @@ export function onSnapshotPart<Command>(
 ): void {
   const { fetched } = machine.snapshots;
   if (!fetched || fetched.from !== from || !isOf(fetched, through, id)) return;
+  // Both requests for this part were answered, so the source is only slow.
+  if (part === fetched.repeated && part < fetched.done)
+    fetched.resendMs = Math.min(2 * fetched.resendMs, PAXOS_LIMITS.snapshotResendMsMax);
   if (part !== fetched.done || !isWanted(machine, fetched.offer)) return;
   machine.append({ kind: "snapshotPart", part, bytes: receivePart(machine, part, bytes) });
   fetched.done += 1;
-  fetched.heardAt = machine.now;
+  fetched.waitedMs = 0;
   fetched.askAt = machine.now + PAXOS_LIMITS.snapshotPauseMs;
   if (fetched.done === fetched.parts) install(machine, fetched);
 }
@@ -193,12 +210,18 @@ function install<Command>(machine: Machine<Command>, { from, offer, parts }: Fet
   machine.snapshots.bytes = machine.snapshots.received?.bytes ?? 0;
   machine.append({ kind: "installed", parts, through, masters, mastersSlot });
   machine.log.install({ through, masters, mastersSlot });
+  machine.log.extendDecided();
   machine.snapshots.install(through, parts);
+  // Votes that it has collected may be from servers that are no longer members.
+  if (machine.role.kind !== "follower") machine.follow(undefined);
   machine.askToCatchUp(from);
 }
 
-export function dropServed<Command>({ snapshots, now }: Machine<Command>): void {
+/** Drops a snapshot that nobody fetches, and offers one that has become ready: its peer may be asking others by now. */
+export function maintainServed<Command>(machine: Machine<Command>): void {
+  const { snapshots, now } = machine;
   if (snapshots.served && now >= snapshots.served.askedAt + PAXOS_LIMITS.snapshotKeptMs) snapshots.serve(undefined);
+  for (const [to, fromSlot] of [...snapshots.waiting]) offerSnapshot(machine, to, fromSlot);
 }
 
 /** Sends decided entries, or offers a snapshot if they have been compacted. */

@@ -39,8 +39,9 @@ export const PAXOS_LIMITS = {
   markRecords: 256,
   /** Pause between two parts of a snapshot: with parts of 256 KiB at most 64 MiB/s. */
   snapshotPauseMs: 4,
-  /** Retry interval for an unanswered request for a snapshot part. */
+  /** Retry interval for an unanswered request for a snapshot part. It grows if the source is slow. */
   snapshotResendMs: 200,
+  snapshotResendMsMax: 1_000,
   /** A source that is silent for this long is abandoned for the next offer. */
   snapshotLostMs: 2_000,
   /** A snapshot nobody fetches from any more is dropped. */
@@ -49,6 +50,8 @@ export const PAXOS_LIMITS = {
   admissionSlots: 64,
   /** Servers outside the membership that a leader sends to. */
   strangersMax: 16,
+  /** A new leader keeps its entries this long for those of them that have yet to find it. */
+  strangersWaitMs: 3_000,
 } as const;
 
 if (PAXOS_LIMITS.heartbeatMs * 2 >= PAXOS_LIMITS.electionTimeoutMs) {
