@@ -4,6 +4,8 @@ import type { Reporter } from "./readiness.ts";
 
 /** A replica checks its copy about this many times as fast as it makes it. */
 const CHECK_SPEEDUP = 4;
+/** A master that needs more copies of the state than this to become ready makes no progress. */
+const COPIES_MAX = 3;
 
 export interface TaskView extends Reporter {
   readonly report: Pick<ServerReport, "incarnation" | "replay"> | undefined;
@@ -71,9 +73,18 @@ function readingOf(view: TaskView, replicas: () => readonly TaskView[]): Reading
   return isFilling ? { task: "database", done: appliedSlot, total: decidedThrough } : undefined;
 }
 
+/** The copies that a master's process has begun since it was last ready. */
+interface Copies {
+  readonly incarnation: string | undefined;
+  readonly count: number;
+  /** Of the current one; infinite between two. */
+  readonly done: number;
+}
+
 export class ServerTasks {
   readonly #replicas: () => readonly TaskView[];
   readonly #runs = new WeakMap<TaskView, { readonly name: string; readonly countdown: Countdown }>();
+  readonly #copies = new WeakMap<TaskView, Copies>();
 
   constructor(replicas: () => readonly TaskView[]) {
     this.#replicas = replicas;
@@ -82,6 +93,7 @@ export class ServerTasks {
   /** To be called regularly. */
   progressOf(view: TaskView, nowMs: number): TaskProgress | undefined {
     const reading = readingOf(view, this.#replicas);
+    const copies = view.component === "state-master" ? this.#countCopies(view, reading) : 0;
     if (!reading) {
       this.#runs.delete(view);
       return undefined;
@@ -89,11 +101,22 @@ export class ServerTasks {
     const { task, total } = reading;
     const done = Math.max(0, Math.min(reading.done, total));
     // A copy and its check are one run, so a check that is repeated forever is no progress.
-    const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot}`;
+    const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot} ${copies}`;
     const known = this.#runs.get(view);
     const countdown = known?.name === name ? known.countdown : new Countdown();
     this.#runs.set(view, { name, countdown });
     const unit = task === "database" ? "slots" : "bytes";
-    return { server: view.server, task, unit, done, total, ...countdown.note(reading.left ?? total - done, nowMs) };
+    const { leftMs, isAdvancing } = countdown.note(reading.left ?? total - done, nowMs);
+    return { server: view.server, task, unit, done, total, leftMs, isAdvancing: isAdvancing && copies <= COPIES_MAX };
+  }
+
+  #countCopies(view: TaskView, reading: Reading | undefined): number {
+    const incarnation = view.report?.incarnation;
+    const known = this.#copies.get(view);
+    const before = known?.incarnation === incarnation && (reading || view.unready !== undefined) ? known : undefined;
+    const done = reading?.task === "copy" ? reading.done : Number.POSITIVE_INFINITY;
+    const count = (before?.count ?? 0) + Number(done < (before?.done ?? Number.POSITIVE_INFINITY));
+    this.#copies.set(view, { incarnation, count, done });
+    return count;
   }
 }
