@@ -17,7 +17,7 @@ import {
 } from "@redoubt/protocol";
 import type { Draft } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
-import { type CheckpointOptions, Checkpoints } from "./checkpoints/checkpoints.ts";
+import { type CheckpointOptions, type OnReplayed, Checkpoints } from "./checkpoints/checkpoints.ts";
 import type { RecordCodec } from "./record-codec.ts";
 
 type AppendEffect = { readonly kind: "append"; readonly record: unknown; readonly durability: "synced" | "written" };
@@ -52,7 +52,7 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   /** Called after every input that the core has processed. */
   readonly onStepped?: () => void;
   /** Called before and during the replay with the bytes that are left, and with 0 at its end. */
-  readonly onReplayed?: (leftBytes: number) => void;
+  readonly onReplayed?: OnReplayed;
   /** For a core that makes checkpoints. */
   readonly checkpoints?: CheckpointOptions;
   /** For a core whose journal continues from a snapshot. */
@@ -139,7 +139,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
 
   async #replayInBatches() {
     const { base, journal, onReplayed } = this.#parts;
-    const checkpoint = await this.#checkpoints?.load(base?.through);
+    const checkpoint = await this.#checkpoints?.load(base?.through, onReplayed);
     const from = checkpoint?.through ?? base?.from ?? 0;
     let leftBytes = (journal?.bytesFrom(from) ?? 0) + (checkpoint ? 0 : (base?.bytes ?? 0));
     onReplayed?.(leftBytes);

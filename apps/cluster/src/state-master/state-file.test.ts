@@ -79,7 +79,7 @@ async function start(self: string) {
     segmentBytes: 2 ** 20,
     onFailure: (error) => expect.unreachable(error.message),
   });
-  const [onDamaged, onWritten] = [vi.fn(), vi.fn()];
+  const [onDamaged, onWritten, onReplayed] = [vi.fn(), vi.fn(), vi.fn()];
   const store = await DiskStore.open({ directory: storeOf(self), memoryBytes: 2 ** 21, onDamaged });
   const file = new StateFile(journal, store, pino({ enabled: false }), onWritten);
   const storage = { rows: store, cacheBytes: 4_096, snapshot: () => file.snapshot() };
@@ -95,6 +95,7 @@ async function start(self: string) {
         running.get(to)?.receive(self, message.body);
     },
     perform: () => undefined,
+    onReplayed,
     checkpoints: { owner: CHECKPOINT_OWNER, store, storeBase: file },
   });
   await driver.start();
@@ -128,7 +129,7 @@ async function start(self: string) {
       expect(new Set(slots)).toEqual(new Set([slot]));
     }
   };
-  return { core, journal, store, file, onDamaged, stop, decide, writeAndCut, expectState };
+  return { core, journal, store, file, onDamaged, onReplayed, stop, decide, writeAndCut, expectState };
 }
 
 test.each(["kept", "deleted", "rolled back"])("a truncated journal loses nothing if the store is %s", async (fate) => {
@@ -151,6 +152,19 @@ test.each(["kept", "deleted", "rolled back"])("a truncated journal loses nothing
   if (fate !== "kept") rmSync(storeOf(FIRST), { recursive: true });
   if (fate === "rolled back") cpSync(join(root, "old"), storeOf(FIRST), { recursive: true });
   (await start(FIRST)).expectState(20);
+});
+
+test("a master reports progress while it rebuilds its store from the file", async () => {
+  const master = await start(FIRST);
+  master.decide(20);
+  await master.writeAndCut();
+  await master.stop();
+  rmSync(storeOf(FIRST), { recursive: true });
+  const { size } = statSync(join(root, FIRST, filesOf(FIRST)[0] as string));
+  const left: number[] = (await start(FIRST)).onReplayed.mock.calls.flat();
+  expect(left[0]).toBeGreaterThanOrEqual(size);
+  expect(left.filter((bytes) => bytes > size / 10 && bytes < size - 1_000)).not.toEqual([]);
+  expect(left).toEqual(left.toSorted((one, other) => other - one));
 });
 
 test("no row of a damaged file is used", async () => {

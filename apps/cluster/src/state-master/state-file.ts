@@ -14,7 +14,7 @@ import {
 import type { Logger } from "pino";
 import { CheckpointDamagedError, type Journal } from "../adapters/journal/index.ts";
 import type { DiskStore } from "../adapters/store/disk-store.ts";
-import type { StoreBase } from "../runtime/checkpoints/checkpoints.ts";
+import type { OnReplayed, StoreBase } from "../runtime/checkpoints/checkpoints.ts";
 
 /** Identifies a master's checkpoint state and the core's format. Increment the number when the format changes. */
 export const CHECKPOINT_OWNER = "state-master 2";
@@ -48,10 +48,12 @@ export class StateFile implements StoreBase {
     this.#onWritten = onWritten;
   }
 
-  async load(isStoreEmpty: boolean): Promise<Checkpoint | undefined> {
+  async load(isStoreEmpty: boolean, onProgress?: OnReplayed): Promise<Checkpoint | undefined> {
     for await (const { through, bytes, parts } of this.#journal.checkpoints(CHECKPOINT_OWNER)) {
       try {
-        const checkpoint = isStoreEmpty ? { through, parts: await this.#import(parts) } : undefined;
+        const totalBytes = bytes + this.#journal.bytesFrom(through);
+        const onRead = (readBytes: number): void => onProgress?.(totalBytes - readBytes);
+        const checkpoint = isStoreEmpty ? { through, parts: await this.#import(parts, onRead) } : undefined;
         this.#file = { through, bytes };
         return checkpoint;
       } catch (error) {
@@ -65,10 +67,13 @@ export class StateFile implements StoreBase {
     return former && { through: former.through, parts: former.parts.slice(1) };
   }
 
-  async #import(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
+  async #import(parts: AsyncIterable<Uint8Array>, onRead: (bytes: number) => void): Promise<Uint8Array[]> {
     this.#log.warn("rebuilding the store from the checkpoint file");
     const checkpoint: Uint8Array[] = [];
+    let readBytes = 0;
     for await (const part of parts) {
+      onRead(readBytes);
+      readBytes += part.length;
       if (hasAllBlocks(checkpoint)) importRows(this.#store, outlineOf(checkpoint).prefix, part);
       else checkpoint.push(part);
       if (this.#store.load >= 1) await this.#store.commit();

@@ -44,10 +44,13 @@ export interface Companion {
   restore(parts: readonly Uint8Array[]): void;
 }
 
+/** Gets the bytes that a starting server has yet to read. */
+export type OnReplayed = (leftBytes: number) => void;
+
 /** What a store is rebuilt from if the journal's beginning is truncated. */
 export interface StoreBase {
   /** Called at the start. Fills an empty store, and returns the core's checkpoint for those rows. */
-  load(isStoreEmpty: boolean): Promise<Checkpoint | undefined>;
+  load(isStoreEmpty: boolean, onProgress?: OnReplayed): Promise<Checkpoint | undefined>;
   /** True while it waits for a commit. */
   readonly isDue: boolean;
   /** Called with the core's checkpoint after each commit, before the next one begins. */
@@ -98,7 +101,7 @@ export class Checkpoints {
   }
 
   /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
-  async load(after = -1): Promise<Checkpoint | undefined> {
+  async load(after = -1, onProgress?: OnReplayed): Promise<Checkpoint | undefined> {
     const { owner, companion, store, storeBase } = this.#options;
     const found = await (store
       ? committedCheckpoint(store, this.#journal, owner)
@@ -106,7 +109,7 @@ export class Checkpoints {
     const [head, ...parts] = found?.parts ?? [];
     if (found === undefined || head === undefined || found.through <= after) {
       await store?.clear();
-      const rebuilt = await storeBase?.load(true);
+      const rebuilt = await storeBase?.load(true, onProgress);
       this.#hasSpilled = rebuilt !== undefined;
       return rebuilt;
     }
