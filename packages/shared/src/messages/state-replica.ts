@@ -66,6 +66,8 @@ export type AnswerAgainMessage = {
     readonly escalate: boolean;
     /** The change's origin is not disputed, so the answer needs no signature. */
     readonly undisputed?: true;
+    /** A reply of this batch has been released, so every entry has had its passes. */
+    readonly released?: Digest;
   }[];
   /** Derived reads travel here because an older member ignores an unknown field, but closes the link on an unknown kind. */
   readonly round?: ReadRound;

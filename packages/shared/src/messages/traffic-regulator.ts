@@ -55,8 +55,8 @@ export type AskTicketKeyMessage = {
   readonly regulatorEpoch: Epoch;
 };
 /**
- * Member → regulator (basic): requests another tester. The change has been pending so long that its acceptance test
- * server may be withholding the verdict from the masters.
+ * Member → regulator: the change has been pending so long that a tester may be withholding its verdict from the masters.
+ * The regulator says whether it has released the change, and in the basic profile designates another tester.
  */
 export type AskTesterMessage = {
   readonly kind: "askTester";

@@ -42,6 +42,7 @@ import {
 } from "./retention/horizons.ts";
 import { returns } from "./membership/returns.ts";
 import { slowHosts } from "./outages/slow-hosts.ts";
+import { splitVote } from "./batches/split-vote.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
 import { starved } from "./outages/starved.ts";
 import { slowTakeovers, takeovers } from "./outages/takeovers.ts";
@@ -97,6 +98,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   "silent-member": silentMember,
   "slow-hosts": slowHosts,
   "slow-takeovers": slowTakeovers,
+  "split-vote": splitVote,
   "stale-reads": staleReaders,
   starved,
   takeovers,

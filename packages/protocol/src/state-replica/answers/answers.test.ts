@@ -1,3 +1,4 @@
+import { type Digest, ZERO_DIGEST } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import { shadowRunName } from "../../shadow-run-name.ts";
 import {
@@ -133,6 +134,19 @@ describe("asked again, a member", () => {
     member.receive(EXECUTION_SERVER, { kind: "evidence", digests: [digestOf(record)], signature: "signed" });
     expect(again(member, requestIdOf(record), { undisputed: true })).toHaveLength(1);
     expect(member.sent("traffic-regulator", "evidenceReport")).toEqual([]);
+  });
+
+  it("reports a batch as passed once the regulator has released it, and no other batch of the request", () => {
+    const member = readyMember();
+    const record = withAccount(member).change(deposit(1, "a"), { "account/1": 101 });
+    member.change(record);
+    const reportedAfter = (released: Digest) => {
+      member.clear();
+      again(member, requestIdOf(record), { escalate: true, released });
+      return member.sent("state-master", "report").at(-1)?.changes[0]?.notPassed;
+    };
+    expect(reportedAfter(ZERO_DIGEST)).toBeUndefined();
+    expect(reportedAfter(digestOf(record))).toEqual([]);
   });
 
   it("never reports a read batch to the masters", () => {

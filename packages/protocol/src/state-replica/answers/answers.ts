@@ -73,7 +73,9 @@ export function answerAgain(replica: Replica, step: Step, message: AnswerAgainMe
       const { batch } = entry;
       const relation = relationTo(entry.record.ticket.body, asked);
       // Only pending batches are worth reporting to the masters. They are in memory, so this runs synchronously.
-      if (asked.escalate && batch.place) escalated.add(batch);
+      const isNewlyReleased = asked.released === batch.digest && !batch.isReleased;
+      if (isNewlyReleased) batch.isReleased = true;
+      if ((asked.escalate || isNewlyReleased) && batch.place) escalated.add(batch);
       // Tests that have just begun, or are running already, bring an answer of their own with the verdicts.
       if (asked.test && !relation.known && isHomeMember(replica, batch)) startTests(replica, later, batch);
       if (!described.has(batch)) sendMemberAnswers(replica, later, batch);

@@ -197,11 +197,13 @@ export class Reports {
 /**
  * A verdict can be lost with the process that gave it, even after the reply was released, and then only the members can
  * supply one. The testers retest at once, and the other home members if that does not help. In the basic profile the
- * regulator then designates another acceptance test server.
+ * regulator then designates another acceptance test server. A member that objects asks it too, in case it has released
+ * the batch.
  */
 function testAgain(replica: Replica, step: Step, batch: StoredBatch, times: number): void {
   const { profile, testers, requestId, attempt } = batch.records[0].ticket.body;
-  if (profile === "basic" && times > 0)
+  const objects = !batch.isReleased && (notPassedIn(batch)?.length ?? 0) > 0;
+  if ((profile === "basic" || objects) && times > 0)
     put(step, send("traffic-regulator", replica.regulator.server, { kind: "askTester", requestId, attempt }));
   const isTester = testers.includes(replica.configuration.self);
   if (profile === "optimized" && (isTester || (times > 0 && isHomeMember(replica, batch))))
@@ -213,7 +215,9 @@ export function sendReports(step: Step, batches: Iterable<StoredBatch>, masters:
   for (const batch of batches) {
     // Dropped in the meantime: it must not be reported as held.
     if (batch.status !== "undecided") continue;
-    items.push({ digest: batch.digest, summary: batch.summary.bytes, durable: true, notPassed: notPassedIn(batch) });
+    // A released batch must be verified (I3), even if this member's own test objects.
+    const notPassed = batch.isReleased ? [] : notPassedIn(batch);
+    items.push({ digest: batch.digest, summary: batch.summary.bytes, durable: true, notPassed });
   }
   for (const changes of inMessages(items)) {
     for (const master of masters) put(step, send("state-master", master, { kind: "report", changes }));

@@ -34,6 +34,8 @@ export interface StoredBatch {
   testing: number;
   /** The first verdict of the running tests that is not a pass has been sent. */
   hasSentFailure: boolean;
+  /** The regulator has counted enough passes for every entry, and has released a reply. */
+  isReleased: boolean;
 }
 
 /** One request of a batch. */
@@ -63,6 +65,7 @@ export function storedBatch(records: Batch, summary: DigestedSummary, place?: Ba
     status: "undecided",
     testing: 0,
     hasSentFailure: false,
+    isReleased: false,
   };
   let firstWrite = 0;
   for (const [index, record] of records.entries()) {

@@ -25,6 +25,7 @@ export function askMember(regulator: LeasesContext, member: ServerName, ask: Ask
   const other = asks.get(ask.requestId);
   const pending = regulator.logs.pending(ask.requestId);
   asks.set(ask.requestId, {
+    ...(other?.released === undefined ? {} : { released: other.released }),
     ...ask,
     ...(pending === undefined ? {} : { admittedAt: pending.record.admittedAt }),
     ...(pending?.current?.dispatch ? { regulatorEpoch: pending.current.dispatch.ticket.body.regulatorEpoch } : {}),

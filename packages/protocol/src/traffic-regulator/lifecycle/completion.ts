@@ -81,7 +81,7 @@ function endVerified(
     moveReadPoint(regulator, request, ending.changeDigest);
     regulator.leases.lastReleased = { requestId, attempt: request.current?.number ?? request.attempt };
     regulator.leases.lastReleasedAt = regulator.step.now;
-    regulator.attribution.fates.released(ending.changeDigest);
+    regulator.attribution.fates.released(ending.changeDigest, requestId);
     settleChange(regulator, request, ending.changeDigest);
   }
   noteAnswered(regulator, request, replyResponse({ requestId, status, bodyText }, false).status, ending.by);

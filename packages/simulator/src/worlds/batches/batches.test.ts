@@ -10,10 +10,11 @@ import { differingTesters } from "./differing-testers.ts";
 import { duplicateEntries, refusedTails } from "./flawed-entries.ts";
 import { joinedSurvivors } from "./joined-survivors.ts";
 import { SILENCE_MS, SILENCES_AT_MS, silentMember } from "./silent-member.ts";
+import { splitVote } from "./split-vote.ts";
 
-/** Runs the first seed, which must violate nothing. */
-function run(alter: Alter): Observation & Pick<World, "counts"> {
-  const plan = alter(planWorld(1, nodeHasher, "plain"));
+/** Runs one seed, which must violate nothing. */
+function run(alter: Alter, seed = 1): Observation & Pick<World, "counts"> {
+  const plan = alter(planWorld(seed, nodeHasher, "plain"));
   const world = new World(plan);
   world.run();
   const observation = world.observation();
@@ -66,6 +67,10 @@ describe("batches violate nothing", { timeout: 120_000 }, () => {
     );
     expect(objectors.filter((count) => count >= 2).length).toBeGreaterThan(0);
     expect(observation.counts["fact:discardServer"]).toBeUndefined();
+  });
+
+  test.each([1, 2])("when a faulty member withholds from the masters a pass that released a reply, seed %i", (seed) => {
+    expect(run(splitVote, seed).counts["byzantine:S-split-vote"]).toBeGreaterThan(0);
   });
 
   test.each([

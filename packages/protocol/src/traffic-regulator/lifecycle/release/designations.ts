@@ -1,11 +1,11 @@
 /**
  * Basic profile: asks the replicas to send their votes on an attempt to further acceptance test servers, and expects
- * verdicts from those.
+ * verdicts from those. In either profile, tells a member that waits for verdicts if its batch is already released.
  */
 import { type AskTesterMessage, isRequestId, type ServerName, trimOldest } from "@redoubt/shared";
 import { weakQuorum } from "../../../quorum.ts";
 import { sendTo } from "../../context.ts";
-import { rotationOf } from "../../leases/index.ts";
+import { askMember, rotationOf } from "../../leases/index.ts";
 import type { Attempt, PendingRequest } from "../../logs/index.ts";
 import type { LifecycleContext } from "../state.ts";
 
@@ -92,8 +92,12 @@ export function onTesterAsked(regulator: LifecycleContext, from: ServerName, ask
   const { wanted, logs } = regulator;
   const { retests } = regulator.lifecycle;
   const { requestId, attempt } = asked;
-  if (wanted?.profile !== "basic" || !wanted.members.includes(from)) return;
-  if (!isRequestId(requestId) || !Number.isSafeInteger(attempt)) return;
+  if (!wanted?.members.includes(from) || !isRequestId(requestId) || !Number.isSafeInteger(attempt)) return;
+  // A faulty tester may withhold from the masters a pass that the release needed, while a correct one objects.
+  const released = regulator.attribution.fates.batchOf(requestId);
+  if (released)
+    askMember(regulator, from, { requestId, attempt, test: false, reply: false, escalate: false, released });
+  if (wanted.profile !== "basic") return;
   const round = retests.next(from, asked, wanted.members.length, regulator.step.now);
   if (round === undefined) return;
   const askedAtOnce = weakQuorum(wanted.acceptanceFaultsTolerated ?? 0);

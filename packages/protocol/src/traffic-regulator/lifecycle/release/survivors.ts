@@ -61,6 +61,7 @@ export function noteSurvivors(
   const { byDigest } = regulator.lifecycle.survivors;
   for (const [digest, { cluster }] of byDigest) if (inRanges(clusters, cluster)) byDigest.delete(digest);
   const overdueAt = regulator.step.now + OVERDUE_MS;
+  const { fates } = regulator.attribution;
   for (const name of survivors) {
     const survivor: Survivor = byDigest.get(name.digest) ?? {
       epoch,
@@ -72,9 +73,13 @@ export function noteSurvivors(
     };
     survivor.names.push(name);
     byDigest.set(name.digest, survivor);
-    // An earlier regulator may have released some replies of the batch and not others.
-    if (regulator.logs.which(name.requestId) === "L2") regulator.attribution.fates.released(name.digest);
+    // An earlier regulator may have released some replies of the batch and not others. Only a write has no other source.
+    const answered = regulator.logs.verified(name.requestId);
+    if (answered?.readOnly) fates.maybeReleased(name.digest);
+    else if (answered) fates.released(name.digest, name.requestId);
   }
+  // A member asks about a batch by its first request, which need not be an answered one.
+  for (const { digest, requestId } of survivors) if (fates.isSurelyReleased(digest)) fates.released(digest, requestId);
 }
 
 /** Asks all members to test the overdue survivors. In the basic profile the members ask for a tester themselves. */
