@@ -42,7 +42,7 @@ import {
 } from "./retention/horizons.ts";
 import { returns } from "./membership/returns.ts";
 import { slowHosts } from "./outages/slow-hosts.ts";
-import { splitVote } from "./batches/split-vote.ts";
+import { splitVote, withheldVote } from "./batches/split-vote.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
 import { starved } from "./outages/starved.ts";
 import { slowTakeovers, takeovers } from "./outages/takeovers.ts";
@@ -106,4 +106,5 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   versions: changingVersions,
   whispers: whispered,
   "wiped-masters": wipedMasters,
+  "withheld-vote": withheldVote,
 };

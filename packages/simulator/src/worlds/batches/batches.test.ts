@@ -10,7 +10,7 @@ import { differingTesters } from "./differing-testers.ts";
 import { duplicateEntries, refusedTails } from "./flawed-entries.ts";
 import { joinedSurvivors } from "./joined-survivors.ts";
 import { SILENCE_MS, SILENCES_AT_MS, silentMember } from "./silent-member.ts";
-import { splitVote } from "./split-vote.ts";
+import { splitVote, withheldVote } from "./split-vote.ts";
 
 /** Runs one seed, which must violate nothing. */
 function run(alter: Alter, seed = 1): Observation & Pick<World, "counts"> {
@@ -71,6 +71,12 @@ describe("batches violate nothing", { timeout: 120_000 }, () => {
 
   test.each([1, 2])("when a faulty member withholds from the masters a pass that released a reply, seed %i", (seed) => {
     expect(run(splitVote, seed).counts["byzantine:S-split-vote"]).toBeGreaterThan(0);
+  });
+
+  test("when the correct testers differ and a faulty one abstains, and no server is discarded", () => {
+    const { counts } = run(withheldVote);
+    expect(counts["byzantine:S-abstain"]).toBeGreaterThan(0);
+    expect(counts["fact:discardServer"]).toBeUndefined();
   });
 
   test.each([

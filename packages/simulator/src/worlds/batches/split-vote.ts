@@ -1,6 +1,7 @@
 /**
  * One correct tester fails a request that the other passes, as it can over an access that only it saw. The faulty
- * member passes it towards the regulator, which releases the reply, and fails it towards the masters.
+ * member passes it towards the regulator, which releases the reply, and fails it towards the masters. In a variant, it
+ * gives the regulator no verdict at all.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import { CALM } from "../../runtime/network.ts";
@@ -20,6 +21,22 @@ const passForRegulator: SeededAdversaryFactory = () => ({
   },
 });
 
+const abstain: SeededAdversaryFactory = () => ({
+  id: "S-abstain",
+  title: "no verdict for the regulator where it would decide",
+  bendMessage(_to, message) {
+    if (message.kind !== "answer" || !message.answers.some(({ notPassed }) => notPassed?.length)) return [message];
+    const answers = message.answers.map(({ verdict: _verdict, ...answer }) => ({ ...answer, notPassed: undefined }));
+    return [{ ...message, answers }];
+  },
+});
+
+export const withheldVote = (usual: WorldPlan): WorldPlan => ({
+  ...splitVote(usual),
+  faults: { network: CALM, events: [] },
+  behavioursOf: (server) => (server === FAULTY ? [abstain] : []),
+});
+
 export function splitVote(usual: WorldPlan): WorldPlan {
   const plan = calm(usual, crowd(4, 6, 200));
   let disputed: string | undefined;
@@ -29,9 +46,9 @@ export function splitVote(usual: WorldPlan): WorldPlan {
     faults: { network: CALM, events: plan.seed % 2 === 0 ? [RESTART] : [] },
     faultyReplicas: new Set([FAULTY]),
     behavioursOf: (server) => (server === FAULTY ? [passForRegulator] : []),
-    objects: (tester, { operation, requestId }) => {
+    objects: (tester, { operation, requestId, attempt }) => {
       if (operation === "transfer") disputed ??= requestId;
-      return requestId === disputed && tester !== PASSING;
+      return requestId === disputed && attempt === 1 && tester !== PASSING;
     },
   };
 }

@@ -22,6 +22,8 @@ import type { RequestLogs } from "../../logs/index.ts";
 /** Pending requests ask for their own verdicts, so only survivors that are still undecided after this long need more. */
 const OVERDUE_MS = 1_500;
 const ASK_AGAIN_MS = 500;
+/** How much longer the testers get if they disagree. The deciding one may be faulty, and never give its verdict. */
+const DISPUTE_MS = 5_000;
 
 interface Survivor {
   readonly epoch: Epoch;
@@ -98,6 +100,13 @@ export function askAboutSurvivors(regulator: SurvivorContext): void {
   }
 }
 
+/**
+ * This process dispatched nothing before the older survivors were decided. So if it has dispatched one of these requests,
+ * the batch is of its own time, and no earlier regulator can have released a reply from it.
+ */
+const isOwn = ({ logs }: SurvivorContext, { names }: Survivor): boolean =>
+  names.some(({ requestId }) => logs.pending(requestId)?.current?.dispatch !== undefined);
+
 /** Counts a verdict on an entry of a survivor, and has the batch aborted once enough testers object to one entry. */
 export function onSurvivorVerdict(
   regulator: SurvivorContext,
@@ -117,7 +126,9 @@ export function onSurvivorVerdict(
   const count = (isBasic ? wanted.acceptanceTestServers : domain.members).filter((server) =>
     objections.has(server),
   ).length;
-  if (count < weakQuorum(isBasic ? (wanted.acceptanceFaultsTolerated ?? 0) : domain.faultsTolerated)) return;
+  const isDeadlocked = regulator.step.now >= survivor.overdueAt + DISPUTE_MS && isOwn(regulator, survivor);
+  const needed = weakQuorum(isBasic ? (wanted.acceptanceFaultsTolerated ?? 0) : domain.faultsTolerated);
+  if (count < (isDeadlocked ? 1 : needed)) return;
   if (regulator.step.now < survivor.overdueAt || domain.epoch !== survivor.epoch) return;
   if (regulator.attribution.fates.invalidate(changeDigest))
     requestEpochChange(regulator, domain, "a surviving batch failed its acceptance test", { invalid: name });
