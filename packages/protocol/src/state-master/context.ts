@@ -79,6 +79,8 @@ export const MASTER_TIMES = {
   candidateForgottenMs: 10_000,
   /** Decided slots that a majority of databases may lag before the primary waits for them. */
   lagSlotsMax: 8192,
+  /** Slots of a backlog that a master applies per tick. */
+  applySlots: 32,
   /** Database rows per lookup of old decisions, and the lookup's retry interval. */
   lookupSlots: 256,
   lookupResendMs: 1000,

@@ -18,16 +18,17 @@ import {
   type Slot,
 } from "@redoubt/shared";
 import { nextBeat } from "../beat.ts";
-import { type Checkpoint, type Instant, send, type Sender } from "../core.ts";
+import { type Checkpoint, type Instant, type Sender, send } from "../core.ts";
+import { slotsToApply } from "./apply-pace.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
 import { type CoreCheckpoint, packCore, unpackCore } from "./core-checkpoint.ts";
 import { DamagedVotesError } from "./damaged-votes.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX } from "./decision-stream.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
+import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
 import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
-import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { createPaxos, type Paxos, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";
 import { EpochRequests } from "./primary/epoch-requests.ts";
@@ -64,6 +65,7 @@ class StateMasterCore implements StateMaster {
   readonly #rows: RowBacklog;
   readonly #spaces: Spaces;
   readonly #hasDatabase: boolean;
+  readonly #applySlots: number;
   #isStarted = false;
   #isPrimary = false;
   #term = 0;
@@ -79,7 +81,7 @@ class StateMasterCore implements StateMaster {
       members: masters,
       random,
       sizeOf: commandBytes,
-      snapshot: () => this.#spaces.serve(() => this.#pack().parts),
+      snapshot: () => (this.#paxos.hasUntaken ? undefined : this.#spaces.serve(() => this.#pack().parts)),
       absorb: (received, bytes) => this.#spaces.absorb(received, bytes),
       ...(journalIdentity === undefined ? {} : { identity: journalIdentity }),
       ...(window ? { window } : {}),
@@ -97,17 +99,19 @@ class StateMasterCore implements StateMaster {
       managers: configuration.managers ?? [],
     });
     this.#hasDatabase = hasDatabase ?? false;
+    this.#applySlots = window?.applySlots ?? MASTER_TIMES.applySlots;
     this.#rows = new RowBacklog(this.#hasDatabase);
   }
 
   step(input: StateMasterInput): StateMasterEffect[] {
     this.#context.now = input.now;
     this.#context.wall = input.wall;
+    const slotsMax = slotsToApply(input, this.#paxos.hasUntaken, this.#applySlots);
     this.#take(input);
     if (this.#isStarted) {
       if (input.now >= this.#paxos.wakeAt) this.#consensus(this.#paxos.tick(input));
       this.#followDatabase(input);
-      this.#follow(input);
+      this.#follow(input, slotsMax);
     }
     const effects = this.#effects;
     this.#effects = [];
@@ -147,7 +151,7 @@ class StateMasterCore implements StateMaster {
   }
 
   get wakeAt(): number {
-    if (!this.#isPrimary) return this.#paxos.wakeAt;
+    if (!this.#isPrimary) return this.#paxos.hasUntaken ? this.#context.now : this.#paxos.wakeAt;
     return Math.min(this.#paxos.wakeAt, this.#primary.flushAt, this.#nextMaintenanceAt());
   }
 
@@ -214,9 +218,9 @@ class StateMasterCore implements StateMaster {
 
   // ---- checkpoints and snapshots ----
 
-  /** None while a snapshot arrives, so that a replay always sees all of its parts. */
+  /** None while a snapshot arrives, so that a replay always sees all of its parts, or while slots are unapplied. */
   checkpoint(): Checkpoint | undefined {
-    return this.#isStarted && !this.#paxos.snapshotProgress ? this.#pack() : undefined;
+    return this.#isStarted && !this.#paxos.snapshotProgress && !this.#paxos.hasUntaken ? this.#pack() : undefined;
   }
 
   #pack() {
@@ -319,10 +323,10 @@ class StateMasterCore implements StateMaster {
   }
 
   /** Applies decisions and acts on them until no more follow (a single master decides immediately). */
-  #follow(instant: Instant): void {
+  #follow(instant: Instant, slotsMax: number): void {
     do {
       const before = this.#stream.through;
-      const commands = this.#applyDecided();
+      const commands = this.#applyDecided(this.#paxos.isLeader ? undefined : slotsMax);
       this.#changeRole();
       if (this.#isPrimary) this.#lead(commands, before);
       this.#effects.push(...this.#context.takeSends());
@@ -331,7 +335,7 @@ class StateMasterCore implements StateMaster {
     } while (this.#paxos.decidedThrough > this.#context.applied && this.#paxos.isLeader);
   }
 
-  #applyDecided(): MasterCommand[] {
+  #applyDecided(slotsMax?: number): MasterCommand[] {
     const installed = this.#paxos.takeInstalled();
     if (installed) {
       this.#spaces.install(installed);
@@ -341,7 +345,7 @@ class StateMasterCore implements StateMaster {
     }
     const commands: MasterCommand[] = [];
     const { state } = this.#context;
-    for (const { slot, at, commands: batch } of this.#paxos.takeDecided()) {
+    for (const { slot, at, commands: batch } of this.#paxos.takeDecided(slotsMax)) {
       const applied: Applied = { decisions: [], versions: [], dead: [] };
       for (const command of batch) {
         applyCommand(state, command, slot, applied);

@@ -27,8 +27,8 @@ import type {
 } from "../core.ts";
 import type { RowStore } from "../store/row-store.ts";
 import type { MasterCommand } from "./commands.ts";
-import type { PaxosRecord, PaxosWindow, SnapshotParts } from "./paxos/paxos-types.ts";
 import type { DecisionStream } from "./decision-stream.ts";
+import type { PaxosRecord, PaxosWindow, SnapshotParts } from "./paxos/paxos-types.ts";
 
 export type StateMasterRecord = PaxosRecord<MasterCommand>;
 
@@ -136,7 +136,7 @@ export interface StateMasterConfiguration {
   /** A database reports what it has applied, and voting and truncation take that into account. */
   readonly hasDatabase?: boolean;
   /** Tests and simulations use smaller windows to reach the limits quickly. */
-  readonly window?: PaxosWindow & { readonly streamSlotsMax: number };
+  readonly window?: PaxosWindow & { readonly streamSlotsMax: number; readonly applySlots?: number };
 }
 
 export interface ObjectHead {

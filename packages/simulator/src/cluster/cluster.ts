@@ -122,7 +122,7 @@ function masterJournals() {
 }
 
 /** Small, so that journals are truncated, entries forgotten and old decisions looked up within a short run. */
-const MASTER_WINDOW = { keptSlotsMax: 48, truncateSlots: 16, markRecords: 16, streamSlotsMax: 32 };
+const MASTER_WINDOW = { keptSlotsMax: 48, truncateSlots: 16, markRecords: 16, streamSlotsMax: 32, applySlots: 2 };
 
 /** Every second process of a member gets tiny caches, so that it has to read from disk. */
 function drawMemory(random: SeededRandom): ReplicaMemory {

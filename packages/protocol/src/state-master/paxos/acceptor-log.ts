@@ -197,10 +197,10 @@ export class AcceptorLog<Command> {
   }
 
   /** Decided entries not taken yet, in slot order without holes; none while an earlier part is missing. */
-  take(): PaxosEntry<Command>[] {
+  take(slotsMax: number): PaxosEntry<Command>[] {
     const entries: PaxosEntry<Command>[] = [];
     if (this.isHollow) return entries;
-    while (this.#taken < this.decidedThrough) {
+    while (this.#taken < this.decidedThrough && entries.length < slotsMax) {
       const entry = this.#entries.get(this.#taken + 1);
       assert(entry, `decided slot ${this.#taken + 1} is missing from the journal`);
       entries.push(entry);

@@ -136,8 +136,10 @@ export interface Paxos<Command> {
   abstain(holds: boolean, instant: Instant): PaxosEffect<Command>[];
   /** A snapshot received from a peer, which replaces the applied state. Call before `takeDecided`. */
   takeInstalled(): InstalledSnapshot | undefined;
-  /** Entries decided since the last call, in slot order without holes. */
-  takeDecided(): PaxosEntry<Command>[];
+  /** The next decided entries, in slot order without holes. */
+  takeDecided(slotsMax?: number): PaxosEntry<Command>[];
+  /** True if `takeDecided` would return entries. The members may then be newer than the applied state. */
+  readonly hasUntaken: boolean;
   /** A checkpoint as of the last entry taken. */
   checkpoint(): PaxosCheckpoint<Command>;
   /** True from the moment everything that could have been decided under earlier leaders is decided here. */

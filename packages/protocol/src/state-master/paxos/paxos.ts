@@ -152,8 +152,13 @@ class PaxosMachine<Command> implements Paxos<Command> {
     return this.#machine.snapshots.takeInstalled();
   }
 
-  takeDecided(): PaxosEntry<Command>[] {
-    return this.#machine.log.take();
+  takeDecided(slotsMax: number = Number.POSITIVE_INFINITY): PaxosEntry<Command>[] {
+    return this.#machine.log.take(slotsMax);
+  }
+
+  get hasUntaken(): boolean {
+    const { log } = this.#machine;
+    return log.taken < log.decidedThrough && !log.isHollow;
   }
 
   checkpoint(): PaxosCheckpoint<Command> {
