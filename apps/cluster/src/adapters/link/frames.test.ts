@@ -11,9 +11,8 @@ function encode(frame: Uint8Array): Buffer {
 function decode(pieces: Iterable<Buffer>, frameBytesMax = 1_000_000) {
   const frames: Buffer[] = [];
   const decoder = new FrameDecoder(frameBytesMax, (frame) => frames.push(Buffer.from(frame)));
-  let violation: string | undefined;
-  for (const piece of pieces) violation = decoder.push(piece);
-  return { frames, violation };
+  for (const piece of pieces) for (let at = 0; at < piece.length; ) at = decoder.read(piece, at);
+  return { frames, violation: decoder.violation };
 }
 
 describe("FrameDecoder", () => {
@@ -58,8 +57,8 @@ describe("FrameDecoder", () => {
     const before = process.memoryUsage().arrayBuffers;
     const decoders = Array.from({ length: 50 }, () => new FrameDecoder(1_000_000_000, () => undefined));
     for (const decoder of decoders) {
-      decoder.push(header);
-      decoder.push(Buffer.alloc(10));
+      decoder.read(header, 0);
+      decoder.read(Buffer.alloc(10), 0);
     }
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(50 * 200_000);
     expect(decoders).toHaveLength(50);

@@ -29,13 +29,15 @@ export class FrameDecoder {
     this.#onFrame = onFrame;
   }
 
-  /** Decodes the next chunk and calls onFrame for each complete frame. After it returns a violation, decoding stops. */
-  push(piece: Buffer): FrameViolation | undefined {
-    let at = 0;
-    while (at < piece.length && this.#violation === undefined) {
-      at = this.#partial === undefined ? this.#startFrame(piece, at) : this.#continueFrame(piece, at);
-    }
+  /** Once there is one, all further bytes are ignored. */
+  get violation(): FrameViolation | undefined {
     return this.#violation;
+  }
+
+  /** Decodes from this offset of a chunk, and calls onFrame at most once. Returns the offset at which to continue. */
+  read(piece: Buffer, at: number): number {
+    if (this.#violation !== undefined) return piece.length;
+    return this.#partial === undefined ? this.#startFrame(piece, at) : this.#continueFrame(piece, at);
   }
 
   /** Reads a header, and its frame if that is complete. Returns the offset up to which the chunk is consumed. */

@@ -11,7 +11,8 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
 import { issuerIn } from "../certificates/trust.ts";
 import { acknowledgeData } from "./acknowledgements.ts";
-import { DEFAULT_FRAME_BYTES_MAX, FrameDecoder } from "./frames.ts";
+import { FrameReader } from "./frame-reader.ts";
+import { DEFAULT_FRAME_BYTES_MAX, FRAME_HEADER_BYTES } from "./frames.ts";
 import { Revocations } from "./revocations.ts";
 import {
   ACKNOWLEDGED_PROTOCOL,
@@ -66,6 +67,7 @@ export interface LinkServerStatistics {
 
 interface Connection {
   readonly socket: TLSSocket;
+  readonly reader: FrameReader;
   readonly peer: PeerIdentity;
   readonly certificatePem: string;
 }
@@ -181,7 +183,8 @@ export class LinkServer {
       socket.destroy();
       return;
     }
-    const connection: Connection = { socket, peer: parsed.identity, certificatePem };
+    const reader = this.#readFrames(socket, parsed.identity);
+    const connection: Connection = { socket, reader, peer: parsed.identity, certificatePem };
     this.#closeOldest(parsed.identity);
     this.#connections.add(connection);
     const cancelExpiry = closeAtExpiry(parsed.expiresAtMs, () => socket.destroy());
@@ -196,25 +199,19 @@ export class LinkServer {
     socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
     this.#options.onPeerConnected?.(connection.peer);
     if (socket.alpnProtocol === ACKNOWLEDGED_PROTOCOL) acknowledgeData(socket);
-    this.#readFrames(connection);
+    if (this.#isPaused) reader.pause();
   }
 
-  #readFrames({ socket, peer }: Connection): void {
-    const decoder = new FrameDecoder(this.#options.frameBytesMax ?? DEFAULT_FRAME_BYTES_MAX, (frame) => {
-      // The handler of an earlier frame in this chunk may have closed the connection; the rest is then dropped.
-      if (socket.destroyed) return;
-      this.#framesIn++;
-      this.#options.onFrame(peer, frame);
+  #readFrames(socket: TLSSocket, peer: PeerIdentity): FrameReader {
+    return new FrameReader(socket, {
+      frameBytesMax: this.#options.frameBytesMax ?? DEFAULT_FRAME_BYTES_MAX,
+      onFrame: (frame) => {
+        this.#framesIn++;
+        this.#bytesIn += FRAME_HEADER_BYTES + frame.length;
+        this.#options.onFrame(peer, frame);
+      },
+      onViolation: (violation) => this.#report(peer, violation),
     });
-    socket.on("data", (piece: Buffer) => {
-      if (socket.destroyed) return;
-      this.#bytesIn += piece.length;
-      const violation = decoder.push(piece);
-      if (violation === undefined || socket.destroyed) return;
-      socket.destroy();
-      this.#report(peer, violation);
-    });
-    if (this.#isPaused) socket.pause();
   }
 
   /** A server needs one connection, or a few during a restart. More are an attempt to exhaust our connections. */
@@ -237,12 +234,12 @@ export class LinkServer {
   /** Stops reading from all peers, so that TCP applies backpressure when the owner cannot keep up. */
   pause(): void {
     this.#isPaused = true;
-    for (const { socket } of this.#connections) socket.pause();
+    for (const { reader } of this.#connections) reader.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
-    for (const { socket } of this.#connections) socket.resume();
+    for (const { reader } of this.#connections) reader.resume();
   }
 
   /** Uses this certificate for new connections. Existing ones stay open, unless their peer's authority is no longer trusted. */

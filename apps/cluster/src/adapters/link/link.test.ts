@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { useScratch } from "../testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority, type TestIdentity } from "../testing/test-authority.ts";
 import { waitUntil } from "../testing/wait.ts";
@@ -121,6 +121,34 @@ describe("links", () => {
     expect(frames[0]?.peer.serial).toMatch(/^[0-9A-F]{32}$/);
     expect(events).toEqual(["+state-replica-1"]);
   });
+
+  it.each([false, true])(
+    "let other work run during a backlog, and lose no frame (backpressure: %s)",
+    async (pauses) => {
+      const [texts, turns, now]: [string[], number[], () => number] = [[], [], performance.now.bind(performance)];
+      // Each frame seems to take 40 ms.
+      const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + 40 * texts.length);
+      onTestFinished(() => clock.mockRestore());
+      const { server, disconnected } = await listen({
+        onFrame: (_, frame) => {
+          const count = texts.push(frame.toString());
+          setImmediate(() => turns.push(texts.length - count));
+          if (!pauses || count % 7 !== 0) return;
+          server.pause();
+          process.nextTick(() => server.resume());
+        },
+      });
+      const { peers } = await links();
+      peers.setPeers(dialTo(server.port));
+      const sent = Array.from({ length: 60 }, (_, index) => `${index}`.repeat(300));
+      for (const text of sent) peers.send("state-replica-1", Buffer.from(text));
+      await waitUntil(() => texts.length > 0, "the first frame");
+      await peers.close();
+      await waitUntil(() => disconnected.length === 1, "the end of the connection");
+      expect(texts).toEqual(sent);
+      expect(Math.max(...turns)).toBeLessThan(3);
+    },
+  );
 
   it("send all frames of a turn in one write", async () => {
     const { server, frames } = await listen();
