@@ -29,3 +29,17 @@ test("large slots ask for backpressure before any is dropped, unless other datab
   for (let slot = 1; slot <= 150; slot++) backlog.add({ ...row, slot });
   expect([backlog.after, backlog.isFilling(0), backlog.isFilling(100)]).toEqual([0, true, false]);
 });
+
+test.each([
+  ["has much left to copy", 3, 5],
+  ["has nearly finished its copy", 6, 40],
+  ["is only slow", 10, 40],
+  ["is down", undefined, 40],
+])("rows that a majority has stored, for a database that %s", (_, confirmed, kept) => {
+  const [backlog, row] = [new RowBacklog(true), makeRow()];
+  backlog.jump(10);
+  backlog.confirm(confirmed);
+  for (let slot = 11; slot <= 50; slot++) backlog.add({ ...row, slot });
+  backlog.leaveToCopy(45, 4);
+  expect([backlog.unconfirmed, backlog.after]).toEqual([kept, 50 - kept]);
+});

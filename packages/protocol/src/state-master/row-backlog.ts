@@ -74,7 +74,19 @@ export class RowBacklog {
 
   confirm(slot: Slot | undefined): void {
     this.confirmed = slot;
-    while (slot !== undefined && this.#rows[0] !== undefined && this.#rows[0].slot <= slot) this.#drop();
+    if (slot !== undefined) this.#dropThrough(slot);
+  }
+
+  /**
+   * A majority's databases have the rows through this slot, so a long copy from them can bring those too. Its last
+   * `nearSlots` have a fixed end, or it might never catch up.
+   */
+  leaveToCopy(slot: Slot, nearSlots: number): void {
+    if (this.confirmed !== undefined && this.confirmed + nearSlots < this.after) this.#dropThrough(slot);
+  }
+
+  #dropThrough(slot: Slot): void {
+    while (this.#rows[0] !== undefined && this.#rows[0].slot <= slot) this.#drop();
   }
 
   #drop(): void {

@@ -206,6 +206,22 @@ describe("with small windows and databases", () => {
     ).toBe(true);
   });
 
+  test("a master does not buffer new rows during a long copy of its database", () => {
+    const cluster = begin();
+    const chain = makeChain(
+      Array.from({ length: 60 }, (_, number) => `r${number}`),
+      cluster.openEpoch(),
+    );
+    expect(work(cluster, chain.slice(0, 30))).toBe(true);
+    const victim = MASTERS.find((name) => name !== cluster.primaryName()) as string;
+    cluster.restoreDatabase(victim, 5);
+    Object.assign(cluster.masters.get(victim) ?? {}, { isDatabaseUp: false });
+    expect(work(cluster, chain.slice(30))).toBe(true);
+    cluster.run(500);
+    expect(cluster.masters.get(victim)?.database).toHaveLength(5);
+    expect(cluster.core(victim)?.status().rowsAfter).toBe(cluster.primary()?.status().rowsAfter);
+  });
+
   test("masters whose databases are down keep voting, and their decisions are buffered", () => {
     const cluster = begin();
     const chain = makeChain(

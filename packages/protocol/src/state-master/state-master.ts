@@ -66,6 +66,7 @@ class StateMasterCore implements StateMaster {
   readonly #spaces: Spaces;
   readonly #hasDatabase: boolean;
   readonly #applySlots: number;
+  readonly #copyNearSlots: number;
   #isStarted = false;
   #isPrimary = false;
   #term = 0;
@@ -100,6 +101,7 @@ class StateMasterCore implements StateMaster {
     });
     this.#hasDatabase = hasDatabase ?? false;
     this.#applySlots = window?.applySlots ?? MASTER_TIMES.applySlots;
+    this.#copyNearSlots = window?.keptSlotsMax ?? MASTER_TIMES.copyNearSlots;
     this.#rows = new RowBacklog(this.#hasDatabase);
   }
 
@@ -314,6 +316,7 @@ class StateMasterCore implements StateMaster {
   /** A master whose database lacks rows that only a peer can give neither votes nor leads (docs/internals/protocol.md §8). */
   #followDatabase(instant: Instant): void {
     if (!this.#hasDatabase) return;
+    this.#rows.leaveToCopy(this.#paxos.appliedByMajority, this.#copyNearSlots);
     const { confirmed, last, isBehind } = this.#rows;
     this.#paxos.databaseApplied(confirmed === undefined || confirmed < last ? (confirmed ?? 0) : this.#context.applied);
     this.#consensus(this.#paxos.abstain(isBehind, instant));

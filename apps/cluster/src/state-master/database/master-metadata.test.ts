@@ -126,6 +126,15 @@ describe("a master's database", () => {
     expect(slots()).toEqual(numbers(40));
   });
 
+  test("does not queue the rows that its copy will bring", async () => {
+    const { metadata, slots, peer, state } = await begin(0);
+    for (const each of rows(11, 50)) metadata.apply(each);
+    state.rowsAfter = 45 * 3;
+    await vi.waitFor(() => expect(metadata.backlog).toBe(5), 5_000);
+    await peer.applySlots({ ...batchOf(rows(1, 45), []), afterSlot: 0n });
+    await vi.waitFor(() => expect(slots()).toEqual(numbers(50)), 5_000);
+  });
+
   test("writes rows as they arrive and reports its applied slot", async () => {
     const { metadata, slots, told } = await begin(0);
     for (const each of rows(1, 40)) metadata.apply(each);

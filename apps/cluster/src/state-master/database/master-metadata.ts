@@ -179,7 +179,12 @@ export class MasterMetadata {
     this.#dropThrough(applied);
     // Rows before the queue, or rows that the core will never emit, must be copied from a peer.
     const missing = this.#queue[0]?.previous ?? this.#parts.rowsAfter();
-    if (applied < missing) return this.#copy(store, applied, missing);
+    if (applied < missing) {
+      // A copy can take hours, and the queue would only keep what the peers have by then.
+      const rowsAfter = this.#parts.rowsAfter();
+      this.#dropThrough(rowsAfter);
+      return this.#copy(store, applied, Math.max(missing, rowsAfter));
+    }
     if (this.#queue.length === 0) return false;
     if (this.#queue.length < BATCH_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
       await this.#delay(BATCH_DELAY_MS);

@@ -153,6 +153,8 @@ export interface Paxos<Command> {
   readonly leader: ServerName | undefined;
   readonly decidedThrough: Slot;
   readonly truncatedThrough: Slot;
+  /** A majority's databases have the slots up to this one, as the leader last reported. */
+  readonly appliedByMajority: Slot;
   readonly masters: MasterMembership;
   readonly identity: string;
   /** Whether its votes count as far as it knows: member under this identity, state and database complete. */

@@ -193,6 +193,10 @@ class PaxosMachine<Command> implements Paxos<Command> {
     return this.#machine.log.decidedThrough;
   }
 
+  get appliedByMajority(): Slot {
+    return this.#machine.truncatable;
+  }
+
   get truncatedThrough(): Slot {
     return this.#machine.log.truncatedThrough;
   }
