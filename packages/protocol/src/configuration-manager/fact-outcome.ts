@@ -341,7 +341,7 @@ function machineSlow(operations: readonly string[]): IncidentFact {
   return {
     key: MACHINE_SLOW,
     kind: MACHINE_SLOW,
-    title: `This machine is too slow for ${sentenceText(names.join(", "))}`,
+    title: `This machine is too slow for the operation${names.length === 1 ? "" : "s"} ${sentenceText(names.join(", "))}`,
     severity: "warning",
     subject: nameText(names[0]),
     text: "requests are late because servers wait for a CPU. No server is replaced for it, and fewer requests are admitted at a time. Stop other work on the machine, or add CPUs",
