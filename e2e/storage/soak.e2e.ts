@@ -1,12 +1,12 @@
 /** A large table under mixed load for hours, with retention, scheduled backups and rejuvenation. */
 import { hash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { driveLoad } from "@redoubt/client";
 import { expect } from "vitest";
 import { projectRoot } from "../../tooling/setup/workspaces.mjs";
 import { callUntilAnswered } from "../harness/http.ts";
-import { check, countFrom, scratch, step, useCluster } from "../harness/suite.ts";
+import { check, countFrom, scratch, step, useStoppedCluster } from "../harness/suite.ts";
 
 const ROWS = countFrom("E2E_ROWS", 1_000_000);
 const RUN_MS = 60_000 * countFrom("E2E_MINUTES", 120);
@@ -16,7 +16,9 @@ const HISTORY_MS = RUN_MS / 4;
 
 const application = join(projectRoot, "bench/rows/application");
 const flags = ["--app", application, "--production", "--setting", `idempotencyWindowMs=${HISTORY_MS / 2}`];
-const cluster = useCluster(flags, "cluster");
+const cluster = useStoppedCluster("cluster");
+/** Loading takes long, so a run in the folder of an interrupted one keeps its rows. */
+const isResumed = existsSync(join(cluster.data, "cluster.json"));
 const failures: string[] = [];
 
 const SENDERS = Math.ceil(ROWS / 20);
@@ -37,7 +39,9 @@ async function send(operation: string, input: object, expected: object): Promise
   }
 }
 
-function book({ number }: { number: number }): Promise<void> {
+async function book({ number }: { number: number }): Promise<void> {
+  const first = { number: 100 * number };
+  if (isResumed && (await callUntilAnswered(cluster.caller, "get", first)).json?.number === first.number) return;
   const shipments = Array.from({ length: 100 }, (_, at) => ({ ...shipmentOf(100 * number + at), stage: "booked" }));
   return send("book", { shipments }, { booked: 100 });
 }
@@ -75,6 +79,8 @@ async function sampleMemory(third: number): Promise<void> {
 }
 
 const filled = check(`${ROWS} rows are loaded`, async () => {
+  await cluster.start(isResumed ? [] : flags);
+  cluster.caller.key = cluster.secret("client-key");
   const isFull = (number: number): boolean => 100 * number >= ROWS;
   await driveLoad({ kind: "closed", callers: 3 }, isFull, book);
   expect(failures).toEqual([]);
