@@ -1,20 +1,11 @@
 /** The cores' view of an application, built from the contract's JSON. No application code runs here. */
-import { hash as nodeHash } from "node:crypto";
-import {
-  type ContractJson,
-  correlationOf,
-  evaluateHome,
-  objectContractOf,
-  StoredData,
-  useNativeSha256,
-} from "@redoubt/application";
+import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 import type { LoadedApplication } from "./load-application.ts";
+import "./native-sha256.ts";
 import { parseInput } from "./parsing/parsed-inputs.ts";
 import { PARSED_OBJECTS } from "./parsing/parsed-objects.ts";
-
-useNativeSha256((text) => nodeHash("sha256", text, "hex"));
 
 export function createApplicationPort(
   { contract, hash, isCandidate = false }: Omit<LoadedApplication, "directory">,

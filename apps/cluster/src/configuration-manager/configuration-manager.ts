@@ -10,6 +10,7 @@ import type { CertificateAuthority } from "../adapters/certificates/index.ts";
 import { openKubernetesApi } from "../adapters/kubernetes/index.ts";
 import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { loadApplication } from "../applications/load-application.ts";
+import "../applications/native-sha256.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import { messageOf } from "../archive/file-errors.ts";
 import { inStep } from "../runtime/in-step.ts";
-import { namePages, objectNames } from "./application/data-export/object-names.ts";
+import { objectNames, valuePages } from "./application/data-export/object-names.ts";
 import { HistoryChecks } from "./application/history/checks.ts";
 import { HistoryReader } from "./application/history/reader.ts";
 import { Timeline } from "./application/history/timeline.ts";
@@ -88,7 +88,7 @@ export class StoredData {
     const removed = () => manager.repairs.removedBy();
     this.checks = new HistoryChecks({
       history: this.history,
-      names: (prefix, at) => namePages(objectNames(state), prefix, at),
+      values: (prefix, at) => valuePages({ names: objectNames(state), history: this.history }, prefix, at),
       applications,
       database,
       log,

@@ -5,27 +5,11 @@
  * in which it has versions. Payloads are opaque here; the caller decodes them and selects the versions.
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
-import { prefixPattern } from "./changed-objects.ts";
-import type { SlotSearch, StoredSlot, TimedHead } from "./rows.ts";
+import type { SlotSearch, StoredSlot } from "./rows.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
 /** Slot times come from the proposer's clock, so neighbouring slots may be out of time order by this much. */
 const CLOCKS_APART = Prisma.sql`interval '60 seconds'`;
-
-export async function timedHeads(
-  client: PrismaClient,
-  prefix: string,
-  limit: number,
-  afterObject: string,
-): Promise<TimedHead[]> {
-  const pattern = prefixPattern(prefix);
-  return client.$queryRaw<TimedHead[]>`
-    SELECT head."object", head."number", head."epoch", head."requestId", head."slot", decided."at"
-      FROM (SELECT * FROM "ObjectHead" WHERE "object" LIKE ${pattern} AND "object" > ${afterObject}
-             ORDER BY "object" LIMIT ${limit}) head
-      LEFT JOIN "DecidedSlot" decided ON decided."slot" = head."slot"
-     ORDER BY head."object"`;
-}
 
 export async function searchSlots(client: PrismaClient, search: SlotSearch): Promise<StoredSlot[]> {
   return search.server === undefined ? searchByTime(client, search) : searchByServer(client, search, search.server);

@@ -12,7 +12,8 @@ import { textArrayLiteral } from "./array-literal.ts";
 import { type ChangedSearch, changedObjects, countObjects } from "./changed-objects.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
-import { firstSlotNaming, searchSlots, timedHeads } from "./explorer.ts";
+import { firstSlotNaming, searchSlots } from "./explorer.ts";
+import { headsOf, timedHeads } from "./heads.ts";
 import { dropSuperseded, rebuildRequestIndex, reclaimSpace, recordHorizon } from "./horizon.ts";
 import { readRetention, reduceOldestBlock, reduceSuperseded } from "./retention.ts";
 import type {
@@ -128,7 +129,7 @@ export class MasterStore {
   }
 
   async headsOf(objects: readonly string[]): Promise<ObjectHeadRow[]> {
-    return this.#client.objectHead.findMany({ where: { object: { in: [...objects] } } });
+    return headsOf(this.#client, objects);
   }
 
   /** The first slot from `from` on that names the object. `newest` is the slot of its head, and not before `from`. */

@@ -2,10 +2,20 @@
 import { nameHash } from "../name-hash.ts";
 
 const CELLS = 4_093n;
+/** As many as fit into a safe integer. */
+const CHARACTERS_PER_WORD = 6;
 
 /** Labels are object names, which are ASCII. */
-const numberOf = (label: string): bigint =>
-  BigInt(`0x0${Array.from(label, (each) => each.charCodeAt(0).toString(16).padStart(2, "0")).join("")}`);
+function numberOf(label: string): bigint {
+  let number = 0n;
+  for (let at = 0; at < label.length; at += CHARACTERS_PER_WORD) {
+    const end = Math.min(label.length, at + CHARACTERS_PER_WORD);
+    let word = 0;
+    for (let index = at; index < end; index++) word = 256 * word + (label.charCodeAt(index) & 0xff);
+    number = (number << BigInt(8 * (end - at))) | BigInt(word);
+  }
+  return number;
+}
 
 const labelOf = (number: bigint): string =>
   number.toString(16).replace(/../g, (digits) => String.fromCharCode(Number.parseInt(digits, 16)));
@@ -13,7 +23,7 @@ const labelOf = (number: bigint): string =>
 export class Tally {
   readonly #salt: string;
   /** Sums of the items' hashes, and of each hash times its label. If one label differs in a cell, it is their quotient. */
-  readonly #cells = new Map<bigint, { hashes: bigint; labels: bigint }>();
+  readonly #cells = new Map<number, { hashes: bigint; labels: bigint }>();
 
   /** @param salt random, so that nobody can choose values whose hashes cancel out */
   constructor(salt: string) {
@@ -23,10 +33,11 @@ export class Tally {
   add(item: unknown, times: bigint, label = ""): void {
     const hash = times * BigInt(`0x${nameHash(JSON.stringify([this.#salt, label, item])).slice(0, 32)}`);
     const number = numberOf(label);
-    const cell = this.#cells.get(number % CELLS) ?? { hashes: 0n, labels: 0n };
+    const place = Number(number % CELLS);
+    const cell = this.#cells.get(place) ?? { hashes: 0n, labels: 0n };
     cell.hashes += hash;
     cell.labels += hash * number;
-    this.#cells.set(number % CELLS, cell);
+    this.#cells.set(place, cell);
   }
 
   get isBalanced(): boolean {

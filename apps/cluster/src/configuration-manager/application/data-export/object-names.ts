@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { isAbsent, type VersionsAt } from "@redoubt/shared";
 import { AdministrationError } from "../../api/actor.ts";
 import { parseCursor } from "../history/cursor.ts";
-import type { History, HistoryCursor } from "../history/stream-types.ts";
+import type { History, HistoryCursor, ValuePage } from "../history/stream-types.ts";
 import type { ObjectHeadEntry, StateLink } from "../../links/state-link.ts";
 
 const QUERY_TIMEOUT_MS = 10_000;
@@ -31,20 +31,34 @@ export const objectNames =
   };
 
 const NAMES_PER_QUERY = 256;
+/** A page takes several round trips to a master and a replica, so the next ones are read while the caller works. */
+const PAGES_AHEAD = 3;
 
-/** All names with a prefix. A page is yielded once it has at least `length` of them. */
-export async function* namePages(
-  names: ObjectNames,
+/** The values at a cursor of all objects with a prefix, by name. The bytes are null for one that was created later. */
+export async function* valuePages(
+  { names, history }: { readonly names: ObjectNames; readonly history: Pick<History, "valuesAt"> },
   prefix: string,
   cursor: HistoryCursor,
-  length = NAMES_PER_QUERY,
-): AsyncGenerator<string[], void> {
-  const page: string[] = [];
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const listed = await names({ prefix, after, limit: NAMES_PER_QUERY }, cursor);
-    page.push(...listed);
-    after = listed[NAMES_PER_QUERY - 1];
-    if (page.length >= (after === undefined ? 1 : length)) yield page.splice(0);
+): AsyncGenerator<ValuePage, void> {
+  const read = async (listing: Promise<string[]>): Promise<ValuePage> => {
+    const listed = await listing;
+    const found = listed.length === 0 ? undefined : await history.valuesAt(listed, cursor);
+    return listed.map((object) => [object, found?.get(object)?.bytes ?? null]);
+  };
+  const list = async (after: string | undefined): Promise<string[]> =>
+    after === undefined ? [] : names({ prefix, after, limit: NAMES_PER_QUERY }, cursor);
+  const ahead: Promise<ValuePage>[] = [];
+  for (let listing: Promise<string[]> | undefined; ; ) {
+    while (ahead.length < PAGES_AHEAD) {
+      listing = listing?.then((before) => list(before[NAMES_PER_QUERY - 1])) ?? list("");
+      const reading = read(listing);
+      // The caller may leave before it needs the page.
+      reading.catch(() => undefined);
+      ahead.push(reading);
+    }
+    const page = await ahead.shift();
+    if (!page?.length) return;
+    yield page;
   }
 }
 
@@ -53,9 +67,7 @@ export async function* objectsOf(
   type: string,
   names: ObjectNames,
   history: Pick<History, "end" | "valuesAt">,
-): AsyncGenerator<readonly [object: string, bytes: string | null], void> {
-  const cursor = await history.end();
-  for await (const page of namePages(names, `${type}/`, cursor))
-    for (const [object, { bytes }] of await history.valuesAt(page, cursor))
-      yield [object, bytes === null || isAbsent(bytes) ? null : bytes];
+): AsyncGenerator<ValuePage[number], void> {
+  for await (const page of valuePages({ names, history }, `${type}/`, await history.end()))
+    for (const [object, bytes] of page) yield [object, bytes === null || isAbsent(bytes) ? null : bytes];
 }

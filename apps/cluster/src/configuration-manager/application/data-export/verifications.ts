@@ -9,14 +9,12 @@ import type { HistoryCursor } from "../history/stream-types.ts";
 import { titleOf } from "../versions/bundle-store.ts";
 import { Upgrader } from "../versions/current-values.ts";
 import { chosenTypes, type ExportParts } from "./exports.ts";
-import { namePages } from "./object-names.ts";
+import { valuePages } from "./object-names.ts";
 import { OpenSnapshots } from "./open-snapshots.ts";
 
 /** A call works for about this long. While the cluster serves requests, it then rests as long. */
 const STEP_MS = 500;
 const PAGES_PER_READ = 256;
-/** Counts and unique values are small, and their hashed names spread them over the whole journal. */
-const DERIVED_PER_READ = 4_096;
 
 export interface VerificationParts extends Omit<ExportParts, "timeline"> {
   readonly isDeploying: () => boolean;
@@ -79,13 +77,12 @@ class Verification {
   async *#readObjects(type: ObjectContract, audits: readonly IndexAudit[]): Steps<number> {
     const prefix = `${type.type}/`;
     let count = 0;
-    for await (const names of namePages(this.#parts.names, prefix, this.#cursor)) {
-      const found = await this.#parts.history.valuesAt(names, this.#cursor);
-      const rows = names.map((object) => [object, found.get(object)?.bytes ?? "null"] as const);
+    for await (const page of valuePages(this.#parts, prefix, this.#cursor)) {
+      const rows = page.map(([object, bytes]) => [object, bytes ?? "null"] as const);
       const values = await this.#upgrader.currentValues(type, rows);
       const records = new Map<string | undefined, unknown[]>();
       for (const each of new Set(audits.flatMap(({ recordsPrefix }) => recordsPrefix ?? [])))
-        records.set(each, await this.#values(names.map((object) => each + object.slice(prefix.length))));
+        records.set(each, await this.#values(rows.map(([object]) => each + object.slice(prefix.length))));
       for (const [at, [object, bytes]] of rows.entries()) {
         const [stored, value] = [parsed(bytes), values.get(object) ?? null];
         for (const audit of audits)
@@ -106,10 +103,9 @@ class Verification {
     }
     if (audit.derivedPrefix === undefined) return;
     let count = 0;
-    for await (const names of namePages(this.#parts.names, audit.derivedPrefix, this.#cursor, DERIVED_PER_READ)) {
-      const values = await this.#values(names);
-      for (const [at, object] of names.entries()) audit.takeDerived(object, values[at]);
-      count += names.length;
+    for await (const page of valuePages(this.#parts, audit.derivedPrefix, this.#cursor)) {
+      for (const [object, bytes] of page) audit.takeDerived(object, parsed(bytes));
+      count += page.length;
       yield `${title}: ${count} values read`;
     }
   }

@@ -19,7 +19,7 @@ import type { JobRunner, Jobs } from "../../cluster/jobs/runner.ts";
 import { working } from "../../membership/waits.ts";
 import { tryOr } from "../../../adapters/try-or.ts";
 import { Upgrader } from "../versions/current-values.ts";
-import { type NamePages, PastRanges } from "./past-ranges.ts";
+import { PastRanges, type ValuePages } from "./past-ranges.ts";
 
 /** The version that last checked the whole history. */
 const SETTING = "history.checked";
@@ -35,7 +35,7 @@ type About = z.infer<typeof aboutSchema>;
 
 export interface CheckParts extends BaseParts<"database" | "log"> {
   readonly history: History;
-  readonly names: NamePages;
+  readonly values: ValuePages;
   readonly jobs: JobRunner;
   readonly applications: Pick<ApplicationVersions, "current" | "deployed" | "candidate" | "bundle" | "contractOf">;
   /** Requests that a repair has removed. */
@@ -109,7 +109,7 @@ export class HistoryChecks {
       const served = applications.deployed.map((hash) => tryOr(() => applications.contractOf(hash), undefined));
       const ranges = new PastRanges({ contract: application.contract, served, upgrader });
       if (since !== null || (await history.start()).droppedBefore !== null)
-        await ranges.load(history, this.#parts.names, range.from, job.signal);
+        await ranges.load(this.#parts.values, range.from, job.signal);
       await run.check({ history, range, removed, judge, ranges }, job.signal);
     } finally {
       release();

@@ -2,7 +2,7 @@
 import { type ContractJson, enforces, type ObjectContract, RangeHistory, rangeIndexesOf } from "@redoubt/application";
 import { AdministrationError } from "../../api/actor.ts";
 import type { Upgrader } from "../versions/current-values.ts";
-import type { History, HistoryChange, HistoryCursor, HistoryWrite } from "./stream-types.ts";
+import type { HistoryChange, HistoryCursor, HistoryWrite, ValuePage } from "./stream-types.ts";
 
 /** Characters of the ranges that a history check keeps in memory, about 100 for each. @limit Administration */
 const RANGE_CHARACTERS_MAX = 256 * 1024 * 1024;
@@ -18,7 +18,7 @@ export interface PastRangesParts {
 }
 
 /** At least the objects with this prefix that existed at the cursor. */
-export type NamePages = (prefix: string, at: HistoryCursor) => AsyncIterable<string[]>;
+export type ValuePages = (prefix: string, at: HistoryCursor) => AsyncIterable<ValuePage>;
 
 type Write = Omit<HistoryWrite, "number">;
 
@@ -37,17 +37,11 @@ export class PastRanges {
   }
 
   /** For a check that does not begin with the first change. */
-  async load(
-    history: Pick<History, "valuesAt">,
-    names: NamePages,
-    at: HistoryCursor,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async load(values: ValuePages, at: HistoryCursor, signal: AbortSignal): Promise<void> {
     for (const { type } of this.#followed)
-      for await (const page of names(`${type.type}/`, at)) {
+      for await (const page of values(`${type.type}/`, at)) {
         signal.throwIfAborted();
-        const values = [...(await history.valuesAt(page, at))];
-        await this.#take(values.map(([object, { bytes }]) => ({ object, before: null, after: bytes ?? "null" })));
+        await this.#take(page.map(([object, bytes]) => ({ object, before: null, after: bytes ?? "null" })));
       }
   }
 

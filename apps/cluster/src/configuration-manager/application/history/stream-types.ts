@@ -87,3 +87,5 @@ export interface History {
   /** Keeps the horizon before `from` until the returned function is called, or this manager stops. */
   hold(job: string, from: HistoryCursor): () => void;
 }
+
+export type ValuePage = readonly (readonly [object: string, bytes: string | null])[];

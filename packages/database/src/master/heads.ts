@@ -1,0 +1,58 @@
+/**
+ * Reads the objects' newest versions. Scans read millions of them, so a page travels as one JSON value: Prisma and the
+ * driver would convert every field several times.
+ */
+import { Prisma, type PrismaClient } from "../generated/master/client.ts";
+import { textArrayLiteral } from "./array-literal.ts";
+import { prefixPattern } from "./changed-objects.ts";
+import type { ObjectHeadRow, TimedHead } from "./rows.ts";
+
+type PackedHead = [
+  object: string,
+  number: number,
+  epoch: number,
+  requestId: string,
+  slot: number,
+  atMs?: number | null,
+];
+
+const COLUMNS = Prisma.sql`head."object", head."number", head."epoch", encode(head."requestId", 'hex'), head."slot"`;
+
+const unpack = ([object, number, epoch, requestId, slot]: PackedHead): ObjectHeadRow => ({
+  object,
+  number: BigInt(number),
+  epoch: BigInt(epoch),
+  requestId: Buffer.from(requestId, "hex"),
+  slot: BigInt(slot),
+});
+
+async function pageOf(client: PrismaClient, query: Prisma.Sql): Promise<PackedHead[]> {
+  const [row] = await client.$queryRaw<{ page: string | null }[]>(query);
+  return JSON.parse(row?.page ?? "[]") as PackedHead[];
+}
+
+export async function headsOf(client: PrismaClient, objects: readonly string[]): Promise<ObjectHeadRow[]> {
+  if (objects.length === 0) return [];
+  const query = Prisma.sql`
+    SELECT json_agg(json_build_array(${COLUMNS}))::text AS page
+      FROM "ObjectHead" head WHERE "object" = ANY(${textArrayLiteral(objects)}::text[])`;
+  return (await pageOf(client, query)).map(unpack);
+}
+
+export async function timedHeads(
+  client: PrismaClient,
+  prefix: string,
+  limit: number,
+  afterObject: string,
+): Promise<TimedHead[]> {
+  const query = Prisma.sql`
+    SELECT json_agg(json_build_array(${COLUMNS}, round(date_part('epoch', decided."at") * 1000)::bigint)
+                    ORDER BY head."object")::text AS page
+      FROM (SELECT * FROM "ObjectHead" WHERE "object" LIKE ${prefixPattern(prefix)} AND "object" > ${afterObject}
+             ORDER BY "object" LIMIT ${limit}) head
+      LEFT JOIN "DecidedSlot" decided ON decided."slot" = head."slot"`;
+  return (await pageOf(client, query)).map((packed) => {
+    const atMs = packed[5];
+    return Object.assign(unpack(packed), { at: typeof atMs === "number" ? new Date(atMs) : null });
+  });
+}
