@@ -28,6 +28,8 @@ export class ManagerFeed implements EventFeed {
   #remembered: FeedEvent[] = [];
   #waiting: Waiting[] = [];
   #isWorking = false;
+  /** The time of the events that are being written. */
+  #writingAtMs: number | undefined;
   #latest = 0;
   #oldest = 1;
   #sincePrune = 0;
@@ -52,6 +54,11 @@ export class ManagerFeed implements EventFeed {
 
   get oldest(): number {
     return this.#oldest;
+  }
+
+  /** Every event with an earlier time has been published. */
+  get completeUntilMs(): number {
+    return this.#writingAtMs ?? Date.now();
   }
 
   async since(after: number, limit: number): Promise<readonly FeedEvent[]> {
@@ -124,6 +131,7 @@ export class ManagerFeed implements EventFeed {
       const facts = batch.flatMap((waiting) => waiting.facts);
       const sources = batch.flatMap((waiting) => waiting.sources);
       const at = new Date();
+      this.#writingAtMs = at.getTime();
       let events: FeedEvent[] = [];
       try {
         events = await this.#database.persistently((store) => store.feed.append(facts, at, sources));
@@ -137,6 +145,7 @@ export class ManagerFeed implements EventFeed {
         from += waiting.facts.length;
       }
     }
+    this.#writingAtMs = undefined;
     this.#isWorking = false;
   }
 

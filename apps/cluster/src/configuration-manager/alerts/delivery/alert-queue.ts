@@ -89,12 +89,13 @@ export class AlertQueue {
     try {
       while (this.#hasMore) {
         this.#hasMore = false;
+        const { completeUntilMs } = feed;
         const events = await feed.since(this.#through, BATCH_MAX);
         if (events.length > 0) this.#hasMore = true;
-        await this.#advance(events);
+        await this.#advance(events, completeUntilMs);
       }
       const nextAtMs = this.#grouping?.nextAtMs ?? null;
-      if (nextAtMs !== null) nextInMs = Math.max(10, nextAtMs - Date.now());
+      if (nextAtMs !== null) nextInMs = Math.max(10, nextAtMs - feed.completeUntilMs);
     } catch (error) {
       this.#grouping = undefined;
       nextInMs = RETRY_MS;
@@ -106,13 +107,13 @@ export class AlertQueue {
     if (nextInMs !== undefined && !this.#isClosed) this.#timer = setTimeout(() => void this.#work(), nextInMs);
   }
 
-  /** With no events, this only advances time. */
-  async #advance(events: readonly FeedEvent[]): Promise<void> {
+  /** With no events, this only advances time, and never past an event that is unread and may belong in a message. */
+  async #advance(events: readonly FeedEvent[], untilMs: number): Promise<void> {
     const { database, onQueued } = this.#parts;
     this.#grouping ??= await this.#readGrouping();
     const subscriptions = await database.persistently((store) => store.subscriptions.active());
     const now = new Date();
-    const { notices, changed, deliveries } = this.#group(this.#grouping, events, subscriptions, now);
+    const { notices, changed, deliveries } = this.#group(this.#grouping, events, subscriptions, now, untilMs);
     const through = events.at(-1)?.number ?? this.#through;
     if (through === this.#through && changed.size === 0) return;
     const groups = [...changed];
@@ -140,6 +141,7 @@ export class AlertQueue {
     events: readonly FeedEvent[],
     subscriptions: readonly AlertSubscription[],
     now: Date,
+    untilMs: number,
   ): Batch {
     const notices: GroupNotice[] = [];
     const changed = new Set<IncidentGroup>();
@@ -155,7 +157,7 @@ export class AlertQueue {
       note(grouping.take(event, Date.parse(event.at), silence));
       deliveries.push(...this.#eventDeliveries(event, subscriptions, now));
     }
-    if (events.length === 0) note(grouping.pass(now.getTime(), silence));
+    if (events.length === 0) note(grouping.pass(untilMs, silence));
     return { notices, changed, deliveries };
   }
 

@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { FeedEventKind, FeedFact } from "@redoubt/shared";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { waitUntil } from "../../../adapters/testing/wait.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { deferred, waitUntil } from "../../../adapters/testing/wait.ts";
 import type { Actor } from "../../api/actor.ts";
 import { Incidents } from "../../incidents/records/incidents.ts";
 import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../../testing/manager-database.ts";
@@ -175,6 +175,26 @@ test("events from while the manager was down are alerted once each when it is ba
     "meanwhile",
   ]);
   received = [];
+});
+
+test("a message waits for an earlier event that a slow database is still writing", async () => {
+  const subscriptionId = await subscribeToIncidents();
+  const store = await manager.database.persistently(async (opened) => opened);
+  const [append, [written, finish]] = [store.feed.append.bind(store.feed), deferred()];
+  const about = { severity: "warning", requestId: "ef".repeat(32), client: "wendy", host: "198.51.100.9" } as const;
+  const failure = { operation: "import", title: "Import", reason: "acceptance-test", check: "conserves" } as const;
+  vi.setSystemTime(Date.now() + 1);
+  onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+  await manager.feed.record({ kind: "quarantine.added", ...about, ...failure });
+  vi.spyOn(store.feed, "append").mockImplementationOnce((...args) => written.then(() => append(...args)));
+  void manager.feed.record({ kind: "host.blocked", ...about, until: null });
+  vi.useRealTimers();
+  const [dueAtMs, reads] = [Date.now() + 600, vi.spyOn(store.subscriptions, "active")];
+  await waitUntil(() => Date.now() > dueAtMs && reads.mock.settledResults.at(-1)?.type === "fulfilled", "the due time");
+  finish();
+  await waitUntil(() => receivedFor(subscriptionId).length === 2, "the alert");
+  expect(receivedFor(subscriptionId)[1]?.text).toContain("wendy and 198.51.100.9 are blocked");
+  await alerts.remove(subscriptionId);
 });
 
 test("an attack sends one message, and another when it is decided, also across a manager restart", async () => {
