@@ -22,7 +22,7 @@ const unpack = ([object, number, epoch, requestId, slot]: PackedHead): ObjectHea
   object,
   number: BigInt(number),
   epoch: BigInt(epoch),
-  requestId: Buffer.from(requestId, "hex"),
+  requestId: new Uint8Array(Buffer.from(requestId, "hex")),
   slot: BigInt(slot),
 });
 
