@@ -81,8 +81,6 @@ export const MASTER_TIMES = {
   lagSlotsMax: 8192,
   /** Slots of a backlog that a master applies per tick. */
   applySlots: 32,
-  /** A master buffers new rows for a database that has at most this many slots left to copy from a peer. */
-  copyNearSlots: 2048,
   /** Database rows per lookup of old decisions, and the lookup's retry interval. */
   lookupSlots: 256,
   lookupResendMs: 1000,

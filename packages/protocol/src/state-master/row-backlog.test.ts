@@ -36,10 +36,10 @@ test.each([
   ["is only slow", 10, 40],
   ["is down", undefined, 40],
 ])("rows that a majority has stored, for a database that %s", (_, confirmed, kept) => {
-  const [backlog, row] = [new RowBacklog(true), makeRow()];
+  const [backlog, row] = [new RowBacklog(true, 4), makeRow()];
   backlog.jump(10);
   backlog.confirm(confirmed);
   for (let slot = 11; slot <= 50; slot++) backlog.add({ ...row, slot });
-  backlog.leaveToCopy(45, 4);
+  backlog.leaveToCopy(45);
   expect([backlog.unconfirmed, backlog.after]).toEqual([kept, 50 - kept]);
 });

@@ -9,6 +9,8 @@ import type { ApplyEffect } from "./types.ts";
 
 /** Of the rows not yet confirmed. */
 const WEIGHT_MAX = 50_000;
+/** New rows are buffered for a database that has at most this many slots left to copy from a peer. */
+const NEAR_SLOTS = 2_048;
 
 export interface PackedRows {
   readonly after: Slot;
@@ -38,12 +40,14 @@ export class RowBacklog {
   /** The last slot that the database confirmed; undefined while it is down or if there is none. */
   confirmed: Slot | undefined;
   readonly #isKept: boolean;
+  readonly #nearSlots: number;
   #rows: ApplyEffect[] = [];
   #weight = 0;
 
   /** `isKept` is true if there is a database to confirm rows. */
-  constructor(isKept: boolean) {
+  constructor(isKept: boolean, nearSlots: number = NEAR_SLOTS) {
     this.#isKept = isKept;
+    this.#nearSlots = nearSlots;
   }
 
   /** True when the database lacks rows that only a peer's database can give. */
@@ -78,11 +82,11 @@ export class RowBacklog {
   }
 
   /**
-   * A majority's databases have the rows through this slot, so a long copy from them can bring those too. Its last
-   * `nearSlots` have a fixed end, or it might never catch up.
+   * A majority's databases have the rows through this slot, so a long copy from them can bring those too. Near its
+   * end the target stops moving, or the copy might never reach it.
    */
-  leaveToCopy(slot: Slot, nearSlots: number): void {
-    if (this.confirmed !== undefined && this.confirmed + nearSlots < this.after) this.#dropThrough(slot);
+  leaveToCopy(slot: Slot): void {
+    if (this.confirmed !== undefined && this.confirmed + this.#nearSlots < this.after) this.#dropThrough(slot);
   }
 
   #dropThrough(slot: Slot): void {

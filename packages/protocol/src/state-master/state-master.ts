@@ -23,13 +23,13 @@ import { slotsToApply } from "./apply-pace.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
 import { type CoreCheckpoint, packCore, unpackCore } from "./core-checkpoint.ts";
-import { DamagedVotesError } from "./damaged-votes.ts";
+import { intactRecords } from "./damaged-votes.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX } from "./decision-stream.ts";
 import { PART_BYTES_MAX } from "./metadata/checkpoint-blocks.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
 import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
-import { createPaxos, type Paxos, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
+import { createPaxos, type Paxos, type PaxosEffect } from "./paxos/index.ts";
 import { ChecksumAudit } from "./primary/checksum-audit.ts";
 import { EpochRequests } from "./primary/epoch-requests.ts";
 import { MembershipKeeper } from "./primary/membership-keeper.ts";
@@ -66,7 +66,6 @@ class StateMasterCore implements StateMaster {
   readonly #spaces: Spaces;
   readonly #hasDatabase: boolean;
   readonly #applySlots: number;
-  readonly #copyNearSlots: number;
   #isStarted = false;
   #isPrimary = false;
   #term = 0;
@@ -101,8 +100,7 @@ class StateMasterCore implements StateMaster {
     });
     this.#hasDatabase = hasDatabase ?? false;
     this.#applySlots = window?.applySlots ?? MASTER_TIMES.applySlots;
-    this.#copyNearSlots = window?.keptSlotsMax ?? MASTER_TIMES.copyNearSlots;
-    this.#rows = new RowBacklog(this.#hasDatabase);
+    this.#rows = new RowBacklog(this.#hasDatabase, window?.keptSlotsMax);
   }
 
   step(input: StateMasterInput): StateMasterEffect[] {
@@ -253,13 +251,7 @@ class StateMasterCore implements StateMaster {
   }
 
   #replay({ first, records }: Extract<StateMasterInput, { kind: "replay" }>): void {
-    const whole: PaxosRecord<MasterCommand>[] = [];
-    for (const record of records) {
-      // Forgetting a vote breaks a promise, so the rest of such a journal must not be used.
-      if (record.kind === "damaged") throw new DamagedVotesError(first + whole.length);
-      whole.push(record);
-    }
-    this.#paxos.replay(whole, first);
+    this.#paxos.replay(intactRecords(records, first), first);
     this.#applyDecided();
   }
 
@@ -316,7 +308,7 @@ class StateMasterCore implements StateMaster {
   /** A master whose database lacks rows that only a peer can give neither votes nor leads (docs/internals/protocol.md §8). */
   #followDatabase(instant: Instant): void {
     if (!this.#hasDatabase) return;
-    this.#rows.leaveToCopy(this.#paxos.appliedByMajority, this.#copyNearSlots);
+    this.#rows.leaveToCopy(this.#paxos.appliedByMajority);
     const { confirmed, last, isBehind } = this.#rows;
     this.#paxos.databaseApplied(confirmed === undefined || confirmed < last ? (confirmed ?? 0) : this.#context.applied);
     this.#consensus(this.#paxos.abstain(isBehind, instant));
