@@ -18,7 +18,7 @@ import { createApplicationPort } from "./application-port.ts";
 import { inputFormsOf } from "./input-forms.ts";
 import type { LoadedApplication } from "./load-application.ts";
 import { fieldsOf } from "./operation-fields.ts";
-import { openApiOf } from "./openapi.ts";
+import { openApiOf } from "./openapi/openapi.ts";
 import { ordinaryInputsOf } from "./ordinary-inputs.ts";
 import { RouteTable } from "./routes/route-table.ts";
 import { schemaCompiler } from "./schema-validators.ts";

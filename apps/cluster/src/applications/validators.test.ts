@@ -3,7 +3,7 @@ import { compileContract, defineContract, evaluateAccess } from "@redoubt/applic
 import { afterAll, describe, expect, test } from "vitest";
 import { z } from "zod";
 import { Bundles } from "../workers/testing.ts";
-import { openApiOf } from "./openapi.ts";
+import { openApiOf } from "./openapi/openapi.ts";
 import type { InputProblem } from "./validators.ts";
 import { createValidators } from "./validators.ts";
 

@@ -2,7 +2,7 @@ import { compareContracts, compileContract, type OperationRoute, type RouteCsv }
 import { problemResponse } from "@redoubt/protocol";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { openApiOf } from "../../../applications/openapi.ts";
+import { openApiOf } from "../../../applications/openapi/openapi.ts";
 import { RouteTable } from "../../../applications/routes/route-table.ts";
 import { routeAnswer } from "./route-answer.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { notesContract } from "../traffic-regulator/http/routing/routes-contract.test-support.ts";
+import { notesContract } from "../../traffic-regulator/http/routing/routes-contract.test-support.ts";
 import { openApiOf } from "./openapi.ts";
-import { servingProblems } from "./served-contract.ts";
+import { servingProblems } from "../served-contract.ts";
 
 const contract = notesContract({
   users: { scheme: "Token" },
