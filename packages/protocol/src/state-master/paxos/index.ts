@@ -11,5 +11,4 @@ export { createPaxos } from "./paxos.ts";
 export type {
   Paxos,
   PaxosEffect,
-  PaxosRecord,
 } from "./paxos-types.ts";
