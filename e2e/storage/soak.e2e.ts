@@ -132,10 +132,6 @@ check("history was dropped, backups were taken, and every server was replaced", 
   expect(before.filter(({ pid }) => pids.includes(pid)).map(({ name }) => name)).toEqual([]);
 });
 
-check("no incident has opened", [soaked], async () => {
-  expect((await cluster.incidents()).map(({ title }) => title)).toEqual([]);
-});
-
 check("memory is level", [soaked], async () => {
   expect(Object.keys(peakMegabytes)).toContain("state-replica");
   for (const [component, [first = 0, second = 0, last = 0]] of Object.entries(peakMegabytes))
@@ -148,4 +144,9 @@ check("memory is level", [soaked], async () => {
 check("data verify finds no difference", [soaked], async () => {
   const { code, stdout, stderr } = await cluster.command(["data", "verify"], { limitMs: 0 });
   expect(code, stdout + stderr).toBe(0);
+});
+
+// This comes last, so that it also covers the end of the load and the verification.
+check("no incident has opened", [soaked], async () => {
+  expect((await cluster.incidents()).map(({ title }) => title)).toEqual([]);
 });
