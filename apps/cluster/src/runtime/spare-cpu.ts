@@ -30,6 +30,12 @@ export function idleShare(before: readonly ProcessorTimes[], after: readonly Pro
   return passed > 0 ? Math.min(1, Math.max(0, (sum(after, false) - sum(before, false)) / passed)) : 1;
 }
 
+/** Returns a function that reports whether the machine has had CPU time to spare since this call. */
+export function watchSpareCpu(): () => boolean {
+  const before = cpus();
+  return () => idleShare(before, cpus()) >= IDLE_MIN;
+}
+
 export interface Machine {
   readonly cpus: () => readonly ProcessorTimes[];
   readonly now: () => number;
