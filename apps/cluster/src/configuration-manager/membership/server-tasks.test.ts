@@ -44,3 +44,22 @@ describe("a master that copies the state", () => {
     ]);
   });
 });
+
+describe("a master that fills its database while 1 000 slots are added between its reports", () => {
+  function fill(...applied: number[]) {
+    const { report } = startMaster();
+    return applied.map((appliedSlot, index) => report({ appliedSlot, decidedThrough: 500 + index * 1_000 }));
+  }
+
+  test("makes progress through the few large slots of a bulk load, and then while it catches up", () => {
+    expect(fill(0, 100, 200, 300, 500, 2_000, 3_500, 5_000)).toEqual([...ADVANCING, ...ADVANCING]);
+  });
+
+  test("makes none if it stands still", () => {
+    expect(fill(0, 100, 100, 100)).toEqual([true, true, true, false]);
+  });
+
+  test("makes none if it copies the added slots more slowly than they arrive", () => {
+    expect(fill(0, 500, 1_400, 2_300, 3_200, 4_100, 5_000)).toEqual([true, true, true, ...STUCK]);
+  });
+});

@@ -81,9 +81,24 @@ interface Copies {
   readonly done: number;
 }
 
+interface Run {
+  readonly name: string;
+  readonly countdown: Countdown;
+  /**
+   * The slots that a database lacked at the start, until it has them. They are counted apart from newer ones, because
+   * the large slots of a bulk load are copied more slowly than small ones are added.
+   */
+  readonly goal?: number;
+}
+
+function continueRun(known: Run | undefined, name: string, { task, done, total }: Reading): Run {
+  if (known?.name !== name) return { name, countdown: new Countdown(), ...(task === "database" && { goal: total }) };
+  return known.goal !== undefined && done >= known.goal ? { name, countdown: new Countdown() } : known;
+}
+
 export class ServerTasks {
   readonly #replicas: () => readonly TaskView[];
-  readonly #runs = new WeakMap<TaskView, { readonly name: string; readonly countdown: Countdown }>();
+  readonly #runs = new WeakMap<TaskView, Run>();
   readonly #copies = new WeakMap<TaskView, Copies>();
 
   constructor(replicas: () => readonly TaskView[]) {
@@ -102,11 +117,10 @@ export class ServerTasks {
     const done = Math.max(0, Math.min(reading.done, total));
     // A copy and its check are one run, so a check that is repeated forever is no progress.
     const name = `${view.report?.incarnation} ${task === "check" ? "copy" : task} ${reading.slot} ${copies}`;
-    const known = this.#runs.get(view);
-    const countdown = known?.name === name ? known.countdown : new Countdown();
-    this.#runs.set(view, { name, countdown });
+    const run = continueRun(this.#runs.get(view), name, reading);
+    this.#runs.set(view, run);
     const unit = task === "database" ? "slots" : "bytes";
-    const { leftMs, isAdvancing } = countdown.note(reading.left ?? total - done, nowMs);
+    const { leftMs, isAdvancing } = run.countdown.note(reading.left ?? (run.goal ?? total) - done, nowMs);
     return { server: view.server, task, unit, done, total, leftMs, isAdvancing: isAdvancing && copies <= COPIES_MAX };
   }
 
