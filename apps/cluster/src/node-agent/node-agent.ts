@@ -97,8 +97,9 @@ class NodeAgent {
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
       onEnd: (record, end) => {
-        server.log.warn({ process: record.name, processPid: record.pid, ...end }, "process ended");
-        this.#runners.get(record.name)?.ended(record, end);
+        const isOrdered = this.#runners.get(record.name)?.ended(record, end) ?? false;
+        const fields = { process: record.name, processPid: record.pid, ...end, isOrdered };
+        server.log[isOrdered ? "info" : "warn"](fields, "process ended");
       },
     });
   }

@@ -49,8 +49,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function end(): void {
-  runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null });
+function end(): boolean {
+  return runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null });
 }
 
 /** Milliseconds until the next process starts. */
@@ -92,11 +92,11 @@ describe("a server's next process", () => {
   });
 
   it("reports whether the previous exit was commanded or a failure", async () => {
-    end();
+    expect(end()).toBe(false);
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
     await pauseMs();
     runner.shutDown(runner.report.incarnation);
-    end();
+    expect(end()).toBe(true);
     expect(runner.report.lastExit).toMatchObject({ cause: "signal SIGKILL", isOrdered: true });
     await pauseMs();
     void runner.follow({ ...ORDER, incarnation: "2" });

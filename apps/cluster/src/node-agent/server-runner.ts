@@ -200,9 +200,9 @@ export class ServerRunner {
     await stop(record, { graceMs: 3_000 });
   }
 
-  /** Called when the supervisor sees this server's process exit. */
-  ended(record: ProcessRecord, end: ProcessEnd): void {
-    if (record.pid !== this.#record?.pid) return;
+  /** Called when the supervisor sees this server's process exit. True if the exit was ordered. */
+  ended(record: ProcessRecord, end: ProcessEnd): boolean {
+    if (record.pid !== this.#record?.pid) return false;
     this.#record = undefined;
     this.#isShutDown ||= this.#dependencies.isRestartPlanned(record);
     this.#nativeCrashes = NATIVE_CRASHES.has(end.signal) ? this.#nativeCrashes + 1 : 0;
@@ -213,6 +213,7 @@ export class ServerRunner {
     const lastExit = { incarnation, at: Date.now(), cause, ...(isOrdered && { isOrdered }) };
     this.#update({ state: this.order.desired === "running" ? "exited" : "stopped", pid: null, serial: "", lastExit });
     if (this.order.desired === "running") this.#scheduleStart();
+    return isOrdered;
   }
 
   /** Kills the process if it is still this incarnation; the next starts at once. An isolated one is captured first. */
