@@ -57,14 +57,22 @@ export function degreeChange(component: "state-replica" | "execution-server", ta
   return onCluster(async (parts, world, { database }) => {
     const placed = () => world.membership.of(component).length;
     const before = placed();
-    const degrees = new Degrees({ ...parts, database: database({ degrees: stored }) } as never);
+    const shares: number[] = [];
+    const record = async () => {
+      for (const { progress, isRunning } of parts.jobs.of(["degree-change"]))
+        if (progress && isRunning) shares.push(progress.done / progress.total);
+    };
+    const degrees = new Degrees({ ...parts, feed: { record }, database: database({ degrees: stored }) } as never);
     await degrees.open({ degrees: list() as never, plansRunning: stored.runningPlans().length });
     expect(Math.abs(target - placed()), "a new manager goes no stage back").toBeLessThanOrEqual(
       Math.abs(target - before),
     );
     return {
       start: async () => degrees.apply(await degrees.plan({ component, unit: "count", target }, ada), ada),
-      check: () => expect([placed(), plan.state]).toEqual([target, "done"]),
+      check() {
+        expect([placed(), plan.state]).toEqual([target, "done"]);
+        expect(shares, "a running change never shows 100 %").not.toContain(1);
+      },
     };
   });
 }

@@ -353,7 +353,8 @@ export class Degrees {
     const { feed, database } = this.#parts;
     job.data.live = this.liveOf(job.data.component);
     const { component, changeId, state, live, wanted, detail, stepsDone, stepsTotal } = changeOf(job.stored);
-    job.progress = { done: stepsDone, total: stepsTotal };
+    // The last step is the wait until the new servers count, which includes their copy of the data.
+    job.progress = { done: stepsDone, total: stepsTotal + 1 };
     const severity = state === "failed" ? "warning" : "info";
     void feed.record({ kind: "degree.progress", severity, component, changeId, state, live, wanted, detail });
     if (job.isRunning) return;
