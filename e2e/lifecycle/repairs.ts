@@ -8,7 +8,8 @@ import { LIMIT_MS, POLL_MS, type Service } from "./service.ts";
 const repairable = ({ model }: Service): Entry[] => repairedEntries(model, model.repairableFrom);
 
 /** @param inEffect the model's repairs once this plan is applied */
-async function apply({ cluster, model }: Service, id: number, inEffect: Repair[]): Promise<string> {
+async function apply(service: Service, id: number, inEffect: Repair[]): Promise<string> {
+  const { cluster, model } = service;
   const { show, applyPlan } = cluster.api.repairs;
   const leave = async (state: string, next: string) => {
     const probe = () => show.query({ id }).then((plan) => plan.state !== state && plan);
@@ -23,6 +24,8 @@ async function apply({ cluster, model }: Service, id: number, inEffect: Repair[]
   if (passwordOf(model) !== password) expect.soft(counts.revertedAccounts, "the plan's warning of a password").toBe(1);
   await applyPlan.mutate({ id, reason: "lifecycle test", sendNewEffects: true });
   await leave("applying", "applied");
+  // An undo that was planned before the new effects are delivered would need another review.
+  await service.delivered();
   return `${counts.removed} removed, ${counts.reexecuted} re-executed, ${counts.objects} objects`;
 }
 

@@ -142,7 +142,7 @@ export class Preparation {
     Object.assign(record, { counts, revision: record.revision + 1 });
     throw new AdministrationError(
       "conflict",
-      "Requests that arrived after the plan was made have added changed outcomes, conflicts or effects. Review the plan again.",
+      "Requests or deliveries of effects after the plan was made have added changed outcomes, conflicts or effects. Review the plan again.",
     );
   }
 }
