@@ -166,6 +166,8 @@ export class ServerProcess {
         }
         const { message } = decoded;
         if (from.component === "configuration-manager" && !this.#fence.admits(message, from.server)) return;
+        // A retransmission of the order that crashed a process would crash its successor too.
+        if (message.kind === "serverGone") this.#links?.dropQueued(message.server);
         if (!isControlKind(message.kind)) {
           this.#received.set(from.component, (this.#received.get(from.component) ?? 0) + 1);
           handlers.onMessage(from, message as AnyMessage);

@@ -252,6 +252,17 @@ describe("links", () => {
     expect(frames.length + peers.statistics.droppedFrames).toBe(sent + 2);
   });
 
+  it("drop the queued frames on request, and send later ones", async () => {
+    const { server, frames } = await listen();
+    const { peers } = await links();
+    peers.setPeers(dialTo(server.port));
+    peers.send("state-replica-1", Buffer.from("old"));
+    peers.dropQueued("state-replica-1");
+    peers.send("state-replica-1", Buffer.from("new"));
+    await waitUntil(() => frames.length > 0, "a frame");
+    expect(frames.map(({ text }) => text)).toEqual(["new"]);
+  });
+
   it("serve with a new certificate without a restart, and dial with one", async () => {
     const { server, frames } = await listen();
     const { peers } = await links();

@@ -99,6 +99,10 @@ export class PeerLink {
     this.#queue.push(frame, this.#bytesInSocket);
   }
 
+  dropQueued(): void {
+    this.#queue.clear();
+  }
+
   /** Writes the queued frames, or starts connecting if there is no connection. */
   flush(): void {
     this.isFlushQueued = false;

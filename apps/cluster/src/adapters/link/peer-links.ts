@@ -41,7 +41,7 @@ export interface PeerLinksStatistics {
   readonly bytesOut: number;
   readonly writes: number;
   readonly dials: number;
-  /** Dropped because a queue was full or its server left the address book. */
+  /** Dropped because a queue was full or emptied, or its server left the address book. */
   readonly droppedFrames: number;
   /** Handed to a connection that then broke; some may have arrived. */
   readonly lostFrames: number;
@@ -142,6 +142,11 @@ export class PeerLinks {
   /** The bytes queued for a server, which senders check before sending more. 0 for unknown servers. */
   pendingBytes(server: string): number {
     return this.#links.get(server)?.pendingBytes ?? 0;
+  }
+
+  /** Drops the frames that still wait for a server, so that its next process does not get them. */
+  dropQueued(server: string): void {
+    this.#links.get(server)?.dropQueued();
   }
 
   isConnected(server: string): boolean {
