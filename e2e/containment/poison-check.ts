@@ -23,6 +23,7 @@ export function checkPoison(
 ) {
   const { operation, ends, client, address, counter, needs = [] } = poison;
   let rejection: Reply;
+  let poisonedAt = 0;
   let listedBefore: Json[] = [];
   const poisoned = check(
     `${operation}: ${GOOD} good requests succeed beside one that crashes ${ends}`,
@@ -44,6 +45,7 @@ export function checkPoison(
       });
       // The poison arrives among the others.
       await until("the first reply", LIMIT_MS, () => latencies.length > 0, POLL_MS);
+      poisonedAt = Date.now();
       const poisonous = callUntilAnswered(poisoner, operation, { counter }, { deadlineMs: LIMIT_MS });
       const replies = await Promise.all(good);
       const goodMs = Math.max(...latencies);
@@ -76,6 +78,19 @@ export function checkPoison(
       return `${check}: ${processes.join(", ")}`;
     },
   );
+  check(`${operation}: it ends at most ${ATTEMPTS_MAX} execution servers in all`, [poisoned], async () => {
+    await cluster.ready();
+    const ended = (await cluster.events()).filter(
+      (event) =>
+        event.kind === "server.state" &&
+        event.component === "execution-server" &&
+        event.to === "down" &&
+        Date.parse(event.at) >= poisonedAt,
+    );
+    expect(ended.length).toBeGreaterThan(0);
+    expect(ended.length, JSON.stringify(ended)).toBeLessThanOrEqual(ATTEMPTS_MAX);
+    return `${ended.length} ended`;
+  });
   check(`${operation}: no other client is quarantined or blocked`, [poisoned], async () => {
     const value = await cluster.quarantine();
     const known = new Set(listedBefore.map(({ requestId }) => requestId));

@@ -11,7 +11,7 @@ import type { Finding } from "./failures.ts";
 import { suspect } from "./sanctions/suspects.ts";
 import { blameOfShadowRun, classifyFailure, noteAttribution } from "./shadow-runs/outcomes.ts";
 import type { ShadowRun } from "./shadow-runs/registry.ts";
-import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
+import { FRESH_PROCESS_MS, PROCESS_GONE, SUCCESSOR_MS, startRun } from "./shadow-runs/start.ts";
 import type { AttributionContext } from "./state.ts";
 import { hasTooManyStrikes } from "./strikes.ts";
 
@@ -22,8 +22,6 @@ const RUNS_PER_PRINCIPAL_MAX = 2;
 const INCONCLUSIVE_OF_BYSTANDER_MAX = 6;
 /** Inconclusive shadow runs after which a request that has failed is closed without blame. @limit Quarantine */
 const INCONCLUSIVE_MAX = 24;
-/** How long a discarded server's successor is awaited before another server is replaced to get a fresh process. */
-const SUCCESSOR_MS = 20_000;
 const PAUSE_MS = 100;
 
 /** Gives this process no more work, notifies the manager, and moves its domain and its other requests. */
@@ -81,7 +79,7 @@ export function repeat(regulator: AttributionContext, run: ShadowRun): void {
     shadows.active.delete(run.run);
     classifyFailure(regulator, request, {
       kind: "malformed",
-      check: "strikes",
+      check: run.hasCrashed ? PROCESS_GONE : "strikes",
       detail: "failed on distinct processes",
     });
   } else if (request.state === "shadowing" && times > inconclusiveMaxOf(request)) giveUpAttribution(regulator, request);
@@ -123,6 +121,7 @@ export function again(regulator: AttributionContext, run: ShadowRun, counted: 0 
 /** Starts each queued run that has a usable domain, a live server other than the failed process, and budget left. */
 export function startRuns(regulator: AttributionContext): void {
   const { shadows } = regulator.attribution;
+  shadows.draining.clear();
   for (const request of [...shadows.queue]) {
     if (shadows.active.size >= RUNS_MAX) return;
     // The per-principal limit does not apply to a request that was merely co-resident in a crash.

@@ -72,12 +72,16 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
   const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
   if (!disposable && !regulator.lifecycle.survivors.holdsUp(domain) && tryDerivedRead(regulator, request, domain))
     return true;
-  if (!server || server.running.size >= server.capacity || regulator.lifecycle.survivors.holdsUp(domain)) return false;
-  if (disposable && server.alone.size >= ALONE_MAX) return false;
-  if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;
+  if (!server || regulator.lifecycle.survivors.holdsUp(domain)) return false;
+  if (regulator.attribution.shadows.holdsUp(server.server) || !hasPlace(server, request, disposable)) return false;
   dispatch(regulator, request, domain, server, disposable);
   return true;
 }
+
+const hasPlace = (server: ExecutionServer, { isBatched }: PendingRequest, disposable: boolean): boolean =>
+  server.running.size < server.capacity &&
+  !(disposable && server.alone.size >= ALONE_MAX) &&
+  !(isBatched && server.batched.size >= BATCHED_MAX);
 
 export const isReleasedByReviewer = ({ internal, record }: PendingRequest): boolean =>
   internal === "rerun" || record.released === true;

@@ -10,12 +10,16 @@ export interface ShadowRun {
   readonly incarnation: string;
   /** The run has the process to itself. */
   readonly isProcessAlone: boolean;
+  /** Its server gets no requests meanwhile, even if it holds a lease. */
+  readonly holdsUpRequests: boolean;
   readonly startedAt: number;
   readonly testers: readonly ServerName[];
   readonly needed: number;
   readonly votes: Map<ServerName, ShadowVote>;
   failure: ExecutionFailedMessage["reason"] | undefined;
   failureDetail: string;
+  /** Its whole process has exited, and that was a strike against the request. */
+  hasCrashed?: true;
   /** The last write that was released before it started; "given" if it reads given versions instead of the newest. */
   readonly basis: object | undefined | "given";
   /** When its test failed, if it ran on the newest versions. */
@@ -41,6 +45,9 @@ export class ShadowRuns {
   /** Since when no suitable process has been available. */
   readonly stuckSince = new Map<PendingRequest, number>();
 
+  /** Lease holders that must finish their requests before a queued run can start. */
+  readonly draining = new Set<ServerName>();
+
   /** `run server` of the latest runs. A run ends with t+1 verdicts, so the other testers' arrive after it. */
   readonly #started = new Set<string>();
 
@@ -65,6 +72,11 @@ export class ShadowRuns {
   /** Servers that are reserved for a single run. */
   get processesAlone(): ServerName[] {
     return [...this.active.values()].filter((run) => run.isProcessAlone).map(({ server }) => server);
+  }
+
+  holdsUp(server: ServerName): boolean {
+    for (const run of this.active.values()) if (run.holdsUpRequests && run.server === server) return true;
+    return this.draining.has(server);
   }
 
   activeOf(principal: string): number {

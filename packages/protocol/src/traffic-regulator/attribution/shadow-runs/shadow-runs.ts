@@ -139,11 +139,19 @@ function isRunLate(regulator: AttributionContext, run: ShadowRun): boolean {
   return false;
 }
 
-/** A process that crashed while running only this shadow run is a strike against the request. */
+/**
+ * A process that crashed while running only this shadow run is a strike against the request. A run that was meant to be
+ * alone, but had to share the lease holder, gets the strike of a co-resident.
+ */
 export function strikeLoneRun(regulator: AttributionContext, { server, incarnation, running }: ExecutionServer): void {
   const [run, ...others] = runsAt(regulator, server, incarnation);
-  if (!run || others.length > 0 || running.size > 0) return;
+  if (!run || others.length > 0 || (running.size > 0 && !run.isProcessAlone)) return;
+  run.hasCrashed = true;
   run.request.strikes.set(`${server} ${incarnation}`, strikeKind("crash", PROCESS_GONE));
+  if (running.size > 0) {
+    noteShadowRun(regulator, run, { kind: "inconclusive", why: PROCESS_GONE, serverFailed: false });
+    return;
+  }
   run.request.hasFailedAlone = true;
   run.request.hasFailed = true;
   suspect(regulator, run.request);

@@ -19,10 +19,15 @@ import type { AttributionContext } from "../state.ts";
 import { ORDER_AGAIN_MS } from "./witnesses.ts";
 
 export const FRESH_PROCESS_MS = 2_000;
+/** How long the successor of a failed execution server is awaited before a shadow run costs another server. */
+export const SUCCESSOR_MS = 20_000;
 /** Time allowed for starting a run's worker. */
 const WORKER_START_MS = 2_000;
 /** The whole process exited, not just one of its workers. */
 export const PROCESS_GONE = "process-gone";
+
+/** One crash is usually a lost host. After two, the request may well crash the last server too. */
+const hasCrashedTwice = ({ strikes }: PendingRequest): boolean => strikes.size > 1;
 
 /** Returns `noFreshProcess` when the request has already failed on every live process. */
 export function startRun(
@@ -44,6 +49,11 @@ export function startRun(
   const isProcessAlone = request.blame?.check === PROCESS_GONE;
   const server = chooseServer(regulator, request, domain, fresh, isProcessAlone);
   if (!server) return "waiting";
+  const holdsUpRequests = isProcessAlone && hasCrashedTwice(request);
+  if (holdsUpRequests && server.running.size > 0) {
+    shadows.draining.add(server.server);
+    return "waiting";
+  }
   shadows.stuckSince.delete(request);
   const { profile } = wanted;
   const { record, requestId } = request;
@@ -71,6 +81,7 @@ export function startRun(
     server: server.server,
     incarnation: server.incarnation,
     isProcessAlone,
+    holdsUpRequests,
     startedAt: now,
     testers,
     needed: profile === "basic" ? verdictsNeeded(testers) : weakQuorum(domain.faultsTolerated),
@@ -112,9 +123,11 @@ function chooseServer(
       ? candidate.server !== domain.holder && loadOf(candidate) === 0
       : !processesAlone.includes(candidate.server);
   const since = shadows.stuckSince.get(request) ?? now;
+  const suitable = fresh.filter(mayRunAt);
+  const awaitsSuccessor = hasCrashedTwice(request) && servers.isMissingSince(now - SUCCESSOR_MS);
   // The lease holder is used if no other server is available.
-  const isLastResort = now - since >= FRESH_PROCESS_MS && shadows.active.size === 0;
-  const possible = new Set(fresh.filter((candidate) => isLastResort || mayRunAt(candidate)));
+  const isLastResort = now - since >= FRESH_PROCESS_MS && shadows.active.size === 0 && !awaitsSuccessor;
+  const possible = new Set(suitable.length === 0 && isLastResort ? fresh : suitable);
   if (possible.size === 0) {
     shadows.stuckSince.set(request, since);
     return undefined;
