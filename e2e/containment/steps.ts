@@ -31,11 +31,12 @@ export async function freezeLeaseHolder(cluster: Cluster) {
   return { name, replaced };
 }
 
+/** Skips the later events of that kind, which convict or exonerate a server that was discarded before. */
 export const discardAfter = (cluster: Cluster, since: number) =>
   until("a discarded server", 20_000, async () =>
     (await cluster.events())
       .filter((event) => event.kind === "server.discarded")
-      .find(({ at }) => Date.parse(at) >= since),
+      .find(({ at, verdict }) => verdict === "suspected" && Date.parse(at) >= since),
   );
 
 /** The last attribution of a request in L1. The regulator notifies the manager shortly after it answers the client. */
