@@ -35,7 +35,7 @@ const sizesOf = (/** @type {{ requestLength: number, replyLength: number }} */ {
   `${sizeOf(requestLength)} → ${sizeOf(replyLength)}`;
 
 /** @param {Evaluation} evaluation */
-export function pageOf({ measured, hops, commit, machine, seconds, rounds }) {
+export function pageOf({ measured, hops, machine, seconds, rounds }) {
   const rateOf = (/** @type {Partial<Measured>} */ wanted) =>
     measured.find((one) =>
       Object.entries(wanted).every(([name, value]) => one[/** @type {keyof Measured} */ (name)] === value),
@@ -79,7 +79,7 @@ export function pageOf({ measured, hops, commit, machine, seconds, rounds }) {
     text(
       MARGIN,
       60,
-      `${rounds === 1 ? "One run" : `Medians of ${rounds} runs`} of ${seconds} s at each point, all systems in turn on one machine: ${machine.cores} cores, ${machine.cpu ?? "unknown"}, Node ${machine.node}, at ${commit}.`,
+      `${rounds === 1 ? "One run" : `Medians of ${rounds} runs`} of ${seconds} s at each point, all systems in turn on one machine: ${machine.cores} cores, ${machine.cpu ?? "unknown"}, Node ${machine.node}.`,
       'class="note"',
     ),
     legend(MARGIN, 86, SYSTEMS),
