@@ -169,6 +169,20 @@ describe("the pace of compression", () => {
     expect(performance.now() - startedAt).toBeGreaterThan(400);
   });
 
+  it("also holds while the records are checked, so a corrupt one near the end is found late", async () => {
+    const filled = await open({ segmentBytes: 2 * MIB });
+    await closeSegment(filled, 2 * MIB);
+    await filled.close();
+    const path = join(folder.directory, "0000000001.segment");
+    writeFileSync(path, readFileSync(path).fill(0x77, 1_900_000, 1_900_008));
+    const failures: Error[] = [];
+    const startedAt = performance.now();
+    await open({ segmentBytes: 2 * MIB, keepSegments: 0, onArchiveFailure: (error) => failures.push(error) });
+    await waitUntil(() => failures.length > 0, "the failure");
+    expect(failures[0]?.message).toContain("record 31 has not been repaired yet");
+    expect(performance.now() - startedAt).toBeGreaterThan(500);
+  });
+
   it.each<[string, (journal: Journal) => Promise<unknown>]>([
     ["the journal is closed", (journal) => journal.close()],
     ["a repair waits", (journal) => journal.repair(0, Buffer.alloc(60_000, "text"))],

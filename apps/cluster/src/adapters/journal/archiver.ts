@@ -10,7 +10,13 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
-import { archiveFileName, decodeArchiveTable, encodeArchive, expandBlock } from "./archive-format.ts";
+import {
+  ARCHIVE_BLOCK_BYTES,
+  archiveFileName,
+  decodeArchiveTable,
+  encodeArchive,
+  expandBlock,
+} from "./archive-format.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
 import type { SegmentCatalogue, SegmentEntry } from "./segments/segment-catalogue.ts";
@@ -19,10 +25,10 @@ import { JournalDamagedError, loadSegmentFile } from "./segments/segment-load.ts
 import { scanRecords } from "./segments/segment-scan.ts";
 
 /**
- * The pace of compressing and of reading back. All replicas close a segment at about the same change, so at full speed
- * they would delay every request.
+ * The pace of checking, of compressing and of reading back. All replicas close a segment at about the same change, so at
+ * full speed they would delay every request.
  */
-const BYTES_PER_MS = 2_048;
+const BYTES_PER_MS = 3_072;
 
 export interface RetentionOptions {
   /** How many closed segments stay uncompressed; Infinity for all. */
@@ -63,6 +69,7 @@ export async function archiveSegment(
   const { header, bytes } = await loadSegmentFile(disk, directory, { segmentNumber, kind: "segment" });
   const offsets: number[] = [];
   const scan = scanRecords(bytes, header, catalogue.closingOf(entry));
+  let restedAt = 0;
   let step = scan.next();
   for (; !step.done; step = scan.next()) {
     const { index, offset, payload } = step.value;
@@ -73,6 +80,9 @@ export async function archiveSegment(
         `record ${header.firstRecord + index} has not been repaired yet`,
       );
     offsets.push(offset);
+    if (offset - restedAt < ARCHIVE_BLOCK_BYTES) continue;
+    await rest(offset - restedAt);
+    restedAt = offset;
   }
   const usedBytes = step.value.offset;
   const name = archiveFileName(segmentNumber);
