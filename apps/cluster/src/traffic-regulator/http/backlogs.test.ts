@@ -1,11 +1,7 @@
-import { once } from "node:events";
-import { connect } from "node:net";
 import { SHED_RESPONSE } from "@redoubt/protocol";
 import { expect, onTestFinished, test } from "vitest";
 import { type Backlog, Backlogs } from "./backlogs.ts";
 import { openBankListener } from "./bank-listener.test-support.ts";
-import { CLIENT_API_LIMITS } from "./client-api.ts";
-import { HttpServer, REQUESTS_PER_TURN } from "./http-server.ts";
 
 test("a limit grows again, and ends with the sender's last request", () => {
   const backlogs = new Backlogs();
@@ -43,26 +39,4 @@ test("after the queue has shed a sender, its further requests do not reach the c
   await Promise.all(flood);
   await send("heavy", 4);
   expect(bank.paid.slice(12)).toEqual([3, 4]);
-});
-
-test("a burst of requests is spread over turns of the event loop, and all are answered", async () => {
-  const total = 3 * REQUESTS_PER_TURN;
-  let handled = 0;
-  let inFirstTurn = 0;
-  const server = new HttpServer(CLIENT_API_LIMITS, {
-    onRequest(_request, connection) {
-      if (handled++ === 0)
-        queueMicrotask(() => {
-          inFirstTurn = handled;
-        });
-      connection.answer({ status: 204, headers: {}, bodyText: "" });
-    },
-    onClosed: () => undefined,
-    mayBePlain: () => true,
-  });
-  onTestFinished(() => server.close());
-  const socket = connect(await server.listen("127.0.0.1", 0), "127.0.0.1");
-  await once(socket, "connect");
-  const responses = await socket.end("GET / HTTP/1.1\r\nhost: a\r\n\r\n".repeat(total)).toArray();
-  expect([inFirstTurn, responses.join("").match(/HTTP\/1.1 204/g)?.length]).toEqual([REQUESTS_PER_TURN, total]);
 });

@@ -8,6 +8,7 @@ import type { HttpRequest } from "../../adapters/http/request-parser.ts";
 import { peerAddress } from "./client-address.ts";
 import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
 import { ProxiedConnections } from "./proxy-protocol.ts";
+import { RequestTurns } from "./request-turns.ts";
 import { TlsListener } from "./tls-listener.ts";
 
 export interface HttpServerLimits extends ConnectionLimits {
@@ -27,11 +28,6 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
 
 /** Connections beyond the limit that get a 503; further ones are dropped. */
 const REFUSED_CONNECTIONS_MAX = 256;
-/**
- * Requests that are handled before the event loop polls again. Without a limit, a flood keeps the process from reading the other
- * servers' messages, and nothing is answered (receive livelock).
- */
-export const REQUESTS_PER_TURN = 128;
 /** Larger bodies are not kept waiting: `fair-share.ts` bounds them. */
 const DEFERRED_BODY_BYTES_MAX = 4_096;
 const POLL_MS = 1_000;
@@ -63,9 +59,8 @@ export class HttpServer implements ConnectionPorts {
   readonly #proxied = new ProxiedConnections();
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
-  readonly #deferred = new Map<Connection, HttpRequest>();
+  readonly #turns: RequestTurns<Connection, HttpRequest>;
   readonly #pollMs: number;
-  #quota = REQUESTS_PER_TURN;
   #timer: NodeJS.Timeout | undefined;
   nowMs = 0;
   isClosing = false;
@@ -75,6 +70,7 @@ export class HttpServer implements ConnectionPorts {
   constructor(limits: HttpServerLimits, ports: HttpServerPorts, certificate?: ClientCertificate) {
     this.limits = limits;
     this.#ports = ports;
+    this.#turns = new RequestTurns((request, connection) => ports.onRequest(request, connection));
     this.#pollMs = Math.min(POLL_MS, limits.headersTimeoutMs);
     this.#tls =
       certificate &&
@@ -91,6 +87,7 @@ export class HttpServer implements ConnectionPorts {
   listen(host: string, port: number): Promise<number> {
     // Half-open connections let a response be sent after the client has finished sending.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+      this.#turns.accepted();
       const take = (): void => (this.#tls ? this.#tls.take(socket) : this.#takePlain(socket));
       if (this.#ports.isTrustedProxy?.(peerAddress(socket.remoteAddress)))
         this.#proxied.take(socket, this.limits.keepAliveMs, take);
@@ -114,18 +111,7 @@ export class HttpServer implements ConnectionPorts {
   }
 
   onRequest(request: HttpRequest, connection: Connection): void {
-    if (this.#quota === 1) setImmediate(() => this.#nextTurn());
-    if (this.#quota-- > 0 || request.body.length > DEFERRED_BODY_BYTES_MAX) this.#ports.onRequest(request, connection);
-    else this.#deferred.set(connection, request);
-  }
-
-  #nextTurn(): void {
-    this.#quota = REQUESTS_PER_TURN;
-    for (const [connection, request] of this.#deferred) {
-      if (this.#quota <= 0) return;
-      this.#deferred.delete(connection);
-      this.onRequest(request, connection);
-    }
+    this.#turns.add(request, connection, request.body.length <= DEFERRED_BODY_BYTES_MAX);
   }
 
   corsLines(origin: string | undefined): string {
@@ -138,7 +124,7 @@ export class HttpServer implements ConnectionPorts {
 
   onClosed(connection: Connection): void {
     this.#connections.delete(connection);
-    this.#deferred.delete(connection);
+    this.#turns.waiting.delete(connection);
     this.#ports.onClosed(connection);
   }
 
@@ -169,8 +155,8 @@ export class HttpServer implements ConnectionPorts {
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
     this.#tls?.close();
     this.#proxied.close();
-    for (const connection of this.#deferred.keys()) connection.answer(NOT_TAKEN);
-    this.#deferred.clear();
+    for (const connection of this.#turns.waiting.keys()) connection.answer(NOT_TAKEN);
+    this.#turns.waiting.clear();
     for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
     await Promise.all(closed);
     clearTimeout(timer);
