@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { CLIENT_API_LIMITS } from "./client-api.ts";
 import { HttpServer } from "./http-server.ts";
@@ -63,7 +62,7 @@ test.each([
     turns.accepted();
     accepts++;
     vi.advanceTimersByTime(turnMs);
-    await nextTurn();
+    await new Promise((resolve) => setImmediate(resolve));
   }
   expect([accepts, handled[0]]).toEqual([expected, 1]);
 });
