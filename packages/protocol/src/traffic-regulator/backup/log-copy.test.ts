@@ -1,4 +1,4 @@
-import type { LogRecordsMessage, LogStateMessage } from "@redoubt/shared";
+import type { FollowLogsMessage, LogRecordsMessage, LogStateMessage } from "@redoubt/shared";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Checkpoint } from "../../core.ts";
@@ -12,12 +12,14 @@ class Pair {
   epoch = 5;
   readonly journal: string[] = [];
   now = 0;
+  snapshots = 0;
   readonly feed: LogFeed;
   readonly copy = new LogCopy();
   taken: string[] = [];
 
   constructor() {
     const checkpoint = (): Checkpoint => {
+      this.snapshots++;
       const bytes = new TextEncoder().encode(JSON.stringify(this.journal));
       return { through: this.journal.length, parts: [bytes.subarray(0, 1), bytes.subarray(1)] };
     };
@@ -85,6 +87,51 @@ describe("the copy of a regulator's logs", () => {
     pair.append("meanwhile");
     pair.catchUp();
     expect(pair.taken).toEqual(pair.journal);
+  });
+
+  // A standby asks again after 500 ms, which is less than a large snapshot takes, and then once for each answer.
+  test.each([2, 3, 5])("gets one large snapshot from a busy primary although it asked %i times", (times) => {
+    const pair = new Pair();
+    pair.append("x".repeat(2_500_000));
+    const questions: FollowLogsMessage[] = Array(times).fill(pair.copy.question);
+    for (let step = 0; step < 30; step++) {
+      pair.append(`record ${step}`);
+      const answer = pair.feed.answer(BACKUP, questions.shift() as FollowLogsMessage, 0);
+      if (answer) pair.take(answer);
+      questions.push(pair.copy.question);
+    }
+    expect(pair.snapshots).toBe(1);
+    expect(pair.copy.epoch).toBe(5);
+    pair.catchUp();
+    expect(pair.taken).toEqual(pair.journal);
+  });
+
+  test("shares a large snapshot with a standby that starts meanwhile", () => {
+    const pair = new Pair();
+    const other = new LogCopy();
+    pair.append("x".repeat(2_500_000));
+    for (let step = 0; step < 5; step++) {
+      pair.ask();
+      pair.append(`record ${step}`);
+      const answer = pair.feed.answer("traffic-regulator-3", other.question, 0);
+      if (answer) other.take(answer);
+    }
+    expect(pair.snapshots).toBe(1);
+    expect([pair.copy.epoch, other.epoch]).toEqual([5, 5]);
+    expect(other.question.through).toBe(pair.journal.length);
+  });
+
+  test.each([
+    ["the lease changes", (pair: Pair) => pair.epoch++],
+    ["the records after it are dropped", (pair: Pair) => pair.append("y".repeat(65 * 1024 * 1024))],
+  ])("gets a new snapshot if %s during the transfer", (_, change) => {
+    const pair = new Pair();
+    pair.append("x".repeat(2_500_000));
+    pair.ask();
+    change(pair);
+    pair.ask();
+    expect(pair.snapshots).toBe(2);
+    expect(pair.copy.question).toMatchObject({ epoch: pair.epoch, through: pair.journal.length, offset: 1024 * 1024 });
   });
 
   test("restarts under another lease, and after the backup was down too long", () => {

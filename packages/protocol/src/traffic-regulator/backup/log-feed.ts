@@ -30,10 +30,15 @@ interface Follower {
   waiting: FollowLogsMessage | undefined;
 }
 
+interface Snapshot extends Checkpoint {
+  readonly epoch: Epoch;
+}
+
 export class LogFeed {
   readonly #source: LogSource;
   readonly #followers = new Map<ServerName, Follower>();
-  #state: Checkpoint | undefined;
+  /** Kept while any standby is copying it. */
+  #state: Snapshot | undefined;
   /** Number of the first buffered record. All later ones are buffered too. */
   #first = 0;
   #kept: Uint8Array[] = [];
@@ -73,11 +78,10 @@ export class LogFeed {
       return through === this.#count ? undefined : this.#recordsFrom(epoch, through);
     }
     follower.through = undefined;
-    if (!isCurrent || offset === null || this.#state?.through !== through) {
-      if (!this.#takeState()) return undefined;
-      this.#followers.set(from, follower);
-    }
-    return this.#stateFrom(epoch, isCurrent && this.#state?.through === through ? (offset ?? 0) : 0);
+    const state = this.#stateFor(epoch);
+    if (!state) return undefined;
+    this.#followers.set(from, follower);
+    return chunkOf(state, isCurrent && state.through === through ? (offset ?? 0) : 0);
   }
 
   /** Answers waiting standbys with the new records, or with an empty batch as a heartbeat. */
@@ -104,32 +108,22 @@ export class LogFeed {
     return this.#first + this.#kept.length;
   }
 
-  /** Takes a snapshot and buffers records from there on. Earlier records stay if they are contiguous with it. */
-  #takeState(): boolean {
-    const state = this.#source.checkpoint();
-    if (!state) return false;
-    this.#state = state;
-    if (this.#count !== state.through) {
+  /**
+   * Reuses the snapshot while the records after it are buffered. With a new one for every first request, a standby that
+   * asked twice, or two standbys, would restart the transfer for as long as records are appended.
+   */
+  #stateFor(epoch: Epoch): Snapshot | undefined {
+    if (this.#state?.epoch === epoch && this.#state.through >= this.#first) return this.#state;
+    const checkpoint = this.#source.checkpoint();
+    if (!checkpoint) return undefined;
+    this.#state = { ...checkpoint, epoch };
+    // Earlier records stay only if they are contiguous with the snapshot.
+    if (this.#count !== checkpoint.through) {
       this.#kept = [];
       this.#keptBytes = 0;
-      this.#first = state.through;
+      this.#first = checkpoint.through;
     }
-    return true;
-  }
-
-  #stateFrom(epoch: Epoch, offset: number): LogStateMessage | undefined {
-    if (!this.#state) return undefined;
-    const { through, parts } = this.#state;
-    const bytes = new Uint8Array(Math.min(STATE_BYTES_PER_MESSAGE, Math.max(0, sizeOf(parts) - offset)));
-    let at = 0;
-    for (const part of parts) {
-      const begin = Math.max(0, offset - at);
-      const place = Math.max(0, at - offset);
-      if (begin < part.length && place < bytes.length)
-        bytes.set(part.subarray(begin, begin + bytes.length - place), place);
-      at += part.length;
-    }
-    return { kind: "logState", epoch, through, sizes: parts.map(({ length }) => length), offset, bytes };
+    return this.#state;
   }
 
   #recordsFrom(epoch: Epoch, first: number): LogRecordsMessage {
@@ -158,4 +152,16 @@ export class LogFeed {
   }
 }
 
-const sizeOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { length }) => sum + length, 0);
+function chunkOf({ epoch, through, parts }: Snapshot, offset: number): LogStateMessage {
+  const size = parts.reduce((sum, { length }) => sum + length, 0);
+  const bytes = new Uint8Array(Math.min(STATE_BYTES_PER_MESSAGE, Math.max(0, size - offset)));
+  let at = 0;
+  for (const part of parts) {
+    const begin = Math.max(0, offset - at);
+    const place = Math.max(0, at - offset);
+    if (begin < part.length && place < bytes.length)
+      bytes.set(part.subarray(begin, begin + bytes.length - place), place);
+    at += part.length;
+  }
+  return { kind: "logState", epoch, through, sizes: parts.map(({ length }) => length), offset, bytes };
+}
