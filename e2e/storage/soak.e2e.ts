@@ -12,6 +12,8 @@ const ROWS = countFrom("E2E_ROWS", 1_000_000);
 const RUN_MS = 60_000 * countFrom("E2E_MINUTES", 120);
 const RATE_PER_SECOND = 30;
 const MEMORY_GROWTH_MAX = 1.2;
+/** Temporary servers copy data in the second third. */
+const MEMORY_PEAK_MAX = 2;
 const HISTORY_MS = RUN_MS / 4;
 
 const application = join(projectRoot, "bench/rows/application");
@@ -134,10 +136,11 @@ check("history was dropped, backups were taken, and every server was replaced", 
 
 check("memory is level", [soaked], async () => {
   expect(Object.keys(peakMegabytes)).toContain("state-replica");
-  for (const [component, [first = 0, second = 0, last = 0]] of Object.entries(peakMegabytes))
-    expect(last, `${component} in ${JSON.stringify(peakMegabytes)}`).toBeLessThanOrEqual(
-      MEMORY_GROWTH_MAX * Math.max(first, second),
-    );
+  for (const [component, [first = 0, second = 0, last = 0]] of Object.entries(peakMegabytes)) {
+    const label = `${component} in ${JSON.stringify(peakMegabytes)}`;
+    expect(second, label).toBeLessThanOrEqual(MEMORY_PEAK_MAX * first);
+    expect(last, label).toBeLessThanOrEqual(MEMORY_GROWTH_MAX * Math.max(first, second));
+  }
   return JSON.stringify(peakMegabytes);
 });
 
