@@ -26,6 +26,12 @@ function serialsOf(data: string) {
   return new Map(files.map((file) => [file, new X509Certificate(readFileSync(join(nodes, file))).serialNumber]));
 }
 
+/** The log entries in which an agent records the exit of a process. */
+function exitsLoggedBy(data: string, node: string): Json[] {
+  const lines = readFileSync(join(data, "logs", `${node}.log`), "utf8").split("\n");
+  return lines.filter((line) => line.includes('"process ended"')).map((line) => JSON.parse(line));
+}
+
 /**
  * Polls how many more faults each fault-tolerant component could tolerate. A suspect server counts as present, because
  * it is only slow on a busy machine. There are no samples while the manager is down.
@@ -97,6 +103,15 @@ const renewed = check("every server has a new process and a new certificate", as
   const newSerials = serialsOf(cluster.data);
   for (const [file, serial] of serials) expect(newSerials.get(file), file).not.toBe(serial);
   return `${before.length} servers and ${nodes.length} agents in ${seconds.toFixed(0)} s; no write answered for at most ${Math.round(load.longestGapMs)} ms`;
+});
+check("the exits of temporary servers are logged as ordered", [renewed], async () => {
+  const { servers, nodes } = await cluster.status();
+  const remaining = [...servers, ...nodes].map(({ name }) => name);
+  const exits = nodes
+    .flatMap(({ name }) => exitsLoggedBy(cluster.data, name))
+    .filter((exit) => !remaining.includes(exit.process));
+  expect(exits.length).toBeGreaterThan(0);
+  for (const exit of exits) expect(exit).toMatchObject({ level: "info", isOrdered: true });
 });
 const cleaned = check("rejuvenation removes a dormant implant", async () => {
   const { value } = await cluster.attempt("drill", "A33");

@@ -61,6 +61,8 @@ class NodeAgent {
   readonly #server: ServerProcess;
   readonly #supervisor: ProcessSupervisor;
   readonly #runners = new Map<string, ServerRunner>();
+  /** Names of the servers that were removed from this node. Their processes exit after their runners are dropped. */
+  readonly #removedServers = new Set<string>();
   readonly #host: AgentHost;
   readonly #identity: AgentIdentity;
   readonly #supplies: Supplies;
@@ -97,7 +99,7 @@ class NodeAgent {
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
       onEnd: (record, end) => {
-        const isOrdered = this.#runners.get(record.name)?.ended(record, end) ?? false;
+        const isOrdered = this.#runners.get(record.name)?.ended(record, end) ?? this.#removedServers.has(record.name);
         const fields = { process: record.name, processPid: record.pid, ...end, isOrdered };
         server.log[isOrdered ? "info" : "warn"](fields, "process ended");
       },
@@ -270,8 +272,9 @@ class NodeAgent {
   }
 
   async #remove(runner: ServerRunner): Promise<void> {
-    await runner.follow({ ...runner.order, desired: "stopped" });
     const { server } = runner.order;
+    this.#removedServers.add(server);
+    await runner.follow({ ...runner.order, desired: "stopped" });
     if (!this.#runners.has(server)) await this.#starts.release(server);
     // It may have been added again meanwhile.
     if (!this.#runners.has(server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
