@@ -105,8 +105,6 @@ const sharingReleaseParts = [
     env: { E2E_RELEASE: "740c09da", E2E_UPGRADE: "running" },
   },
   { name: "upgrade-examples", minutes: 10, e2e: "deployment/examples" },
-  { name: "upgrade", minutes: 40, lock: RELEASES, e2e: "upgrade" },
-  { name: "upgrade-742ba4d", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
   { name: "upgrade-ff5652bd", minutes: 40, lock: RELEASES, e2e: "upgrade", env: { E2E_RELEASE: "ff5652bd" } },
   {
     name: "upgrade-0.2.0",
@@ -139,6 +137,9 @@ const sharingReleaseParts = [
 /** @type {Part[]} what `npm run test:release` adds: old releases, packages, Kubernetes, soak runs, mutants and seeds */
 export const releaseParts = [
   ...sharingReleaseParts,
+  // These two upgrades restart all servers at once and time the pause, which depends on the CPU time that they get.
+  { name: "upgrade", minutes: 40, e2e: "upgrade" },
+  { name: "upgrade-742ba4d", minutes: 40, e2e: "upgrade", env: { E2E_RELEASE: "742ba4d" } },
   { name: "history", minutes: 40, e2e: "history" },
   { name: "package-git", minutes: 30, e2e: "package", env: { E2E_FROM_GIT: "yes" } },
   { name: "kubernetes", minutes: 60, e2e: "kubernetes/kubernetes" },
