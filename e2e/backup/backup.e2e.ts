@@ -47,6 +47,9 @@ beforeAll(async () => {
 /** @returns gives all requests, and those answered before the backup */
 function saveUnderLoad(): () => Promise<{ asked: Asked[]; acknowledged: Asked[] }> {
   const loaded = step(async () => {
+    // A stop takes checkpoints, which so short a history does not have otherwise.
+    await cluster.stop();
+    await cluster.start();
     const load = new Load(caller, { ...CUSTOMERS, ratePerSecond: RATE_PER_SECOND });
     await load.answers(CALM_ANSWERS);
     return load;
@@ -88,6 +91,16 @@ function checkRestored(restored: Need, requests: ReturnType<typeof saveUnderLoad
     expect(started.client.url).not.toBe(url);
     there = started.client;
     return `${seconds.toFixed(1)} s`;
+  });
+  check("its replicas and masters start from their stores, without replaying the history", [running], async () => {
+    const logs = readdirSync(join(cluster.data, "logs")).filter((name) => name.startsWith("state-"));
+    expect(logs).toHaveLength(6);
+    for (const name of logs) {
+      const lines = readFileSync(join(cluster.data, "logs", name), "utf8").split("\n");
+      const { records, replayed } = JSON.parse(lines.find((line) => line.includes('"journal replayed"')) ?? "{}");
+      // Without a store, all but the start's own record are replayed.
+      expect(replayed, name).toBeLessThan(records - 2);
+    }
   });
   check("every change acknowledged before the backup is there and replays", [running], async () => {
     const { asked, acknowledged } = await requests();

@@ -206,6 +206,14 @@ export class DatabaseLoader {
       await this.#client.query(TIMEOUTS.batchMs, remove);
       this.#deferred.push(build);
     }
+    await this.#client.query(TIMEOUTS.batchMs, "SET LOCAL maintenance_work_mem = '64MB'");
+  }
+
+  /** For a new database. With `wal_level = minimal`, a table that its transaction has truncated bypasses the write-ahead log. */
+  async truncate(): Promise<void> {
+    const tables = await this.#client.query<{ name: string }>(TIMEOUTS.batchMs, OWN_TABLES);
+    const names = tables.flatMap(({ name }) => (name === MIGRATIONS_TABLE ? [] : quoted(name)));
+    await this.#client.query(TIMEOUTS.batchMs, `TRUNCATE ${names.join(", ")}`);
   }
 
   /** @param rows JSON strings, as they were read */

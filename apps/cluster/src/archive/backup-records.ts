@@ -46,6 +46,7 @@ export const scheduleSchema = z
       .regex(/^([01]\d|2[0-3]):[0-5]\d$/, "expected a time of day such as 02:30")
       .nullable(),
     keyFile: absolutePath.nullable(),
+    withoutStores: z.boolean().optional(),
   })
   .refine(
     ({ intervalSeconds, dailyAt }) => (intervalSeconds === null) !== (dailyAt === null),

@@ -22,6 +22,7 @@ import { HORIZON_FILE, SNAPSHOT_FILE } from "../adapters/journal/snapshot-files.
 import { isServerId } from "../adapters/supervisor/index.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { fileError } from "./file-errors.ts";
+import { holdStore } from "./held-store.ts";
 
 export const SEGMENT_FILE = /^(\d{10})\.(segment|archive)$/;
 export const CHECKPOINT_FILE = /^\d{16}\.checkpoint$/;
@@ -35,6 +36,8 @@ export interface HeldFile {
   readonly size: number;
   readonly bytes?: Buffer | undefined;
   readonly descriptor?: number;
+  /** It may be appended to, and is copied as far as it was. */
+  readonly mayGrow?: boolean;
   /** Of a closed segment. */
   readonly firstRecord?: number | undefined;
 }
@@ -50,7 +53,7 @@ export function releaseFiles(files: Iterable<HeldFile>): void {
 }
 
 /**
- * @returns the files by name
+ * @returns the files by name, with those of the store
  * @throws RefusedError naming the path that cannot be read
  */
 export function holdJournal(folder: string): Map<string, HeldFile> {
@@ -61,7 +64,7 @@ export function holdJournal(folder: string): Map<string, HeldFile> {
     const mayBeDropped = names.some((name) => SNAPSHOT_FILE.test(name));
     for (const name of names)
       files.set(name, holdFile(join(folder, name), name === open || name === HORIZON_FILE, mayBeDropped));
-    return files;
+    return new Map([...files, ...holdStore(folder)]);
   } catch (error) {
     releaseFiles(files.values());
     throw fileError(error, "read", folder);
@@ -79,7 +82,8 @@ function holdFile(path: string, isInMemory: boolean, mayBeDropped: boolean): Hel
     const descriptor = openSync(path, "r");
     const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
     if (target.isFile()) readSync(descriptor, header, 0, header.length, 0);
-    return { size: fstatSync(descriptor).size, descriptor, firstRecord: decodeSegmentHeader(header)?.firstRecord };
+    const firstRecord = decodeSegmentHeader(header)?.firstRecord;
+    return { size: fstatSync(descriptor).size, descriptor, firstRecord, mayGrow: path.endsWith(".snapshot") };
   }
   if (target.size > SEGMENT_BYTES_MAX) throw new RefusedError(`${path} is too large for a segment`);
   const bytes = readFileSync(path);
@@ -88,7 +92,7 @@ function holdFile(path: string, isInMemory: boolean, mayBeDropped: boolean): Hel
 
 export async function* piecesOf(
   path: string,
-  { size, bytes, descriptor: held }: HeldFile,
+  { size, bytes, descriptor: held, mayGrow }: HeldFile,
   offset = 0,
   pieceBytes = PIECE_BYTES,
 ): AsyncGenerator<Buffer, void> {
@@ -101,9 +105,7 @@ export async function* piecesOf(
     if (held === undefined) opened = openSync(path, "r");
     const descriptor = (held ?? opened) as number;
     const now = fstatSync(descriptor).size;
-    // A snapshot that was being written is copied as far as it was.
-    if (now < size || (now > size && !path.endsWith(".snapshot")))
-      throw new RefusedError(`${path} changed during the backup; try again`);
+    if (now < size || (now > size && !mayGrow)) throw new RefusedError(`${path} changed during the backup; try again`);
     for (let position = offset; position < size; ) {
       const piece = Buffer.allocUnsafe(Math.min(pieceBytes, size - position));
       const { bytesRead } = await readAt(descriptor, piece, 0, piece.length, position);

@@ -7,6 +7,7 @@ import { PIECE_BYTES } from "../runtime/calls/file-operations.ts";
 import { defineOperation, type Operation } from "../runtime/calls/operation.ts";
 import { runRecordSchema } from "./backup-records.ts";
 import { isJournalFile } from "./held-journal.ts";
+import { isStoreFile } from "./held-store.ts";
 
 /** On the manager's administration port. */
 export const BACKUP_CALLS_PATH = "/backup-calls";
@@ -21,7 +22,10 @@ const MIGRATIONS_MAX = 2_000;
 const id = z.uuid();
 const count = z.int().nonnegative();
 const server = z.string().regex(/^(state-replica|state-master|traffic-regulator)-\d{1,2}$/);
-const fileName = z.string().max(64).refine(isJournalFile, "expected a file of a journal");
+const fileName = z
+  .string()
+  .max(64)
+  .refine((name) => isJournalFile(name) || isStoreFile(name), "expected a file of a journal");
 const tableName = z.string().regex(/^[A-Za-z][A-Za-z0-9_]{0,62}$/, "expected the name of a table");
 const piece = z.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length <= PIECE_BYTES);
 
@@ -43,10 +47,10 @@ export const pauseServers = define(
 /** True if the servers have been paused without a break since they were reported to be. */
 export const resumeServers = define("resume", z.object({ id, round: count }), z.boolean());
 
-/** A page that is not full is the last. */
+/** A page that is not full is the last. Release 0.3.0 neither asks for nor lists the store's files. */
 export const listJournal = define(
   "listJournal",
-  z.object({ id, server, from: count }),
+  z.object({ id, server, from: count, withStore: z.boolean().optional() }),
   z.array(z.object({ name: fileName, size: count, firstRecord: count.nullable() })).max(FILES_PER_PAGE),
 );
 export const readJournal = define("readJournal", z.object({ id, server, name: fileName, offset: count }), piece);

@@ -40,6 +40,7 @@ export interface BackupRequest {
   readonly file?: string;
   readonly keyFile?: string;
   readonly allowsDegraded?: boolean;
+  readonly withoutStores?: boolean;
   readonly portBase?: number;
   /** What `restore` puts back into an existing cluster, or `accept` accepts. */
   readonly only?: readonly Part[];
@@ -92,7 +93,7 @@ const newRecord = (
 
 export async function backup(request: BackupRequest, print: Print, interrupted: AbortSignal): Promise<Backup> {
   dropPostgresEnvironment();
-  const { keyFile, allowsDegraded = false, scheduled, requested } = request;
+  const { keyFile, allowsDegraded = false, withoutStores, scheduled, requested } = request;
   const isOfManager = (scheduled ?? requested) !== undefined;
   const data = resolve(request.data);
   const layout = dataLayout(data);
@@ -123,7 +124,16 @@ export async function backup(request: BackupRequest, print: Print, interrupted: 
     const access = isUrl(file) ? accessFor(data) : undefined;
     const storage = access && openObjectStorage(access, interrupted);
     record.site = siteOf(data, access);
-    const order = { id: record.id, data, file, storage, keyFile, allowsDegraded, yieldMs: scheduled?.yieldMs };
+    const order = {
+      id: record.id,
+      data,
+      file,
+      storage,
+      keyFile,
+      allowsDegraded,
+      withoutStores,
+      yieldMs: scheduled?.yieldMs,
+    };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
     const take = (signal: AbortSignal) =>
       withProgress(print, (progress) => {

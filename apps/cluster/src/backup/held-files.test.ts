@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, w
 import { dirname, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { openJournal, readJournalDirectory } from "../adapters/journal/index.ts";
+import { DiskStore } from "../adapters/store/disk-store.ts";
 import { useScratch } from "../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../adapters/testing/wait.ts";
 import { collect } from "../archive/byte-reader.ts";
@@ -38,18 +39,66 @@ function check() {
   return { fatal, gaps: gaps.map(describeGap), warnings: [...held.warnings, ...warnings] };
 }
 
-test("a journal stays as it was held while it is appended to and compressed", async () => {
-  const held = new HeldFiles(data);
-  const journal = await openJournal({ directory: at(JOURNAL), segmentBytes: SEGMENT_BYTES, keepSegments: 0 });
-  for (let number = 0; number < RECORDS; number++) journal.append(Buffer.alloc(56, 255), "synced");
-  await waitUntil(() => !existsSync(at(`${JOURNAL}/0000000001.segment`)), "the first segment is compressed");
-  await journal.close();
+async function copyOf(held: HeldFiles): Promise<string> {
   const copy = join(scratch.path, "copy");
   for (const { name, read } of held.contents(() => undefined)) {
     mkdirSync(dirname(join(copy, name)), { recursive: true });
     writeFileSync(join(copy, name), await collect(read()));
   }
   held.release();
+  return copy;
+}
+
+test("a store stays as it was held while it is written to, compacted and removed", async () => {
+  const open = (folder: string) => DiskStore.open({ directory: join(folder, JOURNAL, "store"), memoryBytes: 1 << 20 });
+  const store = await open(data);
+  const commit = (key: string, text: string) => {
+    store.set(key, Buffer.from(text));
+    return store.commit(Promise.resolve(Buffer.from(text)));
+  };
+  await commit("in a table", "first");
+  await store.erase();
+  await commit("in the log", "second");
+  const held = new HeldFiles(data);
+  await commit("in a table", "third");
+  await store.erase();
+  await store.clear();
+  await store.close();
+  const copy = await open(await copyOf(held));
+  expect([copy.get("in a table"), copy.get("in the log"), copy.label].map(String)).toEqual([
+    "first",
+    "second",
+    "second",
+  ]);
+  await copy.close();
+});
+
+test.each<[string, (file: string) => unknown]>([
+  ["has a link", (file) => symlinkSync(at("ca/key.pem"), file)],
+  ["has a pipe", (file) => execFileSync("mkfifo", [file])],
+  ["has a folder in place of a file", (file) => mkdirSync(file)],
+  [
+    "is a link",
+    (file) => {
+      renameSync(dirname(file), at("elsewhere"));
+      symlinkSync(at("elsewhere"), dirname(file));
+    },
+  ],
+])("a store that %s is left out, and its journal is saved", async (_, plant) => {
+  const before = [...(await entriesOf(data)).keys()];
+  put(data, `${JOURNAL}/store/CURRENT`, "MANIFEST-000002");
+  expect((await entriesOf(data)).size).toBe(before.length + 1);
+  plant(at(`${JOURNAL}/store/000005.ldb`));
+  expect([...(await entriesOf(data)).keys()]).toEqual(before);
+});
+
+test("a journal stays as it was held while it is appended to and compressed", async () => {
+  const held = new HeldFiles(data);
+  const journal = await openJournal({ directory: at(JOURNAL), segmentBytes: SEGMENT_BYTES, keepSegments: 0 });
+  for (let number = 0; number < RECORDS; number++) journal.append(Buffer.alloc(56, 255), "synced");
+  await waitUntil(() => !existsSync(at(`${JOURNAL}/0000000001.segment`)), "the first segment is compressed");
+  await journal.close();
+  const copy = await copyOf(held);
   const firstBytes = [];
   for await (const { payload } of readJournalDirectory(join(copy, JOURNAL))) firstBytes.push(payload?.[0]);
   expect(firstBytes).toEqual([...Array(RECORDS).keys()]);
@@ -75,7 +124,7 @@ test.each([
   expect(await entriesOf(data)).toEqual(before);
 });
 
-test("spare servers, stores, drafts, server certificates and the URLs of external databases are left out", async () => {
+test("spare servers, half-removed stores, drafts, server certificates and the URLs of external databases are left out", async () => {
   const before = await entriesOf(data);
   await writeJournal(at("nodes/node-2/state-replica-4/journal"));
   for (const name of [

@@ -1,7 +1,7 @@
 /** Creates a data folder from a backup. The backup is verified before anything is written, and a failed restore is undone. */
 import { randomUUID } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { STAMP_TABLE } from "@redoubt/database/examine";
 import { createCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
@@ -150,7 +150,7 @@ async function extract(
       for await (const _piece of pieces);
       return;
     }
-    const path = join(data, merged?.folders.get(dirname(name)) ?? dirname(name), basename(name));
+    const path = join(data, merged?.pathOf(name) ?? name);
     const isCode = top === names.applications;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: isCode ? 0o755 : 0o700 });

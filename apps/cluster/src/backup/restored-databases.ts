@@ -1,4 +1,7 @@
-/** Creates and fills the databases of a restored cluster, one after the other. Copies are filled together with their source. */
+/**
+ * Creates and fills the databases of a restored cluster. Each builds its indexes while the backup is read further. Of the
+ * databases with the same rows, the external ones and one embedded instance are filled, and the others copy that one's files.
+ */
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, copyFileSync, readdirSync, renameSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -25,6 +28,10 @@ export class RestoredDatabases {
   readonly #begun = new Set<string>();
   /** The saved database, and then its copies. */
   #current: Current[] = [];
+  /** The databases that have all their rows, each with the rest of its work. */
+  readonly #completing = new Map<Current[], Promise<void>>();
+  /** Instances start in turn, because each chooses a free port. */
+  #starting: Promise<unknown> = Promise.resolve();
 
   constructor(data: string, about: About, external: ExternalDatabases, print: (line: string) => void) {
     this.#data = data;
@@ -43,15 +50,19 @@ export class RestoredDatabases {
     await this.#withEach(async ({ loader }) => loader?.add(table, lines));
   }
 
-  /** Commits the current databases, and creates those that have no rows. */
+  /** Creates the databases that have no rows, and waits until all are durable. */
   async finish(): Promise<void> {
     for (const name of Object.keys(this.#about.databases)) if (!this.#begun.has(name)) await this.#open(name);
-    await this.#commit();
+    this.#complete();
+    await Promise.all(this.#completing.values());
   }
 
   /** Stops the embedded instances, and empties the external databases again. */
   async undo(): Promise<void> {
-    await this.#withEach(stop);
+    const all = [this.#current, ...this.#completing.keys()].flat();
+    // This ends an index build, which could take minutes.
+    await Promise.allSettled([...all.map(({ loader }) => loader?.close()), ...this.#completing.values()]);
+    await this.#withEach(stop, all);
     for (const name of this.#begun) {
       const url = this.#external[name];
       if (url !== undefined) await DatabaseLoader.empty(url);
@@ -70,45 +81,55 @@ export class RestoredDatabases {
   }
 
   async #open(name: string): Promise<void> {
-    await this.#commit();
+    this.#complete();
     const saved = this.#about.databases[name];
     if (!saved || this.#begun.has(name)) throw new RefusedError(`the rows of the database ${name} are out of order`);
     this.#current = [name, ...copiesOf(this.#about, name)].map((each) => ({ name: each }));
-    // In turn, because each new instance chooses a free port.
-    for (const current of this.#current) await this.#withEach(() => this.#create(current, saved), [current]);
+    for (const current of this.#current) this.#begun.add(current.name);
+    const embedded = this.#current.find((current) => !(current.name in this.#external));
+    await this.#withEach(async (current) => {
+      this.#print(`restoring the database ${current.name}`);
+      const url = current === embedded ? await this.#start(current) : this.#external[current.name];
+      if (url === undefined) return;
+      current.loader = await DatabaseLoader.open(url, migrationsDirectory(saved.schema), saved.migrations);
+      if (saved.schema !== "master") return;
+      if (current === embedded) await current.loader.truncate();
+      await current.loader.deferIndexes();
+    });
   }
 
-  async #create(current: Current, saved: About["databases"][string]): Promise<void> {
+  /** @returns the URL of its database */
+  async #start(current: Current, template?: string): Promise<string> {
     const { name } = current;
-    this.#begun.add(name);
-    this.#print(`restoring the database ${name}`);
-    let url = this.#external[name];
-    if (url === undefined) {
-      const database = saved.schema === "auth" ? "auth" : "redoubt";
-      // A new instance deletes the relocated data of earlier instances with the same path (adapters/postgres/data-folder.ts). A unique
-      // path protects the databases of a data folder that was moved aside to make room for this one.
-      const staging = join(dataLayout(this.#data).postgres(name), `restoring-${randomBytes(6).toString("hex")}`);
-      const postgres = await startPostgres({
-        dataDirectory: staging,
-        port: 0,
-        databases: [database],
-        name: `restoring-${name}`,
-        dieWithParent: true,
-      });
-      current.embedded = { postgres, staging };
-      url = postgres.url(database);
-    }
-    current.loader = await DatabaseLoader.open(url, migrationsDirectory(saved.schema), saved.migrations);
-    if (saved.schema === "master") await current.loader.deferIndexes();
+    const database = name === "auth" ? "auth" : "redoubt";
+    // A new instance deletes the relocated data of earlier instances with the same path (adapters/postgres/data-folder.ts). A unique
+    // path protects the databases of a data folder that was moved aside to make room for this one.
+    const staging = join(dataLayout(this.#data).postgres(name), `restoring-${randomBytes(6).toString("hex")}`);
+    const options = { dataDirectory: staging, port: 0, databases: [database], name: `restoring-${name}`, template };
+    const started = this.#starting.then(() => startPostgres({ ...options, dieWithParent: true }));
+    this.#starting = started.catch(() => undefined);
+    const postgres = await started;
+    current.embedded = { postgres, staging };
+    return postgres.url(database);
   }
 
-  async #commit(): Promise<void> {
+  #complete(): void {
+    const all = this.#current;
+    this.#current = [];
+    const completing = this.#commit(all);
+    completing.catch(() => undefined);
+    this.#completing.set(all, completing);
+  }
+
+  async #commit(all: Current[]): Promise<void> {
     await this.#withEach(async (current) => {
       await current.loader?.commit();
       await stop(current);
-      if (current.embedded) moveUp(current.embedded.staging);
-    });
-    this.#current = [];
+    }, all);
+    const template = all.find(({ embedded }) => embedded)?.embedded?.postgres.dataDirectory;
+    const copies = all.filter(({ loader }) => !loader);
+    await this.#withEach((copy) => this.#start(copy, template).then(() => stop(copy)), copies);
+    await this.#withEach(async ({ embedded }) => embedded && moveUp(embedded.staging), all);
   }
 }
 

@@ -17,6 +17,8 @@ export interface BackupOrder {
   readonly keyFile: string | undefined;
   /** A minority of the replicas' or masters' journals may be missing, and the manager's and the login database. */
   readonly allowsDegraded: boolean;
+  /** The backup is smaller, but a restored cluster replays its history. */
+  readonly withoutStores?: boolean | undefined;
   /** For this long it gives way to requests. */
   readonly yieldMs?: number | undefined;
 }

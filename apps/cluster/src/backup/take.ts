@@ -1,6 +1,7 @@
 /** Saves everything that a cluster cannot recreate into one file, while it runs or while it is stopped (ADR 0025). */
 import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { STORE_FOLDER } from "../adapters/store/store-folder.ts";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
 import { archiveOf, type Content, refuseExisting, writeArchive } from "../archive/archive-writer.ts";
 import { checkTargetFolder, readKeyOutside } from "../archive/backup-places.ts";
@@ -117,11 +118,12 @@ async function checkTarget({ data, file, keyFile, storage }: BackupOrder): Promi
 }
 
 function checkSnapshot(
-  { data, allowsDegraded }: BackupOrder,
+  { data, allowsDegraded, withoutStores }: BackupOrder,
   held: HeldFiles,
   key: BackupKey | undefined,
 ): { omitted: string[]; warnings: string[] } {
   held.addBundles();
+  if (withoutStores) for (const { folder } of held.inventory.journals) held.release(join(folder, STORE_FOLDER));
   if (key) held.omitCopiesOf(key.secret);
   const { fatal, gaps, warnings } = checkCompleteness(held.inventory, held.files, held.unreadable);
   if (fatal.length > 0 || (gaps.length > 0 && !allowsDegraded)) {

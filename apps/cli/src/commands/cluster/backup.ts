@@ -27,6 +27,7 @@ import { launch, whenInterrupted } from "./up.ts";
 const KEEP_DEFAULT = 7;
 const BACKUP_TO_READ =
   "the backup: a path, its s3:// URL with an optional ?versionId=ID, or that of a folder for its newest backup";
+const WITHOUT_STORES = "leave out the servers' stores: smaller, but a restored cluster first replays its history";
 const PARTS = ["manager", "auth", "keys"];
 const AFTER_PARTS = "A running cluster recovers within seconds; start a stopped one with redoubt up.";
 
@@ -59,6 +60,7 @@ interface BucketListing {
 interface FileOptions extends CommonOptions {
   readonly keyFile?: string;
   readonly allowDegraded?: boolean;
+  readonly withoutStores?: boolean;
   readonly portBase?: number;
   readonly postgres?: string;
   readonly only?: readonly string[];
@@ -71,6 +73,7 @@ interface ScheduleOptions extends CommonOptions {
   readonly folder?: string;
   readonly keep: number;
   readonly keyFile?: string;
+  readonly withoutStores?: boolean;
   readonly off?: boolean;
 }
 
@@ -90,10 +93,10 @@ function timeOfDay(text: string): string {
 async function run<Result extends Outcome>(
   command: string,
   file: string,
-  { data, json, keyFile, allowDegraded, portBase, database, postgres, only }: FileOptions,
+  { data, json, keyFile, allowDegraded, withoutStores, portBase, database, postgres, only }: FileOptions,
   describe: (result: Result) => string,
 ): Promise<void> {
-  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, portBase, only };
+  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, withoutStores, portBase, only };
   const result = (await launch(request, whenInterrupted(), database, postgres)) as Result;
   for (const warning of result.warnings) note(`warning: ${warning}`);
   if (json) printJson(result);
@@ -111,6 +114,7 @@ export function registerBackup(program: Command): void {
       .description("back up a running or stopped cluster into one file, which contains its secrets")
       .argument("<file>", "file to create: a path or s3://BUCKET/PATH", pathOrS3Url)
       .option("--key-file <file>", "encrypt the backup with the key in this file", localPath)
+      .option("--without-stores", WITHOUT_STORES)
       .option(
         "--allow-degraded",
         "accept the loss of a minority of the journals, or of the manager's or login database",
@@ -175,12 +179,14 @@ function registerSchedule(backup: Command): void {
     )
     .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
     .option("--key-file <file>", "encrypt the backups with the key in this file", localPath)
+    .option("--without-stores", WITHOUT_STORES)
     .addOption(
       new Option("--off", "stop scheduled backups; existing files stay").conflicts([
         "every",
         "at",
         "folder",
         "keyFile",
+        "withoutStores",
       ]),
     )
     .action(async (options: ScheduleOptions) => {
@@ -211,12 +217,19 @@ async function listBucket(
       print(`${uploadedAt}  ${megabytes(bytes).padStart(11)}  ${state.padEnd(11)}  ${shellWord(file)}`);
 }
 
-function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NewSchedule {
+function scheduleOf({ every, at, folder, keep, keyFile, withoutStores }: ScheduleOptions): NewSchedule {
   if (folder === undefined || (every === undefined && at === undefined))
     throw new CommandFailure("expected --folder with --every or --at, or else --off", 2);
   if (every !== undefined && every < 60_000) throw new CommandFailure("--every: expected at least 1m", 2);
   const intervalSeconds = every === undefined ? null : every / 1_000;
-  const schedule = { folder, keep, intervalSeconds, dailyAt: at ?? null, keyFile: keyFile ?? null };
+  const schedule = {
+    folder,
+    keep,
+    intervalSeconds,
+    dailyAt: at ?? null,
+    keyFile: keyFile ?? null,
+    ...(withoutStores && { withoutStores }),
+  };
   return isUrl(folder) ? { ...schedule, folder: folder.replace(/\/$/, ""), s3: readLastingS3Access() } : schedule;
 }
 
@@ -245,11 +258,11 @@ function show(status: BackupStatus, { json }: CommonOptions): void {
   // The manager of an earlier version does not report missing files or progress.
   const { schedule, history, missing = [], progress } = status;
   if (schedule !== null) {
-    const { intervalSeconds, dailyAt, folder, keep, keyFile } = schedule;
+    const { intervalSeconds, dailyAt, folder, keep, keyFile, withoutStores } = schedule;
     const when =
       intervalSeconds === null ? `daily at ${dailyAt} UTC` : `every ${formatDuration(intervalSeconds * 1_000)}`;
     print(
-      `schedule: ${when} into ${folder}, keeping ${keep}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}`,
+      `schedule: ${when} into ${folder}, keeping ${keep}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}${withoutStores ? ", without stores" : ""}`,
     );
   }
   printAdvice(describeBackups(status));

@@ -37,15 +37,17 @@ export interface DataFolder {
 /**
  * Chooses the folder, and runs initdb in it if it holds no data yet.
  * @param programs the folder that holds initdb
+ * @param template the folder of a stopped instance, which is copied instead
  */
 export async function prepareDataFolder(
   wanted: string,
   programs: string,
   ids: UserIds,
   onLog: (line: string) => void,
+  template?: string,
 ): Promise<DataFolder> {
   const path = await chooseFolder(resolve(wanted), ids, onLog);
-  if (!isInitialised(path)) await initialise(path, programs, ids);
+  if (!isInitialised(path)) await initialise(path, programs, ids, template);
   return openFolder(path);
 }
 
@@ -143,7 +145,7 @@ async function removeLeftovers(stem: string, ids: UserIds): Promise<void> {
 }
 
 /** initdb runs in a sibling folder that is then renamed, so a killed initdb leaves nothing that looks complete. */
-async function initialise(path: string, programs: string, ids: UserIds): Promise<void> {
+async function initialise(path: string, programs: string, ids: UserIds, template?: string): Promise<void> {
   for (const name of await readdir(path)) {
     const pid = Number(/^cluster\.new-(\d+)-/.exec(name)?.[1] ?? Number.NaN);
     if (!Number.isNaN(pid) && !isAlive({ pid, startTime: undefined }))
@@ -152,6 +154,15 @@ async function initialise(path: string, programs: string, ids: UserIds): Promise
   const passwordFile = join(path, "password");
   await createFile(passwordFile, randomBytes(18).toString("base64url"), ids);
   const cluster = join(path, `cluster.new-${process.pid}-${randomBytes(4).toString("hex")}`);
+  if (template === undefined) await initdb(cluster, passwordFile, programs, ids);
+  else await copyCluster(join(template, "cluster"), cluster, passwordFile, programs, ids);
+  await rename(cluster, join(path, "cluster")).catch(async (error) => {
+    await rm(cluster, { recursive: true, force: true });
+    if (!existsSync(join(path, "cluster/PG_VERSION"))) throw error; // otherwise another process was faster
+  });
+}
+
+async function initdb(cluster: string, passwordFile: string, programs: string, ids: UserIds): Promise<void> {
   const parameters = ["-D", cluster, "-U", databaseUser, "-A", "scram-sha-256", `--pwfile=${passwordFile}`];
   // The C locale sorts by bytes in every build, so indexes stay valid under another libc or ICU. Checksums are off by default
   // before version 18.
@@ -162,12 +173,34 @@ async function initialise(path: string, programs: string, ids: UserIds): Promise
     cwd: "/",
     timeout: initTimeoutMs,
   }).catch((error) => {
-    throw new Error(`initdb failed in ${path}: ${error.stderr || error.message}`, { cause: error });
+    throw new Error(`initdb failed in ${dirname(cluster)}: ${error.stderr || error.message}`, { cause: error });
   });
-  await rename(cluster, join(path, "cluster")).catch(async (error) => {
-    await rm(cluster, { recursive: true, force: true });
-    if (!existsSync(join(path, "cluster/PG_VERSION"))) throw error; // otherwise another process was faster
-  });
+}
+
+/** The copy gets its own password, in single-user mode. */
+async function copyCluster(
+  from: string,
+  to: string,
+  passwordFile: string,
+  programs: string,
+  ids: UserIds,
+): Promise<void> {
+  const options = { ...ids, env: postgresEnvironment, cwd: "/" };
+  await run("cp", ["-Rp", from, to], options);
+  await run(join(programs, "initdb"), ["--sync-only", "-D", to], options);
+  const password = await readFile(passwordFile, "utf8");
+  const settings = [
+    "exit_on_error=on",
+    "log_min_error_statement=panic",
+    "shared_buffers=16MB",
+    "wal_level=minimal",
+    "max_wal_senders=0",
+    "wal_recycle=off",
+  ];
+  const parameters = ["--single", "-D", to, ...settings.flatMap((setting) => ["-c", setting]), "postgres"];
+  const single = run(join(programs, "postgres"), parameters, { ...options, timeout: initTimeoutMs });
+  single.child.stdin?.on("error", () => undefined).end(`ALTER ROLE ${databaseUser} PASSWORD '${password}'\n`);
+  await single;
 }
 
 async function own(path: string, ids: UserIds): Promise<void> {

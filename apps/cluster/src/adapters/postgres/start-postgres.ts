@@ -30,6 +30,8 @@ export interface StartPostgresOptions {
   readonly databases: readonly string[];
   /** Shown in the process list, for instance `master-1`. */
   readonly name?: string;
+  /** The {@link RunningPostgres.dataDirectory} of a stopped instance. A new one begins as its copy, with another password. */
+  readonly template?: string | undefined;
   /** Overrides of the settings in settings.ts. */
   readonly settings?: PostgresSettings;
   /** Stops Postgres when this process dies (Linux with setpriv). Default false: a restarted owner adopts it. */
@@ -99,7 +101,7 @@ async function adoptServing(folder: DataFolder, options: StartPostgresOptions): 
 
 async function adoptOrLaunch(ids: UserIds, options: StartPostgresOptions, onLog: (line: string) => void) {
   const build = await buildFor(resolve(options.dataDirectory), { onLog });
-  const folder = await prepareDataFolder(options.dataDirectory, build.programs, ids, onLog);
+  const folder = await prepareDataFolder(options.dataDirectory, build.programs, ids, onLog, options.template);
   const instance = (await adopt(folder, ids, options)) ?? (await launch(folder, build, ids, options));
   return { folder, instance };
 }

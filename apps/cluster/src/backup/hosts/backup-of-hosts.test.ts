@@ -60,7 +60,7 @@ beforeAll(async () => {
   const databases = ["source", "target", "single"].flatMap((use) =>
     Object.keys(SCHEMAS).map((name) => nameOf(name, use)),
   );
-  databases.push("first", "second");
+  databases.push("first", "second", "third");
   postgres = await startPostgres({ dataDirectory: join(shared.path, "postgres"), port: 0, databases });
   for (const [name, schema] of Object.entries(SCHEMAS))
     await migrateDeploy(postgres.url(nameOf(name, "source")), migrationsDirectory(schema));
@@ -80,9 +80,9 @@ afterEach(async () => {
   await hosts.close();
 });
 
-function backUp(allowsDegraded = false) {
+function backUp(allowsDegraded = false, withoutStores = false) {
   const { progress, interrupted } = silently();
-  const order = { id: randomUUID(), data: hosts.data, file, keyFile: undefined, allowsDegraded };
+  const order = { id: randomUUID(), data: hosts.data, file, keyFile: undefined, allowsDegraded, withoutStores };
   return takeBackup(order, progress, interrupted, (task) => snapshotOfHosts(task, TIMEOUTS));
 }
 
@@ -102,6 +102,7 @@ test("a backup has the journals as they were while all servers stood still, and 
   const segment = "nodes/host-c/state-replica-3/journal/0000000003.segment";
   const { data } = hosts.agents["host-c"];
   const held = readFileSync(join(data, segment));
+  put(data, join(segment, "../store/CURRENT"), "of the third");
   const { memoryText } = hosts.relay;
   const pausedAtEachRead: number[] = [];
   hosts.relay.memoryText = () => {
@@ -124,6 +125,7 @@ test("a backup has the journals as they were while all servers stood still, and 
   expect([inventory.hasOtherHosts, readClusterFile(restored)?.host]).toEqual([false, undefined]);
   const third = inventory.journals.find(({ server }) => server === "state-replica-3")?.folder ?? "";
   expect(readFileSync(join(restored, third, "0000000003.segment"))).toEqual(held);
+  expect(readFileSync(join(restored, third, "store/CURRENT"), "utf8")).toBe("of the third");
   expect(inventory.journals.filter(({ folder }) => !existsSync(join(restored, folder)))).toEqual([]);
   const memory = JSON.parse(readFileSync(join(restored, MEMORY), "utf8"));
   expect(memory.placement[0]).toMatchObject({ server: "configuration-manager-1", node: "node-1" });
@@ -132,6 +134,16 @@ test("a backup has the journals as they were while all servers stood still, and 
   expect(await rowsOf(postgres.url("target_manager"), "ManagerState")).toEqual([]);
   const [row] = await rowsOf(postgres.url("target_master"), "PrimaryLease");
   expect(row?.includes(NOTE)).toBe(true);
+});
+
+test("stores can be left out", async () => {
+  put(hosts.agents["host-c"].data, "nodes/host-c/state-replica-3/journal/store/CURRENT", "x");
+  const savedFiles = async (withoutStores: boolean) => {
+    file = join(scratch.path, `${withoutStores}.backup`);
+    await backUp(false, withoutStores);
+    return (await verifyBackup(file, silently())).files;
+  };
+  expect(await savedFiles(true)).toBe((await savedFiles(false)) - 1);
 });
 
 test("a cluster on one machine keeps its nodes and secrets, and also gets a new authority", async () => {
@@ -183,6 +195,24 @@ test("equal databases of masters are saved once, and restored for each", async (
   expect(described.bytes).toBe(bytes);
   const leases = await rowsOf(postgres.url("source_master"), "PrimaryLease");
   for (const url of Object.values(targets)) expect(await rowsOf(url, "PrimaryLease")).toEqual(leases);
+});
+
+test("embedded databases with the same rows are restored beside an external one, each with its own password", async () => {
+  const migrations = readdirSync(migrationsDirectory("master")).filter((name) => /^\d/.test(name));
+  const databases = { "master-1": { schema: "master" as const, migrations } };
+  const copies = { "master-2": "master-1", "master-3": "master-1" };
+  const about = { kind: "redoubt-backup", format: 1, cluster: "", moment: "", databases, copies } as const;
+  const restored = new RestoredDatabases(scratch.path, about, { "master-1": postgres.url("third") }, () => undefined);
+  const rows = [JSON.stringify("(component,server,1,1)")];
+  await restored.add("master-1", "PrimaryLease", rows);
+  await restored.finish();
+  const passwords = new Set<string>();
+  for (const dataDirectory of restored.folders) {
+    const instance = await startPostgres({ dataDirectory, port: 0, databases: ["redoubt"] });
+    expect(await rowsOf(instance.url("redoubt"), "PrimaryLease").finally(instance.stop)).toEqual(rows);
+    passwords.add(new URL(instance.url("redoubt")).password);
+  }
+  expect([passwords.size, await rowsOf(postgres.url("third"), "PrimaryLease")]).toEqual([2, rows]);
 });
 
 describe("the snapshot is repeated", () => {

@@ -22,8 +22,8 @@ export interface MergedHosts {
   readonly cluster: ClusterFile;
   /** The text of the manager's memory. */
   readonly memory: string;
-  /** The new folder of each journal, by its folder in the backup. */
-  readonly folders: ReadonlyMap<string, string>;
+  /** Where a file of the backup belongs, now that its server may be on another node. */
+  readonly pathOf: (name: string) => string;
   readonly warnings: readonly string[];
 }
 
@@ -83,13 +83,13 @@ export function mergeHosts(inventory: Inventory, nodes: ClusterFile["nodes"]): M
     servers: {},
     ...(saved.drill && { drill: { ...saved.drill, node: nodes[0]?.name } }),
   };
-  const folders = new Map(
-    inventory.journals.map(({ server, folder }) => {
-      const node = placement.find((placed) => placed.server === server)?.node ?? "";
-      return [folder, names.journal(node, server)];
-    }),
-  );
-  return { cluster, memory: JSON.stringify(memory), folders, warnings: addressWarnings(cluster) };
+  const pathOf = (name: string): string => {
+    const journal = inventory.journals.find(({ folder }) => name.startsWith(`${folder}/`));
+    if (!journal) return name;
+    const node = placement.find(({ server }) => server === journal.server)?.node ?? "";
+    return names.journal(node, journal.server) + name.slice(journal.folder.length);
+  };
+  return { cluster, memory: JSON.stringify(memory), pathOf, warnings: addressWarnings(cluster) };
 }
 
 /** Identifies the way into an external database without revealing it. */

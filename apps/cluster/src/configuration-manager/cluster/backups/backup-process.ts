@@ -10,6 +10,7 @@ export interface FileRequest {
   readonly data: string;
   readonly file: string;
   readonly keyFile: string | undefined;
+  readonly withoutStores?: boolean | undefined;
 }
 
 export interface BackupProcessRequest extends FileRequest {

@@ -341,7 +341,7 @@ export class Backups {
   #launch(by?: RunRecord["requestedBy"]): void {
     const { data, cluster, runProcess = runBackupProcess } = this.#parts;
     const { schedule } = this.#state;
-    const { keep = 0, keyFile = null } = schedule ?? {};
+    const { keep = 0, keyFile = null, withoutStores } = schedule ?? {};
     const startedAt = new Date(this.#parts.jobs.clock.now()).toISOString();
     const name = `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`;
     const file = isUrl(this.#folder) ? `${this.#folder}/${name}` : join(this.#folder, name);
@@ -354,7 +354,7 @@ export class Backups {
     const origin = by
       ? { requested: { id, by } }
       : { scheduled: { id, keep, yieldMs: schedule ? yieldMsOf(schedule) : 0 } };
-    void runProcess({ data, file, keyFile: keyFile ?? undefined, ...origin }).then((exit) => {
+    void runProcess({ data, file, keyFile: keyFile ?? undefined, withoutStores, ...origin }).then((exit) => {
       started.exit = exit;
     });
   }
