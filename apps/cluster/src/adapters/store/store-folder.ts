@@ -12,6 +12,12 @@ export const SCRATCH_FOLDER = "scratch";
 /** Inside a replica's store: the snapshots that it has written for replicas that join. */
 export const SUPPLIED_FOLDER = "supplied";
 
+/** Inside a new replica's journal folder: a second journal with its store, by how far the switch to it has got. */
+export const HISTORY_FOLDERS = ["history", "history.complete", "history.moving", "history.replaced"] as const;
+
+/** Every folder that a server makes below its journal's, and how deep they nest. Its agent hands them to the next process. */
+export const INNER_FOLDERS = { names: [STORE_FOLDER, SCRATCH_FOLDER, SUPPLIED_FOLDER, ...HISTORY_FOLDERS], depth: 3 };
+
 /** LevelDB finds its files through `CURRENT`, and a folder without it is emptied before it is opened. */
 export const ENTRY_FILE = "CURRENT";
 

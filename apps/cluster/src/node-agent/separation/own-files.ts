@@ -17,7 +17,7 @@ import {
 import { dirname, join } from "node:path";
 import type { ServerOrder } from "@redoubt/shared";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
-import { SCRATCH_FOLDER, STORE_FOLDER } from "../../adapters/store/store-folder.ts";
+import { INNER_FOLDERS } from "../../adapters/store/store-folder.ts";
 import { openBundle } from "../../applications/bundle-access.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { hasGivenFiles, isConsole } from "./given-files.ts";
@@ -158,16 +158,16 @@ function closeToOthers(path: string): void {
   if ((mode & 0o007) !== 0 && !path.endsWith(".tmp")) tryWrite(() => chmodSync(path, mode & 0o7770));
 }
 
-/** The previous process may have left links and arbitrary names. Only the folders along the path `below` are entered. */
-function giveJournal(journal: string, user: number, below = [STORE_FOLDER, SCRATCH_FOLDER]): void {
+/** The previous process may have left links and arbitrary names. Only folders with known names are entered. */
+function giveJournal(journal: string, user: number, depth = INNER_FOLDERS.depth): void {
   give(journal, 0, 0, 0o700);
   for (const name of readdirSync(journal, { encoding: "buffer" })) {
     const path = Buffer.concat([Buffer.from(`${journal}/`), name]);
     // A link keeps its owner, which tells an administrator's links from a server's.
     tryWrite(() => lstatSync(path).isSymbolicLink() || lchownSync(path, user, user));
   }
-  const inner = below[0] && join(journal, below[0]);
-  if (inner && lstatSync(inner, { throwIfNoEntry: false })?.isDirectory()) giveJournal(inner, user, below.slice(1));
+  for (const inner of depth > 0 ? INNER_FOLDERS.names.map((name) => join(journal, name)) : [])
+    if (lstatSync(inner, { throwIfNoEntry: false })?.isDirectory()) giveJournal(inner, user, depth - 1);
   give(journal, user, user, 0o700);
 }
 

@@ -121,6 +121,19 @@ test("each process has a new user id, and a link in the journal gives it nothing
   spawnSync("rm", ["-r", journal]);
 });
 
+test("a restarted replica can read and remove the history and the snapshots that it was working on", async ({
+  skip,
+}) => {
+  skip(!canMount, NO_ROOT);
+  const servers = separator();
+  const folders =
+    "history history/store history.complete/store history.moving/store history.replaced/supplied store/supplied";
+  const inEach = (command: string) => `cd ${OWN}/journal; umask 077; for each in ${folders}; do ${command}; done`;
+  run(await servers.separate(REPLICA), inEach("mkdir -p $each; printf x > $each/file"));
+  expect(run(await servers.separate(REPLICA), `${inEach("cat $each/file")}; rm -r history* store`)).toBe("xxxxxx");
+  expect(readdirSync(journal)).toHaveLength(1);
+});
+
 test("stopping the cluster removes the processes and temporary files of a server that has exited", async ({ skip }) => {
   skip(!canChangeUser, NO_ROOT);
   chmodSync(scratch.path, 0o755);

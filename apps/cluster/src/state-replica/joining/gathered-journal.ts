@@ -29,12 +29,12 @@ import {
   realDisk,
   StretchReader,
 } from "../../adapters/journal/index.ts";
-import { STORE_FOLDER } from "../../adapters/store/store-folder.ts";
+import { HISTORY_FOLDERS, STORE_FOLDER } from "../../adapters/store/store-folder.ts";
 import { tryOr } from "../../adapters/try-or.ts";
 import { isJournalFile } from "../../archive/held-journal.ts";
 import { recordCodec } from "../../runtime/record-codec.ts";
 
-const [GATHERING, COMPLETE, MOVING, REPLACED] = ["history", "history.complete", "history.moving", "history.replaced"];
+const [GATHERING, COMPLETE, MOVING, REPLACED] = HISTORY_FOLDERS;
 const NOTE_FILE = "gathering.json";
 
 /** `records`: how many the journal had when it reached the slot `through`. The replica's records follow them. */
