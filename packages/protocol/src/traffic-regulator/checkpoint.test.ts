@@ -311,3 +311,14 @@ describe("exactly-once holds after the journal is truncated below a checkpoint",
     expect([filter.mayHave(idOf(1)), filter.mayHave(idOf(2))]).toEqual([false, true]);
   });
 });
+
+test("after many large slots, a restarted regulator reads at most a megabyte of the stream again", () => {
+  const stage = new Stage();
+  const verified = stage.verified(stage.dispatch("alice", { object: "a" }));
+  const bytesEach = verified.kind === "verified" ? (verified.summary?.length ?? 0) : 0;
+  const quarterMegabyte = Array(Math.ceil(2 ** 18 / bytesEach)).fill(verified);
+  const last = Math.max(...Array.from({ length: 10 }, () => stage.decide(...quarterMegabyte)));
+  stage.sent.length = 0;
+  stage.restart();
+  expect(stage.sentOf("follow")[0]?.message).toMatchObject({ after: last - 2 });
+});

@@ -36,6 +36,8 @@ export interface LeasesState {
   /** Questions of this step, sent together at its end. */
   readonly asks: Map<ServerName, Map<RequestId, Ask>>;
   placementSavedThrough: number;
+  /** The size of the summaries in the stream since then. */
+  unsavedStreamBytes: number;
   /** The newest `placement` record. */
   savedPlacement: Extract<RegulatorRecord, { kind: "placement" }> | undefined;
 }
@@ -68,5 +70,6 @@ export const createLeasesState = (
   lastReleasedAt: Number.NEGATIVE_INFINITY,
   asks: new Map(),
   placementSavedThrough: 0,
+  unsavedStreamBytes: 0,
   savedPlacement: undefined,
 });

@@ -31,8 +31,9 @@ import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
 import { hasFailure, noteLostAttempt } from "./timeouts/attempt-limit.ts";
 
-/** The position in the stream is journalled at least this often. */
+/** The position in the stream is journalled at least this often. After a restart or failover, nothing is served until the rest is read again. */
 const SLOTS_PER_CHECKPOINT = 2_000;
+const BYTES_PER_CHECKPOINT = 1024 * 1024;
 
 export function onStream(regulator: LifecycleContext, message: StreamMessage): void {
   const { link } = regulator.leases;
@@ -41,8 +42,14 @@ export function onStream(regulator: LifecycleContext, message: StreamMessage): v
   const { slots, hole } = link.receive(message, now);
   if (hole && link.mayFollowForHole(now)) follow(regulator);
   for (const { decisions } of slots)
-    for (const decision of decisions) moved = applyDecision(regulator, decision) || moved;
-  if (moved || link.through - regulator.leases.placementSavedThrough >= SLOTS_PER_CHECKPOINT) savePlacement(regulator);
+    for (const decision of decisions) {
+      moved = applyDecision(regulator, decision) || moved;
+      if (decision.kind === "verified") regulator.leases.unsavedStreamBytes += decision.summary?.length ?? 0;
+    }
+  const { placementSavedThrough, unsavedStreamBytes } = regulator.leases;
+  const isDue =
+    link.through - placementSavedThrough >= SLOTS_PER_CHECKPOINT || unsavedStreamBytes >= BYTES_PER_CHECKPOINT;
+  if (moved || isDue) savePlacement(regulator);
 }
 
 /** The epochs that this regulator missed have all ended, so the rest of the stream corrects its placement. */
@@ -87,6 +94,7 @@ export function follow(regulator: LifecycleContext): void {
 function savePlacement(regulator: LifecycleContext): void {
   const through = regulator.leases.link.through;
   regulator.leases.placementSavedThrough = through;
+  regulator.leases.unsavedStreamBytes = 0;
   const domains = regulator.leases.placement.export();
   const survivors = regulator.lifecycle.survivors.requestIds();
   regulator.leases.savedPlacement = {
