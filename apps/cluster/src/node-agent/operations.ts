@@ -7,7 +7,6 @@ import { archiveSegments, checkArchiveFolder, SegmentArchiver } from "./requests
 import { answerBackups } from "./requests/backup-session.ts";
 import { eraseLogs, eraseLogTexts } from "./requests/erase-logs.ts";
 import { addressProblem, certificateProblem } from "./requests/setting-checks.ts";
-import { YieldingServers, yieldCpu } from "./requests/yield-cpu.ts";
 import { serveFiles } from "./served-files.ts";
 import type { ServerRunner } from "./server-runner.ts";
 
@@ -24,9 +23,6 @@ export function answerOperations(calls: Calls, agent: AgentParts): void {
   calls.answer(checkArchiveFolder, (folder) => archiver.check(folder));
   calls.answer(archiveSegments, (order) => archiver.order(order));
   calls.answer(eraseLogs, (before) => eraseLogTexts(agent.server.layout.logs, before));
-  const yielding = new YieldingServers((server) => agent.runners.get(server)?.report.pid);
-  calls.answer(yieldCpu, (server) => yielding.lower(server));
-  agent.server.onStop(async () => yielding.restoreAll());
   const { data, node } = agent.server.environment;
   calls.answer(checkAddress, addressProblem);
   calls.answer(checkCertificate, (files) => certificateProblem(data, files));

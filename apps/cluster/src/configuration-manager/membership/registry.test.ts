@@ -1,5 +1,5 @@
 import type { HealthReportMessage, ServerHealthMessage, ServerReport } from "@redoubt/shared";
-import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -161,31 +161,6 @@ describe("the registry", () => {
     expect(reported).toEqual(["node-1 up → suspect", "node-1 suspect → down"]);
     expect(registry.node("joining")?.state).toBe("unknown");
   });
-});
-
-test.each([
-  ["copies at a low priority", {}, 60],
-  ["copies at its usual priority", { yieldsFor: 0 }, 6],
-  ["has got its priority back", { yieldsFor: 3 }, 6],
-  ["has become a member", { role: "member" }, 6],
-  ["is lost with its node", { agentRunsFor: 10 }, 6],
-])("a silent replica that %s counts as down after its timeout", (_, change, timeoutSeconds) => {
-  const { role, yieldsFor, agentRunsFor } = { role: "learner", yieldsFor: 10, agentRunsFor: 100, ...change };
-  registry.close();
-  vi.useFakeTimers({ now: 1e12 });
-  onTestFinished(() => void vi.useRealTimers());
-  registry = newRegistry();
-  const replica = { server: "state-replica-4", component: "state-replica" } as const;
-  registry.expect([{ ...replica, node: "node-1" }]);
-  const lastReport = 10;
-  const states = Array.from({ length: 100 }, (_, second) => {
-    if (second <= agentRunsFor) registry.takeReport("node-1", report(server(replica)));
-    if (second <= lastReport) registry.takeHealth(health({ server: replica.server, role }));
-    if (second < yieldsFor) registry.noteYielding(replica.server);
-    vi.advanceTimersByTime(1_000);
-    return registry.server(replica.server)?.state;
-  });
-  expect(states.indexOf("down") + 1 - lastReport).toBe(timeoutSeconds);
 });
 
 describe("a health report of a server", () => {

@@ -15,7 +15,6 @@ import type {
   ServerReport,
   ServerState,
 } from "@redoubt/shared";
-import { YIELD_MS, YIELD_SLOWDOWN } from "../../node-agent/requests/yield-cpu.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { REPORT_PERIOD_MS, RESTING_REPORT_PERIOD_MS } from "../../runtime/report-period.ts";
@@ -233,18 +232,6 @@ export class Registry {
     if (view) this.#judge(view);
   }
 
-  /** Its agent has been asked to lower its CPU priority. */
-  noteYielding(server: ServerName): void {
-    const view = this.#servers.get(server);
-    if (view && view.state !== "down") view.yieldsUntilMs = this.#clock.at(performance.now()) + YIELD_MS;
-  }
-
-  /** A server that this manager has slowed down may report late, as long as no fault tolerance relies on it. */
-  #reportPeriodOf({ node, unready, healthAtMs, yieldsUntilMs = 0 }: ServerView): number {
-    const isSlowed = healthAtMs < yieldsUntilMs && unready !== undefined && this.#nodes.get(node)?.state !== "down";
-    return isSlowed ? YIELD_SLOWDOWN * REPORT_PERIOD_MS : REPORT_PERIOD_MS;
-  }
-
   #takeServerReport(node: string, report: ServerReport): void {
     const view = this.#servers.get(report.server);
     if (!view || view.node !== node) return;
@@ -289,7 +276,7 @@ export class Registry {
       stoppedBy: this.#memory.value.placement.find(({ server }) => server === view.server)?.endedBy,
       discarded: this.#memory.value.discarded.includes(`${view.server} ${running?.incarnation}`),
       health: isHeard
-        ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: this.#reportPeriodOf(view) }
+        ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: REPORT_PERIOD_MS }
         : undefined,
       runningMs: now - view.runningSinceMs,
     });

@@ -56,8 +56,6 @@ export interface ServerView {
   /** Why it could not take over from another server, although it runs. */
   unready?: string | undefined;
   progress?: TaskProgress | undefined;
-  /** Until when it runs at a low CPU priority, on the observer's clock. */
-  yieldsUntilMs?: number;
 }
 
 /** Why a server cannot write its journal, by its own report or by the disk check. */

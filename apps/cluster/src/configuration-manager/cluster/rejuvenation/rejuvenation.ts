@@ -19,7 +19,6 @@ import type { RestartCheck, RestartTarget } from "./restart-check.ts";
 import { RestartGuard } from "./restart-guard.ts";
 import { ToleranceTimeline } from "./tolerance-timeline.ts";
 import type { RenewalRound } from "./types.ts";
-import { type YieldingParts, yieldCopies } from "./yielding-copies.ts";
 import type { MemoryPart } from "../../storage/memory.ts";
 
 /** The polling interval while a process is being replaced, because the next ones wait for it. */
@@ -34,7 +33,6 @@ const NEXT = queued("waiting for the next process that can be restarted safely")
 export interface RejuvenationParts extends BaseParts<"server" | "cluster" | "membership" | "registry"> {
   readonly memory: MemoryPart<"rejuvenation">;
   readonly jobs: JobRunner;
-  readonly agents: YieldingParts["agents"];
   readonly degrees: Pick<Degrees, "statusOf" | "surge">;
   readonly admission: Pick<MemberAdmission, "release" | "endRelease" | "waitsFor" | "historyObstacle">;
   readonly restartProblem: RestartCheck;
@@ -192,7 +190,6 @@ export class Rejuvenation {
   }
 
   async #poll(): Promise<void> {
-    yieldCopies(this.#parts, this.#parts.jobs.clock.now());
     if (this.jobs.running.length > 0) return;
     this.#postponed = await this.#startNext();
     if (this.#isInProgress || this.#postponed?.state === "blocked") this.#job();
