@@ -19,8 +19,8 @@ const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", "--heap-growing-p
  */
 const REQUEST_PATH_FLAGS = [...KEEPING, "--no-allocation-site-pretenuring"];
 const BACKGROUND_FLAGS = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
-/** With a smaller young generation, collections take 40 % of an export. It grows only under load, and `tidy.ts` shrinks it. */
-const MANAGER_FLAGS = ["--max-semi-space-size=8", "--heap-growing-percent=30"];
+/** With less room, collections take a third of an export. The heap grows only under load, and `tidy.ts` shrinks it. */
+const MANAGER_FLAGS = ["--max-semi-space-size=8", "--heap-growing-percent=100"];
 /** Prisma's compiler runs once per kind of query, so optimizing it costs more than it saves. */
 const WITH_DATABASE = ["--no-wasm-tier-up", "--no-wasm-dynamic-tiering"];
 

@@ -7,7 +7,7 @@ const MIB = 1024 * 1024;
 export const SETTING_DEFAULTS = {
   scrubPeriodMs: 7 * DAY_MS,
   scrubBytesPerSecond: 4 * MIB,
-  transferBytesPerSecond: 32 * MIB,
+  transferBytesPerSecond: 128 * MIB,
   keepSegments: 4,
   retentionMs: undefined,
   acceptanceFaultsTolerated: 0,

@@ -69,8 +69,9 @@ export class ConfidentialTexts {
 
   /** Call with verified versions that come from a snapshot. */
   loaded(versions: readonly { readonly object: string; readonly bytes: string }[]): void {
-    for (const { object, bytes } of versions) {
-      const value = this.#index.isWatched(object) ? parse(bytes) : undefined;
+    for (const version of versions) {
+      const { object } = version;
+      const value = this.#index.isWatched(object) ? parse(version.bytes) : undefined;
       if (value !== undefined)
         this.#index.take(object, value === null ? undefined : this.#index.textsOf(object, value));
     }

@@ -16,7 +16,8 @@ import { type ClusterFile, readClusterFile } from "../runtime/configuration/clus
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
 import { portsOf } from "../runtime/ports.ts";
-import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
+import { handleSignals } from "../runtime/async/signals.ts";
+import { ServerProcess } from "../runtime/server-process.ts";
 import { AuditLog } from "./access/audit/audit.ts";
 import { AuditHead } from "./access/audit/audit-head.ts";
 import { readRetiredKeys } from "./access/audit/retired-keys.ts";

@@ -111,6 +111,11 @@ export class ServerProcess {
     return this.#peers;
   }
 
+  /** The manager will soon remove this server. */
+  get isTemporary(): boolean {
+    return this.peers.some(({ server, isTemporary }) => server === this.environment.server && isTemporary);
+  }
+
   /** The primary configuration manager, as last announced. */
   get manager(): ServerName | undefined {
     return this.#fence.manager;
@@ -377,24 +382,4 @@ export class ServerProcess {
     if (!existsSync(file)) return undefined;
     return (JSON.parse(readFileSync(file, "utf8")) as { directory?: DirectoryMessage }).directory;
   }
-}
-
-/** Shuts down gracefully on SIGTERM and SIGINT, and exits immediately on an uncaught error. */
-export function handleSignals(server: ServerProcess): void {
-  let isStopping = false;
-  const end = (): void => {
-    if (!isStopping) void server.stop().finally(() => process.exit(0));
-    isStopping = true;
-  };
-  // An agent repeats the signal with each new order, which must not cut the last checkpoint short.
-  process.on("SIGTERM", end);
-  process.once("SIGINT", end);
-  process.on("uncaughtException", (error) => {
-    server.log.fatal({ error: error.stack }, "uncaught exception");
-    process.exit(70);
-  });
-  process.on("unhandledRejection", (reason) => {
-    server.log.fatal({ error: reason instanceof Error ? reason.stack : reason }, "unhandled rejection");
-    process.exit(70);
-  });
 }

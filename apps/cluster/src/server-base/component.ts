@@ -11,7 +11,8 @@ import { type LoadedApplication, loadApplication } from "../applications/load-ap
 import type { ServerEnvironment } from "../env.ts";
 import { readableFiles } from "../runtime/data-layout.ts";
 import { createHasher } from "../runtime/hasher.ts";
-import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
+import { handleSignals } from "../runtime/async/signals.ts";
+import { ServerProcess } from "../runtime/server-process.ts";
 import { ServedApplications } from "./served-applications.ts";
 
 const commonSettings = z.object({

@@ -1,41 +1,30 @@
 /** Paces and measures the rebuild of a master that is new, or has lost its journal, its state or its database. */
 import type { StateMaster } from "@redoubt/protocol";
-import type { Logger } from "pino";
+import type { ServerProcess } from "../runtime/server-process.ts";
 import type { MasterMetadata } from "./database/master-metadata.ts";
 
-/** A temporary master fills its database after all if the manager stops calling it temporary for this long. */
-const TEMPORARY_MS = 10_000;
+type Server = Pick<ServerProcess, "log" | "isTemporary">;
 
 export class Rebuild {
   readonly #core: StateMaster;
   readonly #metadata: MasterMetadata;
-  readonly #log: Logger;
+  readonly #server: Server;
   readonly #startedAt = performance.now();
   /** Milliseconds from startup until the rebuild finished; undefined before that. */
   #ms: number | undefined;
   readonly #wasVoter: boolean;
-  #temporaryUntil = 0;
 
   /** Construct after the journal has been replayed. */
-  constructor(core: StateMaster, metadata: MasterMetadata, log: Logger) {
+  constructor(core: StateMaster, metadata: MasterMetadata, server: Server) {
     this.#core = core;
     this.#metadata = metadata;
-    this.#log = log;
+    this.#server = server;
     this.#wasVoter = core.status().isVoter;
-  }
-
-  /** The manager will soon remove this master again. */
-  noteTemporary(): void {
-    this.#temporaryUntil = performance.now() + TEMPORARY_MS;
-  }
-
-  get #isTemporary(): boolean {
-    return performance.now() < this.#temporaryUntil;
   }
 
   /** The vote comes first, because the copy would compete with the snapshot. */
   get mayFillDatabase(): boolean {
-    return this.#core.status().isVoter && !this.#isTemporary;
+    return this.#core.status().isVoter && !this.#server.isTemporary;
   }
 
   /** Zeros while nothing was rebuilt; for health reports, once a second. */
@@ -47,12 +36,12 @@ export class Rebuild {
     if (isComplete && wasNeeded && this.#ms === undefined) {
       this.#ms = Math.round(performance.now() - this.#startedAt);
       const rebuilt = { ms: this.#ms, stateBytes: snapshotBytes, rows, rowBytes: bytes };
-      this.#log.info(rebuilt, "rebuilt from the other masters; this master votes and its database is complete");
+      this.#server.log.info(rebuilt, "rebuilt from the other masters; this master votes and its database is complete");
     }
     return {
       rebuilding: Number(isCopying || (wasNeeded && this.#ms === undefined)),
       fillsDatabase: Number(isCopying),
-      isTemporary: Number(this.#isTemporary),
+      isTemporary: Number(this.#server.isTemporary),
       rebuildMs: this.#ms ?? 0,
       rebuildStateBytes: snapshotBytes,
       rebuildRows: rows,

@@ -34,6 +34,7 @@ import {
   openServerJournal,
   secureRandom,
 } from "../server-base/component.ts";
+import { reportAdmission } from "../server-base/admission-report.ts";
 import { reportReplay } from "../server-base/replay-progress.ts";
 import { openServerStore } from "../server-base/server-store.ts";
 import { keepMasterDatabase } from "./database/master-database.ts";
@@ -138,10 +139,9 @@ async function run(basis: ComponentBasis): Promise<void> {
   server.onStop(() => driver.stop());
   server.log.info({ ...(await driver.start()), ...core.status() }, "journal replayed");
   const queries = { core, metadata, store: database.store, openingTimes: new OpeningTimes() };
-  rebuild = new Rebuild(core, metadata, server.log);
+  rebuild = new Rebuild(core, metadata, server);
   await server.open({
     onMessage: (from, message) => {
-      if (message.kind === "changeMasters" && message.temporary?.includes(self)) rebuild.noteTemporary();
       if (message.kind === "rows") fetcher.received(from.server, message);
       else if (message.kind === "fetchRows") {
         const form = message.asStored ? "stored" : "plain";
@@ -161,6 +161,7 @@ async function run(basis: ComponentBasis): Promise<void> {
   });
   server.onStop(() => handOver(core, driver));
   database.start();
+  reportAdmission(server, () => core.status().isVoter);
   server.reportHealth(() => ({
     ready: true,
     role: roleOf(core),

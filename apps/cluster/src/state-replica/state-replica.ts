@@ -4,6 +4,7 @@ import type { ServerName, ToStateReplica } from "@redoubt/shared";
 import { createApplicationPort } from "../applications/application-port.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { reportAdmission } from "../server-base/admission-report.ts";
 import { openComponent } from "../server-base/component.ts";
 import { HistoryGathering } from "./joining/history-gathering.ts";
 import { openReplica } from "./open-replica.ts";
@@ -61,6 +62,7 @@ export async function runStateReplica(
       replica.driver.input({ kind: "message", from, message: message as ToStateReplica });
     },
   });
+  reportAdmission(server, () => replica.core.transfer.state === "member");
   server.reportHealth(() => {
     const health = replica.health();
     return { ...health, counters: { ...health.counters, ...gathering.counters() } };

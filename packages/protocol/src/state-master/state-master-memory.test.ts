@@ -233,3 +233,10 @@ describe("with small windows and databases", () => {
     expect(cluster.primary()?.status().truncatedThrough).toBeLessThan(10);
   });
 });
+
+test("a scan gets the C1 of the newest version only if it names that version", () => {
+  const heads = new HeadTable(memorySpace());
+  heads.set("a", { number: 300, epoch: 1, slot: 2, c1: digest(1), c2: digest(2) });
+  const found = [heads.uncheckedC1("a", 300), heads.uncheckedC1("a", 299), heads.uncheckedC1("b", 300)];
+  expect(found).toEqual([digest(1), undefined, undefined]);
+});

@@ -203,6 +203,10 @@ class StateMasterCore implements StateMaster {
     return this.#context.state.heads.get(object);
   }
 
+  uncheckedC1(object: string, number: number) {
+    return this.#context.state.heads.uncheckedC1(object, number);
+  }
+
   outcome(requestId: RequestId): RequestOutcome {
     return this.#context.state.outcomes.get(requestId) ?? { kind: "unknown" };
   }

@@ -222,6 +222,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   readonly stream: Pick<DecisionStream, "chunk">;
   placement(): PlacementEntry[];
   objectHead(object: string): ObjectHead | undefined;
+  /** The C1 of the newest version, if that has this number. It may be corrupt. */
+  uncheckedC1(object: string, number: number): Digest | undefined;
   outcome(requestId: RequestId): RequestOutcome;
   primaryLease(component: "traffic-regulator" | "configuration-manager"): PrimaryLease | undefined;
   /**

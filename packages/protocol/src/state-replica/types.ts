@@ -36,7 +36,8 @@ import type { StateSnapshotPlan } from "./joining/state-snapshot.ts";
 import type { AccessLog } from "./reads/accesses.ts";
 import type { SweepEvent, SweepOrder } from "./scrub/sweep-reader.ts";
 import type { JournalBase } from "./storage/snapshot.ts";
-import type { ByteRange, SnapshotVersion } from "./storage/snapshot-format.ts";
+import type { LoadedVersion } from "./storage/row-conversions.ts";
+import type { ByteRange } from "./storage/snapshot-format.ts";
 
 export interface StateReplicaDependencies {
   readonly hasher: Hasher;
@@ -166,7 +167,7 @@ export type SnapshotEffect =
   /** Older snapshots, and the records before the base's `from`, are no longer needed. */
   | { readonly kind: "dropHistory"; readonly base: JournalBase }
   /** These versions enter the state without a journal record, for indexes that the driver keeps. */
-  | { readonly kind: "snapshotLoaded"; readonly versions: readonly SnapshotVersion[] };
+  | { readonly kind: "snapshotLoaded"; readonly versions: readonly LoadedVersion[] };
 
 /** A command for a scrub's reader (`sweep-reader.ts`). Commands with the same number belong to one sweep. */
 export interface SweepEffect {

@@ -32,6 +32,8 @@ export function compareKeys(one: string, other: string): number {
 export interface RowStore {
   /** @throws StoreDamagedError instead of returning a wrong row, or none where there should be one */
   get(key: string): Uint8Array | undefined;
+  /** A faster `get` for a scan in key order. The row may be corrupt, so only a reader that checks it by other means may get it. */
+  getUnchecked?(key: string): Uint8Array | undefined;
   /** The row must not change afterwards. */
   set(key: string, row: Row): void;
   delete(key: string): void;
@@ -75,3 +77,6 @@ export class MemoryRows implements RowStore {
     });
   }
 }
+
+export const uncheckedRow = (rows: RowStore, key: string): Uint8Array | undefined =>
+  rows.getUnchecked ? rows.getUnchecked(key) : rows.get(key);

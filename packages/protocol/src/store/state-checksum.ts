@@ -26,6 +26,12 @@ export class StateChecksum {
 
   #toggle(digest: Digest): void {
     putDigest(operand, 0, digest);
-    for (let at = 0; at < DIGEST_BYTES; at++) this.#bytes[at] = (this.#bytes[at] as number) ^ (operand[at] as number);
+    this.toggleBytes(operand, 0);
+  }
+
+  /** Adds or removes the C2 at this offset. */
+  toggleBytes(bytes: Uint8Array, from: number): void {
+    for (let at = 0; at < DIGEST_BYTES; at++)
+      this.#bytes[at] = (this.#bytes[at] as number) ^ (bytes[from + at] as number);
   }
 }

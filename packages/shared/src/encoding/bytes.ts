@@ -151,6 +151,16 @@ export class ByteWriter {
     return this;
   }
 
+  /** Appends a range of already encoded bytes. A view of a short one would cost more than the loop. */
+  copy(source: Uint8Array, from: number, length: number): this {
+    if (from + length > source.length) throw new RangeError("truncated");
+    if (length > SHORT_TEXT) return this.raw(source.subarray(from, from + length));
+    const at = this.#reserve(length);
+    const bytes = this.#bytes;
+    for (let index = 0; index < length; index++) bytes[at + index] = source[from + index] as number;
+    return this;
+  }
+
   /** 64 hexadecimal digits as 32 raw bytes, without a length. */
   digest(value: string): this {
     const at = this.#reserve(DIGEST_BYTES);

@@ -20,7 +20,7 @@ export interface PeerAddress {
   readonly component: Component;
   readonly address: string;
   readonly port: number;
-  /** A replica that is removed again after a rejuvenation or a move, and fetches no history. */
+  /** It is being removed, or will be after a rejuvenation or a move, and so fetches no history. */
   readonly isTemporary?: true;
 }
 

@@ -7,7 +7,7 @@ import type { Mark } from "./retention.ts";
 export const HISTORY_ITEMS_MAX = 256;
 
 /** A listing with fewer objects is the last. */
-export const LISTED_OBJECTS_MAX = 1_024;
+export const LISTED_OBJECTS_MAX = 4_096;
 
 /** Manager → master. */
 export type HistoryQuestion =

@@ -189,8 +189,6 @@ export type ChangeMastersMessage = {
   readonly masters: readonly ServerName[];
   /** Replicas that are down while they leave their group. Settlements do not wait for them. */
   readonly failedReplicas?: readonly ServerName[];
-  /** Masters that will soon be removed again. They leave their databases empty while this is repeated. */
-  readonly temporary?: readonly ServerName[];
 };
 /** Master → master, outside the cores: requests database rows after a slot, to repair a database that lost some. */
 export type FetchRowsMessage = {

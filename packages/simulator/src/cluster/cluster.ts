@@ -316,4 +316,5 @@ const replicaSettings = (
   journalIdentity: digestText(hasher, "journal", journal),
   keepsEverything: true,
   scrubPeriodMs,
+  transferBytesPerSecond: 32 * 1024 * 1024,
 });

@@ -118,16 +118,15 @@ async function append(
   const file = await open(path, "a", 0o600);
   try {
     let count = 0;
+    let unwritten = start;
     for (let after: string | null = ""; after !== null; ) {
-      const page: { text: string; objects: number; next: string | null } = await data.exportPage.query({
-        id,
-        type,
-        after,
-      });
-      await file.appendFile(after === "" ? start + page.text : page.text);
+      const asked: ReturnType<typeof data.exportPage.query> = data.exportPage.query({ id, type, after });
+      const [page] = await Promise.all([asked, file.appendFile(unwritten)]);
+      unwritten = page.text;
       count += page.objects;
       after = page.next;
     }
+    await file.appendFile(unwritten);
     await file.sync();
     return count;
   } finally {

@@ -20,6 +20,9 @@ const AFTER = "\u{10ffff}";
 /** The cores cache what is hot, and the operating system caches the files, so a block cache would only churn. */
 const AS_TEXT = { keyEncoding: "utf8", valueEncoding: "utf8", fillCache: false } as const;
 const AS_BYTES = { keyEncoding: "utf8", valueEncoding: "buffer", fillCache: false } as const;
+/** A scan reads several rows of each block. */
+const SCANNED = { ...AS_BYTES, fillCache: true } as const;
+const BLOCK_CACHE_BYTES = 256 * 1024;
 /** The default, because a `put` copies any options that it is given. The binding takes text as well as bytes. */
 const AS_GIVEN = {
   name: "as-given",
@@ -51,11 +54,10 @@ const checksumOf = (key: string, row: Uint8Array): string =>
 const fits = (checksum: string | undefined, key: string, row: Uint8Array | undefined): boolean =>
   checksum === (row && checksumOf(key, row)) || (row?.length === 0 && checksum === "0");
 
-function checked(rows: readonly Entry[], checksums: readonly (readonly [string, string])[]): Entry[] {
+/** A checksum covers its key, so one that belongs to another row does not fit. */
+function checked(rows: readonly Entry[], checksums: readonly string[]): Entry[] {
   const entries = rows.map(([key, row]): Entry => [key.slice(1), row]);
-  const isIntact = entries.every(
-    ([key, row], index) => checksums[index]?.[0] === CHECKSUM + key && fits(checksums[index][1], key, row),
-  );
+  const isIntact = entries.every(([key, row], index) => fits(checksums[index], key, row));
   if (!isIntact || checksums.length !== rows.length) throw new StoreDamagedError("a row does not match its checksum");
   return entries;
 }
@@ -84,6 +86,7 @@ export class CheckedLevel {
       valueEncoding: AS_GIVEN,
       writeBufferSize: Math.ceil(memoryBytes / 2),
       maxFileSize: 8 * 1024 * 1024,
+      cacheSize: BLOCK_CACHE_BYTES,
       blockSize: 2_048,
     });
     await openWithLowPriority(
@@ -116,6 +119,10 @@ export class CheckedLevel {
     return row;
   }
 
+  getUnchecked(key: string): Buffer | undefined {
+    return key.length > KEY_MAX ? undefined : this.#level.getSync<string, Buffer>(ROW + key, SCANNED);
+  }
+
   /** Atomic, and not synced. One call at a time. */
   async write(changes: Changes): Promise<void> {
     const batch = this.#level.batch();
@@ -141,19 +148,19 @@ export class CheckedLevel {
   /** The rows with this prefix, in key order. Without a snapshot, take only one page, while no write is running. */
   async *pages(prefix: string, from: string | undefined, snapshot?: LevelSnapshot): AsyncGenerator<Entry[], undefined> {
     let after = from;
-    const open = <Value>(range: string, encoding: object, highWaterMarkBytes: number) => {
+    const optionsFor = (range: string, encoding: object, highWaterMarkBytes: number) => {
       const first = after === undefined ? { gte: range + prefix } : { gt: range + after };
-      return this.#level.iterator<string, Value>({
+      return {
         ...encoding,
         ...first,
         lt: range + prefix + AFTER,
         highWaterMarkBytes,
         snapshot,
-      });
+      };
     };
     for (;;) {
-      const rows = open<Buffer>(ROW, AS_BYTES, PAGE_BYTES);
-      const checksums = open<string>(CHECKSUM, AS_TEXT, PAGE_ROWS * 4 * KEY_MAX);
+      const rows = this.#level.iterator<string, Buffer>(optionsFor(ROW, AS_BYTES, PAGE_BYTES));
+      const checksums = this.#level.values<string, string>(optionsFor(CHECKSUM, AS_TEXT, PAGE_BYTES));
       try {
         for (let count = 0; count < PAGES_PER_ITERATOR; count++) {
           const read = await rows.nextv(PAGE_ROWS);

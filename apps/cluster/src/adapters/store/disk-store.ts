@@ -106,6 +106,15 @@ export class DiskStore implements RowStore {
     return undefined;
   }
 
+  getUnchecked(key: string): Uint8Array | undefined {
+    if (this.#changed(key) !== undefined) return this.get(key);
+    try {
+      return this.#level.getUnchecked(key);
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+  }
+
   #changed(key: string): Row | null | undefined {
     let row = this.#changes.get(key);
     for (let index = 0; row === undefined && index < this.#committing.length; index++)

@@ -28,7 +28,7 @@ export async function* withChanges(
     const rows: ViewedRow[] = [];
     for (const entry of page) {
       takeThrough(entry[0], rows);
-      if (!changes.has(entry[0])) rows.push(entry);
+      if (keys[next - 1] !== entry[0]) rows.push(entry);
     }
     yield rows;
   }

@@ -204,7 +204,7 @@ export class Membership {
     for (const { server } of directory.peers) this.sendDirectory(server);
   }
 
-  /** Tells these replicas that they are temporary, and all others that they are not. */
+  /** Tells these servers that they are temporary, and all others that they are not. */
   markTemporary(servers: readonly ServerName[]): void {
     if (servers.join() === this.#temporary.join()) return;
     this.#temporary = servers;

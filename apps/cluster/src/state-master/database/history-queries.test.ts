@@ -27,7 +27,13 @@ beforeAll(async () => {
   const stream = { chunk: (after: number) => (after < SLOTS ? undefined : { through: after, slots: [] }) };
   sources = {
     store: database.store,
-    core: { decidedThrough: SLOTS, horizon: undefined, objectHead: () => undefined, stream },
+    core: {
+      decidedThrough: SLOTS,
+      horizon: undefined,
+      objectHead: () => undefined,
+      uncheckedC1: () => undefined,
+      stream,
+    },
   };
 }, TIMEOUT_MS);
 
@@ -64,8 +70,10 @@ test("a listing has the objects after a name, and the C1 only of those that have
   const slot = Math.max(...names.map((name) => heads.get(name)?.slot ?? 0));
   const question = { kind: "versionsAt", objects: [], slot, index: 0 } as const;
   const list = async (objectHead: HistorySources["core"]["objectHead"]) => {
+    const uncheckedC1 = (object: string, number: number) =>
+      objectHead(object)?.number === number ? objectHead(object)?.c1 : undefined;
     const listing = { prefix: "account/", after: "account/1" };
-    return (await versionsAt({ ...sources, core: { ...sources.core, objectHead } }, { ...question, listing })).listing;
+    return (await versionsAt({ ...sources, core: { ...sources.core, uncheckedC1 } }, { ...question, listing })).listing;
   };
   const checksums = names.map((name) => (heads.get(name)?.slot === slot ? null : heads.get(name)?.c1));
   expect(checksums.some(Boolean)).toBe(true);

@@ -23,7 +23,7 @@ import { decisionsOf, rowsAfter } from "./row-fetcher.ts";
 import type { PackedSlot } from "./slot-payload.ts";
 
 export interface HistorySources {
-  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "objectHead" | "stream">;
+  readonly core: Pick<StateMaster, "decidedThrough" | "horizon" | "objectHead" | "uncheckedC1" | "stream">;
   readonly store: MasterStore | undefined;
 }
 
@@ -133,8 +133,7 @@ async function listObjects(
   const heads = await databaseOf(sources).listHeads(prefix, LISTED_OBJECTS_MAX, after);
   const checksums: (Digest | null)[] = [];
   for (const [object, number, writtenIn] of heads) {
-    const known = writtenIn < slot ? sources.core.objectHead(object) : undefined;
-    checksums.push(known?.number === number ? known.c1 : null);
+    checksums.push((writtenIn < slot && sources.core.uncheckedC1(object, number)) || null);
     // Each look-up may read the disk, and Paxos must not wait for all of them.
     if (checksums.length % HISTORY_ITEMS_MAX === 0) await nextTurn();
   }

@@ -114,9 +114,12 @@ export class ReplicaHistory {
     else if (effect.kind === "dropSnapshot")
       await this.#remove(effect.slot).catch(warn("a snapshot could not be removed"));
     else if (effect.kind === "writeView") {
+      const startedAt = performance.now();
       const snapshot = await supplied
         ?.write(effect.plan)
         .catch(warn("a snapshot for a new replica could not be written"));
+      if (snapshot)
+        log.info({ ...snapshot, ms: Math.round(performance.now() - startedAt) }, "wrote a snapshot for a new replica");
       input({ kind: "viewWritten", slot: effect.plan.slot, snapshot });
     } else {
       const bytes = await this.#useFile(effect).catch((error) =>

@@ -17,6 +17,8 @@ import { appendLater, commitSwitch, gatheringFolder, prepareFolder, removeFolder
 const PROGRAM = new URL("../../servers/gather-thread.cjs", import.meta.url);
 const MEMORY_MEGABYTES = 1_024;
 const POLL_MS = 1_000;
+/** Replicas that join together are admitted within this time, and should get the CPU first. */
+const HEAD_START_MS = 3_000;
 const RETRY_MS = 10_000;
 /** So few records are copied and replayed in a moment, while the replica is closed. */
 const LAST_RECORDS_MAX = 1_000;
@@ -42,6 +44,7 @@ export class HistoryGathering {
   #thread: Worker | undefined;
   #slot: Slot = 0;
   #failures = 0;
+  #hasWaited = false;
 
   constructor(parts: GatheringParts) {
     const { layout, environment } = parts.basis.server;
@@ -61,8 +64,7 @@ export class HistoryGathering {
   }
 
   get #isTemporary(): boolean {
-    const { peers, environment } = this.#parts.basis.server;
-    return peers.some(({ server, isTemporary }) => server === environment.server && isTemporary);
+    return this.#parts.basis.server.isTemporary;
   }
 
   get #mayRun(): boolean {
@@ -111,6 +113,10 @@ export class HistoryGathering {
 
   /** Resolves with the pause before the next step. */
   async #advance(missing: MissingHistory): Promise<number> {
+    if (!this.#hasWaited) {
+      this.#hasWaited = true;
+      return HEAD_START_MS;
+    }
     const order = await this.#orderFor(missing);
     const result = await this.#runThread(order);
     if (!result) return POLL_MS;

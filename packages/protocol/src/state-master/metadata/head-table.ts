@@ -2,8 +2,8 @@
  * Every object's newest verified version, as one row of about 70 bytes. It holds only what is needed to validate the
  * next version; the rest is in Postgres.
  */
-import { assert, ByteReader, ByteWriter, type Digest } from "@redoubt/shared";
-import { type LazyRow, MemoryRows, type RowStore } from "../../store/row-store.ts";
+import { assert, ByteReader, ByteWriter, DIGEST_BYTES, type Digest } from "@redoubt/shared";
+import { type LazyRow, MemoryRows, type RowStore, uncheckedRow } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
 import type { ObjectHead } from "../types.ts";
 import { NameFilter } from "../../store/name-filter.ts";
@@ -86,6 +86,16 @@ export class HeadTable {
     this.#newer.set(object, head);
     this.#newerBytes += HEAD_BYTES + ENTRY_BYTES + object.length;
     return head ?? undefined;
+  }
+
+  /** For a scan, which must not displace the cache. A corrupt C1 is harmless there, because no value matches it. */
+  uncheckedC1(object: string, number: number): Digest | undefined {
+    const row = uncheckedRow(this.#rows, this.#prefix + object);
+    if (!row) return undefined;
+    const reader = new ByteReader(row);
+    reader.skip(DIGEST_BYTES);
+    const c1 = reader.digest() as Digest;
+    return readVarint(reader) === number ? c1 : undefined;
   }
 
   /** 0 for an object without a version. */

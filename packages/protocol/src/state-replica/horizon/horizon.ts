@@ -17,9 +17,9 @@ import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import { sourcesOf } from "../scrub/sources.ts";
 import { type BaseSnapshot, type JournalBase, type JournalMark, Snapshot } from "../storage/snapshot.ts";
-import { decodePart, type SnapshotManifest } from "../storage/snapshot-format.ts";
+import type { SnapshotManifest } from "../storage/snapshot-format.ts";
 import type { VerifiedState } from "../storage/verified-state.ts";
-import { endEpochsThrough, installSnapshot, loadVersions } from "./install.ts";
+import { endEpochsThrough, installSnapshot, loadPart } from "./install.ts";
 import type { BuildResult } from "./snapshot-builder.ts";
 import { SnapshotCheck } from "./snapshot-check.ts";
 
@@ -155,7 +155,7 @@ export class HorizonKeeper {
     this.#check = new SnapshotCheck(replica, horizon, {
       part(later, bytes) {
         if (!objects) return;
-        loadVersions(replica, later, objects, decodePart(bytes));
+        loadPart(replica, later, objects, bytes);
         if (replica.transfer.join) replica.transfer.join.loadedBytes += bytes.length;
       },
       ended: (later, manifest) => {

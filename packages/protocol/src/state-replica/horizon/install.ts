@@ -2,18 +2,15 @@
 import { OBJECT_CLUSTERS, type Slot } from "@redoubt/shared";
 import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
+import { rowsOfPart } from "../storage/row-conversions.ts";
 import type { JournalBase } from "../storage/snapshot.ts";
-import type { SnapshotManifest, SnapshotVersion } from "../storage/snapshot-format.ts";
-import { Head, storedFrom, type VerifiedState } from "../storage/verified-state.ts";
+import type { SnapshotManifest } from "../storage/snapshot-format.ts";
+import type { VerifiedState } from "../storage/verified-state.ts";
 
-/** Record 0 is before every snapshot's base, so the history of these objects is looked up in the snapshot. */
-export function loadVersions(
-  { hasher }: Replica,
-  step: Step,
-  objects: VerifiedState,
-  versions: readonly SnapshotVersion[],
-): void {
-  for (const version of versions) objects.replace(undefined, new Head(storedFrom(hasher, version), version.c2, 0));
+/** The part must be intact. */
+export function loadPart({ hasher }: Replica, step: Step, objects: VerifiedState, part: Uint8Array): void {
+  const versions = rowsOfPart(hasher, part);
+  for (const version of versions) objects.add(version);
   put(step, { kind: "snapshotLoaded", versions });
 }
 

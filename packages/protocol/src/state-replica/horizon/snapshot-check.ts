@@ -40,6 +40,8 @@ export class SnapshotCheck {
   readonly #replica: Replica;
   readonly #listener: CheckListener;
   #isCancelled = false;
+  /** The file lacked its manifest and its first part, so looking for the others would only read holes. */
+  #isEmpty = false;
   #fetch: Fetch | undefined;
   #peerIndex = 0;
   #failures = 0;
@@ -57,6 +59,7 @@ export class SnapshotCheck {
   begin(step: Step): void {
     this.#read(step, manifestRangeOf(this.snapshot), (later, bytes) => {
       const manifest = openManifest(this.#replica.hasher, this.snapshot, bytes);
+      this.#isEmpty = !manifest;
       if (manifest) this.#checkParts(later, manifest, 0);
       else this.#fetchManifest(later, new Uint8Array(this.snapshot.manifestBytes), 0);
     });
@@ -85,8 +88,13 @@ export class SnapshotCheck {
       this.#listener.ended(step, manifest);
       return;
     }
+    if (this.#isEmpty && first > 0) {
+      this.#fetchParts(step, manifest, first);
+      return;
+    }
     this.#read(step, rangeOf(run), (later, bytes) => {
       const intact = this.#takeIntact(later, run, bytes);
+      this.#isEmpty &&= intact === 0;
       if (intact === run.length) this.#checkParts(later, manifest, first + intact);
       else this.#fetchParts(later, manifest, first + intact);
     });

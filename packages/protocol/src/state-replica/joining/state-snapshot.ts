@@ -6,8 +6,8 @@ import type { Slot, SnapshotName } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import { PartWriter } from "../horizon/part-writer.ts";
 import type { ChainHeads } from "../scrub/sweep.ts";
-import { encodeManifest, encodeVersion, RUN_BYTES } from "../storage/snapshot-format.ts";
-import { decodeHeadRow } from "../storage/verified-state.ts";
+import { encodeManifest, RUN_BYTES } from "../storage/snapshot-format.ts";
+import { snapshotVersionOf } from "../storage/row-conversions.ts";
 
 export interface StateSnapshotPlan {
   readonly slot: Slot;
@@ -34,11 +34,7 @@ export class StateSnapshot {
 
   /** Takes the next rows, which must be in the order of `compareKeys`. */
   add(rows: Iterable<readonly [key: string, row: Uint8Array]>): FileWrite | undefined {
-    for (const [key, row] of rows) {
-      const { version, c2 } = decodeHeadRow(key.slice(this.#plan.prefix.length), row);
-      const { object, number, epoch, parent, bytes, requestId } = version;
-      this.#file.add(encodeVersion({ object, number, epoch, parent, bytes, requestId, executionServer: "", c2 }));
-    }
+    for (const [key, row] of rows) this.#file.add(snapshotVersionOf(key.slice(this.#plan.prefix.length), row));
     return this.#file.takeUnwritten(RUN_BYTES);
   }
 

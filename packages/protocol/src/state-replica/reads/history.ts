@@ -15,7 +15,7 @@ import {
   type WantedVersion,
 } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
-import { c1Input, summarize } from "../../digests.ts";
+import { summarize } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
@@ -53,8 +53,7 @@ function newestOf(store: ReplicaStore, objects: readonly string[]): Uint8Array[]
   const inputs: Uint8Array[] = [];
   let size = 0;
   for (const object of objects.slice(0, HISTORY_ITEMS_MAX)) {
-    const version = store.objects.verifiedHead(object)?.stored;
-    const input = version ? c1Input(version, version.requestId) : new Uint8Array();
+    const input = store.objects.verified.c1InputOf(object) ?? new Uint8Array();
     size += input.length;
     if (size > LIMITS.changeBytesMax) break;
     inputs.push(input);

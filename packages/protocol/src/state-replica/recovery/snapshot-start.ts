@@ -5,9 +5,9 @@
 import type { DamagedRecord, RecordNumber } from "../../core.ts";
 import { summarize } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
-import { installSnapshot, loadVersions } from "../horizon/install.ts";
+import { installSnapshot, loadPart } from "../horizon/install.ts";
 import type { JournalBase } from "../storage/snapshot.ts";
-import { openManifest, openPart, type SnapshotManifest } from "../storage/snapshot-format.ts";
+import { isIntactPart, openManifest, type SnapshotManifest } from "../storage/snapshot-format.ts";
 import type { VerifiedState } from "../storage/verified-state.ts";
 import { storedBatch } from "../storage/stored-batch.ts";
 import type { JournalledBatch, StateReplicaDurable } from "../types.ts";
@@ -42,9 +42,8 @@ export class SnapshotStart {
 
   part(replica: Replica, step: Step, index: number, bytes: Uint8Array | undefined): void {
     const part = this.#manifest?.parts[index];
-    const versions = part && openPart(replica.hasher, part, bytes);
-    if (!versions || index !== this.#intactParts) return;
-    loadVersions(replica, step, this.#objects, versions);
+    if (!part || !isIntactPart(replica.hasher, part, bytes) || index !== this.#intactParts) return;
+    loadPart(replica, step, this.#objects, bytes);
     this.#intactParts++;
   }
 

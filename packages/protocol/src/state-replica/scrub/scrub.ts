@@ -21,7 +21,7 @@ import type { SweepEvent, SweepOrder, SweepPlan } from "./sweep-reader.ts";
 /** A reader that is silent for this long (a hung disk) is abandoned. */
 const READER_TIMEOUT_MS = 10 * 60_000;
 /** Scrub rate of a replica that is not a member yet, and its pause between passes. */
-const CATCH_UP_BYTES_PER_SECOND = 64 * 1024 * 1024;
+const CATCH_UP_BYTES_PER_SECOND = 512 * 1024 * 1024;
 const CATCH_UP_PAUSE_MS = 300;
 /** No pass for this long (or half a period) after a start, while others are waiting for the replica. */
 const SETTLING_MS = 10 * 60_000;

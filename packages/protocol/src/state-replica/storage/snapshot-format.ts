@@ -94,7 +94,7 @@ export function encodePart(versions: readonly EncodedVersion[]): Uint8Array {
   return writer.list(versions, ({ encoded }) => writer.raw(encoded)).finish();
 }
 
-const isIntact = (hasher: Hasher, part: SnapshotPart, bytes: Uint8Array | undefined): bytes is Uint8Array =>
+export const isIntactPart = (hasher: Hasher, part: SnapshotPart, bytes: Uint8Array | undefined): bytes is Uint8Array =>
   bytes !== undefined && hasher.sha256(bytes) === part.digest;
 
 /** The part must be intact. */
@@ -135,7 +135,7 @@ export const openPart = (
   hasher: Hasher,
   part: SnapshotPart,
   bytes: Uint8Array | undefined,
-): SnapshotVersion[] | undefined => (isIntact(hasher, part, bytes) ? decodePart(bytes) : undefined);
+): SnapshotVersion[] | undefined => (isIntactPart(hasher, part, bytes) ? decodePart(bytes) : undefined);
 
 /** The parts from `first` on that are read together. Empty at the end of the file. */
 export function runFrom(parts: readonly SnapshotPart[], first: number): SnapshotPart[] {
@@ -160,7 +160,7 @@ export function intactParts(hasher: Hasher, run: readonly SnapshotPart[], bytes:
   let at = 0;
   for (const part of run) {
     const content = bytes?.subarray(at, at + part.length);
-    if (!isIntact(hasher, part, content)) break;
+    if (!isIntactPart(hasher, part, content)) break;
     intact.push(content);
     at += part.length;
   }

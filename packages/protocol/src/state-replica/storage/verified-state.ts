@@ -11,7 +11,6 @@ import {
   ByteReader,
   ByteWriter,
   type Digest,
-  numberInDigest,
   readDigest,
   readRequestId,
   type RequestId,
@@ -21,8 +20,9 @@ import {
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
 import { NameFilter } from "../../store/name-filter.ts";
-import { type LazyRow, type RowStore, StoreDamagedError } from "../../store/row-store.ts";
+import { type LazyRow, type RowStore, StoreDamagedError, uncheckedRow } from "../../store/row-store.ts";
 import { StateChecksum } from "../../store/state-checksum.ts";
+import { c1InputOf, type LoadedVersion, prefixOfC1 } from "./row-conversions.ts";
 
 /** The caller confirms a candidate against its record, so a forced collision costs a read and nothing else. */
 const REQUEST_DIGITS = 16;
@@ -35,9 +35,6 @@ export function storedFrom(hasher: Hasher, version: Omit<StoredVersion, "c1">): 
   const { object, number, epoch, parent, bytes, requestId } = version;
   return { object, number, epoch, parent, bytes, requestId, c1: computeC1(hasher, version, requestId) };
 }
-
-/** C1 is computed whenever a row is read, so the row needs only enough of it to compare. */
-const prefixOf = (c1: Digest): number => numberInDigest(c1, 0, 8);
 
 /** An object's newest verified version. */
 export class Head implements LazyRow {
@@ -63,12 +60,11 @@ export class Head implements LazyRow {
     writer.u8(Number(hasParent));
     if (hasParent) writer.integer(parent.number).integer(parent.epoch).digest(parent.c1);
     writer.integer(epoch).integer(this.record).digest(requestId).text(bytes);
-    return writer.digest(this.c2).u32(prefixOf(c1)).finish();
+    return writer.digest(this.c2).u32(prefixOfC1(c1)).finish();
   }
 }
 
-/** Does not compare C1. */
-export function decodeHeadRow(object: string, row: Uint8Array) {
+function decodeHead(hasher: Hasher, object: string, row: Uint8Array): Head {
   const reader = new ByteReader(row);
   const number = reader.integer();
   const parent =
@@ -78,13 +74,9 @@ export function decodeHeadRow(object: string, row: Uint8Array) {
   const epoch = reader.integer();
   const record = reader.integer();
   const version = { object, number, epoch, parent, requestId: readRequestId(reader), bytes: reader.text() };
-  return { version, record, c2: readDigest(reader), c1Prefix: reader.u32() };
-}
-
-function decodeHead(hasher: Hasher, object: string, row: Uint8Array): Head {
-  const { version, record, c2, c1Prefix } = decodeHeadRow(object, row);
+  const [c2, c1Prefix] = [readDigest(reader), reader.u32()];
   const stored = storedFrom(hasher, version);
-  if (c1Prefix !== prefixOf(stored.c1)) throw new StoreDamagedError(`${object} does not match its C1`);
+  if (c1Prefix !== prefixOfC1(stored.c1)) throw new StoreDamagedError(`${object} does not match its C1`);
   return new Head(stored, c2, record);
 }
 
@@ -138,11 +130,24 @@ export class VerifiedState {
     return row && decodeHead(this.#hasher, object, row);
   }
 
+  /** For a reader that compares the C1 itself. */
+  c1InputOf(object: string): Uint8Array | undefined {
+    const row = uncheckedRow(this.#rows, this.objectPrefix + object);
+    return row && c1InputOf(object, row);
+  }
+
   /** `before` is undefined for a new object. */
   replace(before: Head | undefined, head: Head): void {
     if (!before) this.#names.add(head.stored.object);
     this.checksum.replace(before?.c2, head.c2);
     this.#rows.set(this.objectPrefix + head.stored.object, head);
+  }
+
+  /** Adds an object of a snapshot. */
+  add({ object, row, c2At }: LoadedVersion): void {
+    this.#names.add(object);
+    this.checksum.toggleBytes(row, c2At);
+    this.#rows.set(this.objectPrefix + object, row);
   }
 
   /** Newest first, and only those from `first` on. */

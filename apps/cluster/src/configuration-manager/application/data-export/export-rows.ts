@@ -38,6 +38,10 @@ export function withMasks(value: unknown, fields: readonly string[], { schema }:
   };
 }
 
+/** A long key is stored as a hash, which cannot be decoded. */
+const decodedPart = (part: string): string | null =>
+  part.includes("%") ? tryOr(() => decodeURIComponent(part), null) : part;
+
 export class ExportRows {
   readonly #type: ObjectContract;
   readonly #omitted: readonly string[];
@@ -80,11 +84,15 @@ export class ExportRows {
   }
 
   #rowOf(object: string, value: unknown): Row {
-    const parts = object.slice(this.#type.type.length + 1).split("/");
-    // A long key is stored as a hash, which cannot be decoded.
-    const key = this.#keyParts.map((name, at) => [name, tryOr(() => decodeURIComponent(parts[at] ?? ""), null)]);
+    const keyText = object.slice(this.#type.type.length + 1);
+    const parts = this.#keyParts.length === 1 ? [keyText] : keyText.split("/");
+    const key: Record<string, unknown> = { $object: object };
+    for (const [at, column] of this.#keyParts.entries()) key[column] = decodedPart(parts[at] ?? "");
     const fields = this.#hasFields ? (value as Row) : { [VALUE_COLUMN]: value };
-    const row: Record<string, unknown> = { [OBJECT_COLUMN]: object, ...Object.fromEntries(key), ...fields };
+    // An assignment is faster than a spread, but would lose this one field.
+    const row: Record<string, unknown> = Object.hasOwn(fields, "__proto__")
+      ? { ...key, ...fields }
+      : Object.assign(key, fields);
     for (const name of this.#omitted) delete row[name];
     return row;
   }

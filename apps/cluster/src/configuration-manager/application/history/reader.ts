@@ -35,7 +35,6 @@ const PAGE_CHANGES = 1_024;
 /** While the cluster serves requests, a reader pauses after each page for this share of the time that the page took. */
 const PAUSE_SHARE = 0.4;
 const PAUSE_MS_MAX = 1_000;
-const PAGES_AHEAD = 4;
 
 export interface HistoryParts extends RecordSources {
   readonly state: Pick<StateLink, "masters" | "ask" | "replicas" | "readHistory" | "pendingOn">;
@@ -188,7 +187,7 @@ export class HistoryReader implements History {
       return listed.names.map((object, at) => [object, values[at] ?? found?.get(object)?.bytes ?? null]);
     };
     const list = (last: string): Promise<Listing> => this.#order.list(prefix, last, place);
-    yield* readPages({ list, read, pagesAhead: () => (this.#hasTraffic() ? 1 : PAGES_AHEAD) }, after);
+    yield* readPages({ list, read }, after);
   }
 
   /** For objects that changed in slots which the masters have compacted: the value that the next write replaced. */

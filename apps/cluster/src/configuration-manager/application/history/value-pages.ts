@@ -3,11 +3,12 @@ import { HISTORY_ITEMS_MAX, isAbsent, type ObjectListing } from "@redoubt/shared
 import type { Listing } from "./decided-order.ts";
 import type { History, ValuePage, ValuePages } from "./stream-types.ts";
 
+/** How many pages are read before the caller needs them. */
+const PAGES_AHEAD = 4;
+
 export interface PageSources {
   list(after: string): Promise<Listing>;
   read(listed: ObjectListing): Promise<ValuePage>;
-  /** How many pages may be read before the caller needs them. */
-  readonly pagesAhead: () => number;
 }
 
 /** The caller may leave before it needs the result. */
@@ -16,10 +17,7 @@ function unawaited<Value>(promise: Promise<Value>): Promise<Value> {
   return promise;
 }
 
-export async function* readPages(
-  { list, read, pagesAhead }: PageSources,
-  after: string,
-): AsyncGenerator<ValuePage, void> {
+export async function* readPages({ list, read }: PageSources, after: string): AsyncGenerator<ValuePage, void> {
   const ahead: Promise<ValuePage>[] = [];
   for (let listed: Promise<Listing> | undefined = list(after); listed !== undefined; ) {
     const listing: Listing = await listed;
@@ -27,7 +25,7 @@ export async function* readPages(
     for (let first = 0; first < listing.names.length; first += HISTORY_ITEMS_MAX) {
       const part = <Item>(items: readonly Item[]): Item[] => items.slice(first, first + HISTORY_ITEMS_MAX);
       ahead.push(unawaited(read({ names: part(listing.names), checksums: part(listing.checksums) })));
-      while (ahead.length > pagesAhead()) yield await (ahead.shift() as Promise<ValuePage>);
+      while (ahead.length > PAGES_AHEAD) yield await (ahead.shift() as Promise<ValuePage>);
     }
   }
   for (const page of ahead) yield await page;

@@ -71,7 +71,8 @@ export class Degrees {
       step: (job) => changeDegree(this.#partsFor(job.data), job),
       onChange: (job) => this.#announce(job),
       poll: () => {
-        parts.membership.markTemporary(this.surge.serversOf("state-replica"));
+        const leaving = parts.registry.servers.filter((view) => this.changeTo(view) === "leaving");
+        parts.membership.markTemporary([...this.surge.withoutHistory, ...leaving.map(({ server }) => server)]);
         return this.#noteLateSuccesses();
       },
       cancel: { needs: "degree.apply", run: ({ data }, actor) => this.stop(data.changeId, actor) },

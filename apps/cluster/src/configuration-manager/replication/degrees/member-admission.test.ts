@@ -117,13 +117,10 @@ describe("membership of state masters", () => {
   it("needs no history on temporary masters, unless there is only one regular master", () => {
     const known = five(4, 5);
     known.temporary = ["state-master-4", "state-master-5"];
-    known.admission.keepMasters();
-    expect(known.sent.at(-1)).toMatchObject(["state-master-5", { temporary: known.temporary }]);
     expect(known.admission.historyObstacle("state-master-1")).toBeUndefined();
     const single = Object.assign(new Known(), { temporary: ["state-master-2", "state-master-3"] });
     for (const server of single.temporary) single.rebuilding.add(server);
-    single.admission.keepMasters();
-    expect([single.sent, single.admission.historyObstacle("state-master-1")]).toEqual([[], expect.any(String)]);
+    expect(single.admission.historyObstacle("state-master-1")).toMatch("history");
   });
 
   it("is withdrawn from leaving masters before they are stopped", async () => {

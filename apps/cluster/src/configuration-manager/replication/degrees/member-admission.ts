@@ -76,14 +76,11 @@ export class MemberAdmission {
     const failedReplicas = this.#parts.registry
       .of("state-replica")
       .flatMap(({ server, state }) => (state === "down" && this.#leaving.has(server) ? server : []));
-    // A single master cannot be restarted unless the temporary ones have the history.
-    const temporary = this.#regularMasters > 1 ? this.#parts.temporaryMasters() : [];
-    if (this.#mastersWaitFor() === undefined && failedReplicas.length + temporary.length === 0) return;
+    if (this.#mastersWaitFor() === undefined && failedReplicas.length === 0) return;
     const message = {
       kind: "changeMasters",
       masters: this.#shrinkObstacle() === undefined ? this.#staying("state-master") : [],
       ...(failedReplicas.length > 0 && { failedReplicas }),
-      ...(temporary.length > 0 && { temporary }),
     } as const;
     for (const { server } of this.#parts.membership.of("state-master")) this.#parts.server.send(server, message);
   }

@@ -39,6 +39,13 @@ export class SurgeServers {
     return this.has(component) ? (this.#added.get(component) ?? []) : [];
   }
 
+  /** Those that need no history. A single regular master cannot be restarted unless the temporary ones have it. */
+  get withoutHistory(): ServerName[] {
+    const masters = this.serversOf("state-master");
+    const hasOthers = this.#degrees.wantedOf("state-master") - masters.length > 1;
+    return [...this.serversOf("state-replica"), ...(hasOthers ? masters : [])];
+  }
+
   /** Resolves once the change has started; rejects with the reason if surge servers cannot be added. */
   async begin(component: ServerComponent): Promise<void> {
     await this.#changeBy(component, countFor(component), policies.surgeStart);
