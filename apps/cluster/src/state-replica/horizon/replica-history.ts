@@ -24,6 +24,8 @@ import type { BuildMessage, BuildOrder } from "./snapshot-thread.ts";
 const PROGRAM = new URL("../../servers/snapshot-thread.cjs", import.meta.url);
 /** A ceiling. Only the lists of parts grow with the data, by about 1 % of its size. */
 const MEMORY_MEGABYTES = 1_024;
+/** A fetched snapshot is synced in steps of this size. One large sync would stall the journals on the same disk. */
+const SYNC_BYTES = 16 * 1024 * 1024;
 const DONE = new Uint8Array();
 
 export interface HistoryParts {
@@ -157,6 +159,7 @@ export class ReplicaHistory {
     if (effect.kind === "writeSnapshot") {
       const { slot, offset, bytes } = effect;
       await this.#folder.write(slot, offset, bytes);
+      if ((offset % SYNC_BYTES) + bytes.length >= SYNC_BYTES) await this.#folder.sync(slot);
       this.#fetched = { slot, bytes: bytes.length + (slot === this.#fetched.slot ? this.#fetched.bytes : 0) };
     } else {
       await this.#parts.journal.sync();

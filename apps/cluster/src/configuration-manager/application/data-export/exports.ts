@@ -1,6 +1,7 @@
 /** Exports in progress. Each reads the state as of one cursor, page by page, and holds the retention horizon meanwhile. */
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { type ContractJson, isReserved, type ObjectContract } from "@redoubt/application";
 import type { DecimalMark } from "@redoubt/shared";
 import { type Actor, AdministrationError } from "../../api/actor.ts";
@@ -37,6 +38,18 @@ export interface ExportRequest {
   readonly spreadsheet?: DecimalMark | undefined;
 }
 
+interface PageRequest {
+  readonly id: string;
+  readonly type: string;
+  readonly after: string;
+}
+
+export interface ExportPage {
+  readonly text: string;
+  readonly objects: number;
+  readonly next: string | null;
+}
+
 interface Running {
   readonly cursor: HistoryCursor;
   readonly format: ExportFormat;
@@ -49,6 +62,8 @@ interface Running {
   readonly idle: NodeJS.Timeout;
   /** That of the last page, unless a request is using it. */
   reader?: TypeReader | undefined;
+  /** The page that is written while the caller stores the last one. It is undefined if that failed. */
+  ahead?: (PageRequest & { readonly page: Promise<ExportPage | undefined> }) | undefined;
 }
 
 export class Exports {
@@ -111,9 +126,28 @@ export class Exports {
   }
 
   /** `after` is empty for a type's first page, and then the `next` of the page before. */
-  async page(request: { readonly id: string; readonly type: string; readonly after: string }, actor: Actor) {
+  async page(request: PageRequest, actor: Actor): Promise<ExportPage> {
+    const running = this.#use(request.id, actor);
+    const { ahead } = running;
+    running.ahead = undefined;
+    const prepared = await ahead?.page;
+    const isPrepared = prepared && ahead?.type === request.type && ahead.after === request.after;
+    const page = isPrepared ? prepared : await this.#read(running, request);
+    if (page.next !== null) {
+      const next = { ...request, after: page.next };
+      const read = () => (this.#running.has(request.id) ? this.#read(running, next) : undefined);
+      running.ahead ??= {
+        ...next,
+        page: nextTurn()
+          .then(read)
+          .catch(() => undefined),
+      };
+    }
+    return page;
+  }
+
+  async #read(running: Running, request: PageRequest): Promise<ExportPage> {
     const { id, after } = request;
-    const running = this.#use(id, actor);
     const { format, sensitive, types } = running;
     const { type, rows } = types.get(request.type) ?? {};
     if (!type || !rows) throw new AdministrationError("invalid", "type: expected one of this export's types", "type");
