@@ -1,3 +1,4 @@
+import { LISTED_OBJECTS_MAX } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { REPLICAS, StoredHistory } from "./stored-history.test-support.ts";
 
@@ -18,11 +19,14 @@ async function filled(count: number) {
   return { stored, cursor, read, expected: objects.map(([object, id]) => [object, `${id}`]) };
 }
 
-test.each([0, 1, 256, 1_024, 1_300])("each of %i objects is read once, in order, as it was", async (count) => {
-  const { read, expected } = await filled(count);
-  expect(await read()).toEqual(expected);
-  expect(await read("account/10099")).toEqual(expected.slice(100));
-});
+test.each([0, 1, 256, LISTED_OBJECTS_MAX, LISTED_OBJECTS_MAX + 276])(
+  "each of %i objects is read once, in order, as it was",
+  async (count) => {
+    const { read, expected } = await filled(count);
+    expect(await read()).toEqual(expected);
+    expect(await read("account/10099")).toEqual(expected.slice(100));
+  },
+);
 
 test.each([{ listsObjects: false }, { isCompacted: true }])("and likewise from a master with %j", async (master) => {
   const { stored, read, expected } = await filled(600);
