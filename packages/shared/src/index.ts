@@ -11,6 +11,7 @@ export * from "./encoding/stored-value.ts";
 export * from "./events/alert-topics.ts";
 export * from "./events/attempts.ts";
 export * from "./events/attribution.ts";
+export * from "./events/audit-summary.ts";
 export * from "./events/detectors.ts";
 export * from "./events/diagnosis.ts";
 export * from "./events/event-page.ts";

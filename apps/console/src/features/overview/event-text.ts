@@ -3,6 +3,7 @@
  * catalogue.
  */
 import {
+  auditSummary,
   checkTitle,
   type FeedEvent,
   type FeedEventKind,
@@ -63,7 +64,7 @@ const sentences: Sentences = {
       ? `Acceptance test suspect: “${checkTitle(check)}” of ${operation}. ${cause}`
       : `Circuit breaker closed for “${checkTitle(check)}” of ${operation}: ${cause}`,
   "alert.delivery": ({ channel, state, detail }) => `Alert by ${channel} ${state}: ${detail}`,
-  "audit.appended": ({ actor, action, subject }) => `${actor}: ${action} ${subject}`,
+  "audit.appended": (event) => `${event.actor}: ${auditSummary(event)}`,
 };
 
 export function sentenceOf(event: FeedEvent): string {

@@ -1,5 +1,6 @@
 /** The audit log: an entry is durable before the action it records may begin (I12). */
 import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
+import { auditSummary } from "@redoubt/shared";
 import {
   AdministrationError,
   type AuditCompletion,
@@ -13,7 +14,6 @@ import {
 import type { BaseParts } from "../../links/base-parts.ts";
 import { csvOf } from "./audit-export.ts";
 import type { AuditHead } from "./audit-head.ts";
-import { summaryOf } from "./audit-summary.ts";
 import type { AuditEntry, AuditExport, AuditFilter, AuditPage, AuditVerification, SignedAuditHead } from "./types.ts";
 
 const DAMAGED_HEAD =
@@ -90,7 +90,7 @@ export class AuditLog {
     return { finish, confirm };
   }
 
-  async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditCompletion): Promise<void> {
+  async #setResult(row: AuditRow, { outcome, summary = auditSummary(row), error }: AuditCompletion): Promise<void> {
     const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
     await this.#parts.database.answering((store) =>
       store.audit.setResult(result, (stored) => this.#head.seal(sealedFields(row, stored))),
@@ -208,7 +208,7 @@ function toEntry(row: AuditRowWithResult): AuditEntry {
     detail,
     previousHash: hex(previousHash),
     hash: hex(hash),
-    summary: row.result?.summary ?? summaryOf(row),
+    summary: row.result?.summary ?? auditSummary(row),
     outcome: auditOutcomes.find((outcome) => outcome === row.result?.outcome) ?? "unknown",
     error: row.result?.error ?? null,
   };

@@ -1,4 +1,4 @@
-/** One readable line for an audit entry whose procedure supplies none, and for entries of older versions. Pure. */
+/** One readable line for an audit event, and for an audit entry that was stored without one. Pure. */
 
 /** `%` stands for the entry's subject. */
 const PHRASES: Readonly<Record<string, string>> = {
@@ -110,7 +110,8 @@ function newValueOf(action: string, detail: string): string {
   return "";
 }
 
-export function summaryOf({ action, subject, detail }: { action: string; subject: string; detail: string }): string {
+export function auditSummary(entry: { action: string; subject: string; detail?: string }): string {
+  const { action, subject, detail = "{}" } = entry;
   const short = /^[0-9a-f]{64}$/.test(subject) ? subject.slice(0, 12) : subject;
   const phrase = Object.hasOwn(PHRASES, action) ? PHRASES[action] : undefined;
   if (phrase !== undefined) return phrase.replace("%", () => short) + newValueOf(action, detail);
