@@ -51,6 +51,10 @@ test("@long during a lost quorum every page shows the outage on its first screen
     await status.getByRole("link").click();
     await expect(page.getByRole("status").filter({ hasText: "lost quorum" })).toContainText(`${first}, ${second}`);
     await expect(page.getByRole("table", { name: "Nodes" }).getByText("1 server down")).toHaveCount(2);
+    await page.goto("/applications");
+    const versions = page.getByRole("table", { name: "Versions" });
+    await expect(versions).toContainText("active, service down");
+    await expect(versions.locator(".text-good")).toHaveCount(0);
     await forEveryPage(page, (path) => test.step(path, () => expectOutageOn(page, path)));
     await page.setViewportSize(telephone);
     await page.goto("/");

@@ -100,11 +100,11 @@ function OwnChecks({ operation: { combinators, hasOwnChecks, readOnly } }: { ope
 /** Only failures of established clients count towards opening a circuit breaker. */
 function breakerWords({ state, principals }: BreakerState): { readonly tone: Tone; readonly text: string } {
   if (state === "open") return { tone: "bad", text: "open" };
-  return principals === 0 ? { tone: "good", text: "closed" } : { tone: "warn", text: "counting" };
+  return principals === 0 ? { tone: "idle", text: "closed" } : { tone: "warn", text: "counting" };
 }
 
 function BreakerCell({ breakers }: { breakers: readonly BreakerState[] }) {
-  if (breakers.length === 0) return <Status tone="good">closed</Status>;
+  if (breakers.length === 0) return <Status tone="idle">closed</Status>;
   return (
     <ul className="flex flex-col">
       {breakers.map((breaker) => (

@@ -9,21 +9,26 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import type { Tone } from "@/ui/tone";
+import type { Service } from "../health/service";
+import { useService } from "../health/use-service";
 
-const stateTones: Record<ApplicationVersion["state"], Tone> = {
-  loading: "accent",
-  building: "accent",
-  current: "good",
-  previous: "idle",
-  retired: "idle",
+interface StateLabel {
+  tone: Tone;
+  title: string;
+}
+
+const inactiveLabels: Record<Exclude<ApplicationVersion["state"], "current">, StateLabel> = {
+  loading: { tone: "accent", title: "loading" },
+  building: { tone: "accent", title: "building indexes" },
+  previous: { tone: "idle", title: "previous" },
+  retired: { tone: "idle", title: "retired" },
 };
 
-const stateTitles: Record<ApplicationVersion["state"], string> = {
-  loading: "loading",
-  building: "building indexes",
-  current: "serves",
-  previous: "previous",
-  retired: "retired",
+const activeLabels: Record<Service["state"], StateLabel> = {
+  healthy: { tone: "good", title: "serves" },
+  "at-risk": { tone: "good", title: "serves" },
+  down: { tone: "bad", title: "active, service down" },
+  unknown: { tone: "idle", title: "active" },
 };
 
 export interface VersionsTableProps {
@@ -34,6 +39,7 @@ export interface VersionsTableProps {
 }
 
 export function VersionsTable({ versions, selected, onSelect }: VersionsTableProps) {
+  const { service } = useService();
   return (
     <Table label="Versions" stacks>
       <Head titles={["Version", "State", "Trial", "Loaded by", "Bundle", "Deployed by", "Deployed"]} />
@@ -54,13 +60,13 @@ export function VersionsTable({ versions, selected, onSelect }: VersionsTablePro
               </button>
             </RowHeader>
             <Cell>
-              <Status tone={stateTones[version.state]}>{stateTitles[version.state]}</Status>
+              <State version={version} service={service} />
             </Cell>
             <Cell data-label="Trial" className="min-w-36">
               <Trial version={version} />
             </Cell>
             <Cell data-label="Loaded by" className="whitespace-nowrap">
-              <Loaded servers={version.servers} />
+              <Loaded version={version} service={service} />
             </Cell>
             <Cell data-label="Bundle">
               <Hash value={version.hash} />
@@ -78,6 +84,16 @@ export function VersionsTable({ versions, selected, onSelect }: VersionsTablePro
   );
 }
 
+interface CellProps {
+  version: ApplicationVersion;
+  service: Service;
+}
+
+function State({ version: { state }, service }: CellProps) {
+  const { tone, title } = state === "current" ? activeLabels[service.state] : inactiveLabels[state];
+  return <Status tone={tone}>{title}</Status>;
+}
+
 function Trial({ version: { trial, state, version } }: { version: ApplicationVersion }) {
   if (trial === null) return <span className="text-ink-faint">{state === "current" ? "none" : "–"}</span>;
   return (
@@ -92,11 +108,14 @@ function Trial({ version: { trial, state, version } }: { version: ApplicationVer
   );
 }
 
-function Loaded({ servers: { loaded, of } }: Pick<ApplicationVersion, "servers">) {
+/** Servers that are down are not counted, so a full count is good news only in a healthy cluster. */
+function Loaded({ version, service }: CellProps) {
+  const { loaded, of } = version.servers;
+  const complete: Tone = service.state === "healthy" ? "good" : "idle";
   if (of === 0) return <span className="text-ink-faint">–</span>;
   return (
-    <Status tone={loaded === of ? "good" : "warn"}>
-      {formatCount(loaded)} of {formatCount(of)} servers
+    <Status tone={loaded === of ? complete : "warn"}>
+      {formatCount(loaded)} of {formatCount(of)} running servers
     </Status>
   );
 }
