@@ -29,7 +29,9 @@ test("an attacker's block appears live; manual blocks, the allow list and unbloc
   await attack(cluster, { client: "walter", address: "127.9.0.58", body: reworded("walter") });
   const walter = blocked.getByRole("row", { name: /^walter/ });
   await walter.getByRole("button", { name: "Unblock client walter" }).click();
-  await expect(dialog).toContainText("Unblocks: client walter.Stays blocked for the same request: address 127.9.0.58.");
+  await expect(dialog).toContainText(
+    /Unblocks: client walter\.Lifts the block until [^.]+\.Stays blocked for the same request: address 127\.9\.0\.58\./,
+  );
   await dialog.getByRole("button", { name: "Cancel" }).click();
   await expect(walter.getByRole("link", { name: /^request/ })).toHaveAttribute("href", /^\/quarantine\/[0-9a-f]{64}$/);
 
