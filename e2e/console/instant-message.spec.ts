@@ -54,15 +54,15 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
   const other = await openOtherAddress(cluster.access.url);
   const server = await startXmppServer({ "redoubt@localhost": PASSWORD, [ADA]: PASSWORD });
   const heard = server.kept(ADA);
+  const localLinks = page.getByText("work only on the cluster’s own machine");
   try {
-    await openLive(page, "/alerts");
-    await expect(page.getByText("work only on the cluster’s own machine")).toBeVisible();
-    await open(page, "Alerts", "Channels");
+    await openLive(page, "/alerts/channels");
     await nameConsole(page, other.url);
     await expect(setUpRow(page, "Console address")).toContainText(other.url);
     await setUpXmpp(page, server.server);
     await open(page, "Alerts");
     await subscribe(page, heard);
+    await expect(page.getByText(`They point to ${other.url}.`), "it is a loopback address too").toBeVisible();
 
     await attack(cluster, { client: "xaver", address: "127.9.0.43", body: reworded("xaver") });
     await expect.poll(() => heard.find((text) => text.includes("xaver"))).toBeDefined();
@@ -85,11 +85,14 @@ test("@long an XMPP alert links to the console's public address, and a reply ack
     await expect(elsewhere.getByText(`Acknowledged by ${cluster.access.email}`)).toBeVisible();
     await elsewhere.close();
 
-    await page.getByRole("button", { name: `Remove ${ADA}` }).click();
-    await confirm(page);
     await open(page, "Alerts", "Channels");
     await nameConsole(page, "");
     await expect(setUpRow(page, "Console address")).toContainText(cluster.access.url);
+    await open(page, "Alerts");
+    await expect(localLinks).toBeVisible();
+    await page.getByRole("button", { name: `Remove ${ADA}` }).click();
+    await confirm(page);
+    await expect(page.getByRole("dialog")).toHaveCount(0);
   } finally {
     await server.stop();
     other.close();
