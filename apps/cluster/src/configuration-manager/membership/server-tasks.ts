@@ -5,7 +5,7 @@ import type { Reporter } from "./readiness.ts";
 /** A replica checks its copy about this many times as fast as it makes it. */
 const CHECK_SPEEDUP = 4;
 /** The shares of a join's time: the members write the snapshot, and the replica fetches and loads it. */
-const JOIN_SHARES = { written: 0.3, fetched: 0.1, loaded: 0.6 } as const;
+const JOIN_SHARES = { written: 0.35, fetched: 0.2, loaded: 0.45 } as const;
 /** A master that needs more copies of the state than this to become ready makes no progress. */
 const COPIES_MAX = 3;
 

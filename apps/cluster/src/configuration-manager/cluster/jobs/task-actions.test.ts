@@ -151,8 +151,8 @@ test.each([
 });
 
 describe("the plan for five replicas", () => {
-  function planWith(freeMib: number, counters: Record<string, number> = MEMBER, localNodes = nodes) {
-    run(1, () => ({ counters }));
+  function planWith(freeMib: number, counters: Record<string, number> = MEMBER, localNodes = nodes, others = MEMBER) {
+    run(1, () => ({ counters }), others);
     for (const node of registry.nodes) node.disk = { usedBytes: 0, freeBytes: freeMib * MIB };
     const question = {
       component,
@@ -187,5 +187,10 @@ describe("the plan for five replicas", () => {
 
   test("uses the rate of a measured transfer", () => {
     expect(planWith(3_200, { ...MEMBER, transferBytes: 100 * MIB, transferMs: 1_000 }).copyMs).toBe(10_000);
+  });
+
+  test("follows the objects instead of the history if the members can write a snapshot", () => {
+    const counters = { ...MEMBER, objects: 420_000, lacksHistoryThrough: 0 };
+    expect(planWith(9_000, counters, nodes, counters).copyMs).toBe(35_000);
   });
 });

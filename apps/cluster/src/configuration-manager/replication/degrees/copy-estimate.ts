@@ -20,7 +20,7 @@ const COPY_BYTES_PER_SECOND = 2_500_000;
 /** Heads and outcomes, from the request for a snapshot until it is installed. */
 const MASTER_ROWS_PER_SECOND = 50_000;
 /** From the request for a snapshot until a replica has loaded it. Both rates lie between those of slow and fast cores. */
-const JOIN_OBJECTS_PER_SECOND = 19_000;
+const JOIN_OBJECTS_PER_SECOND = 12_000;
 const NEW_DATABASE_MS = 1_500;
 /** The time of a smaller transfer is mostly that of the start and the admission. */
 const MEASURED_BYTES_MIN = 64_000_000;
