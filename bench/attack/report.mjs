@@ -60,19 +60,33 @@ export function figuresOf({ capacity, quiet, attacked, failing, sanctioned, disc
   };
 }
 
-/** @param {Figures} figures @returns {string[]} */
-export function missedTargets({ underAttack, attack, p95Ratio, sanctioned, discarded, wrongReplies }) {
-  /** @type {[string, boolean][]} */
-  const targets = [
-    ["no honest user is sanctioned", sanctioned === 0],
-    [`${100 * SERVED_MIN} % of honest requests succeed without a retry`, underAttack.served >= SERVED_MIN],
-    [`honest p95 is at most ${P95_RATIO_MAX} times that without the attack`, p95Ratio <= P95_RATIO_MAX],
-    [`at most ${DISCARDED_MAX} execution servers are discarded`, discarded <= DISCARDED_MAX],
-    ["no wrong reply is released", wrongReplies === 0],
-    ["the attack reaches the defects", discarded > 0 && 403 in attack.statuses],
-  ];
-  return targets.filter(([, isMet]) => !isMet).map(([target]) => target);
-}
+/** @typedef {[target: string, isMet: boolean, kind?: "speed"]} Target */
+
+/** @param {Figures} figures @returns {Target[]} */
+const failingTargets = ({ underAttack, attack, p95Ratio, sanctioned, discarded, wrongReplies }) => [
+  ["no honest user is sanctioned", sanctioned === 0],
+  [`${100 * SERVED_MIN} % of honest requests succeed without a retry`, underAttack.served >= SERVED_MIN],
+  [`honest p95 is at most ${P95_RATIO_MAX} times that without the attack`, p95Ratio <= P95_RATIO_MAX, "speed"],
+  [`at most ${DISCARDED_MAX} execution servers are discarded`, discarded <= DISCARDED_MAX],
+  ["no wrong reply is released", wrongReplies === 0],
+  ["the attack reaches the defects", discarded > 0 && 403 in attack.statuses],
+];
+
+/** @param {Results["heavy"][number]} figures @returns {Target[]} */
+const heavyTargets = ({ load, honest, own, p95Ratio, wrongReplies }) => [
+  [`99.9 % of honest requests succeed beside ${load}`, honest.served >= SERVED_BESIDE_HEAVY_MIN],
+  [`honest p95 is at most ${P95_RATIO_MAX} times as high beside ${load}`, p95Ratio <= P95_RATIO_MAX, "speed"],
+  [`no wrong reply is released beside ${load}`, wrongReplies === 0],
+  [`the service also answers ${load}`, own.served > 0 || 401 in own.statuses || 422 in own.statuses],
+];
+
+/** @param {NonNullable<Results["overload"]>} figures @returns {Target[]} */
+const overloadTargets = ({ crowdedShare, best, served, megabytes }) => [
+  [`a flooded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`, served >= OVERLOAD_RATE_MIN * best, "speed"],
+  [`an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`, crowdedShare >= OVERLOAD_RATE_MIN, "speed"],
+  ["a flooded and an overloaded cluster still serve requests", served > 0 && crowdedShare > 0],
+  ["the memory of an overloaded regulator is level", megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0]],
+];
 
 /**
  * @param {string} load
@@ -106,31 +120,27 @@ const failingLines = ({ withoutAttack, underAttack, attack, p95Ratio, sanctioned
   `p95 ratio: ${p95Ratio.toFixed(2)}. Honest users sanctioned: ${sanctioned}. Execution servers discarded: ${discarded}. Wrong replies: ${wrongReplies}.`,
 ];
 
-/** @param {Results} results */
+/** `faults` are the missed targets that are about behaviour rather than speed. @param {Results} results */
 export function reportOf({ capacity, heavy, failing, overload }) {
   const lines = [
     `Capacity: ${capacity.toFixed(0)} requests a second. The honest users sent a third of the capacity before each load.`,
   ];
-  const missed = failing ? missedTargets(failing) : [];
-  const demand = (/** @type {boolean} */ isMet, /** @type {string} */ target) => isMet || missed.push(target);
   if (failing) lines.push(...failingLines(failing));
-  for (const { load, honest, own, p95Ratio, wrongReplies } of heavy) {
+  for (const { load, honest, own, p95Ratio } of heavy)
     lines.push(`${line(`Beside ${load}`, honest)} p95 ratio: ${p95Ratio.toFixed(2)}.`, line("  That load", own));
-    demand(honest.served >= SERVED_BESIDE_HEAVY_MIN, `99.9 % of honest requests succeed beside ${load}`);
-    demand(p95Ratio <= P95_RATIO_MAX, `honest p95 is at most ${P95_RATIO_MAX} times as high beside ${load}`);
-    demand(wrongReplies === 0, `no wrong reply is released beside ${load}`);
-    demand(own.served > 0 || 401 in own.statuses || 422 in own.statuses, `the service also answers ${load}`);
-  }
   if (overload) {
     const { saturated, crowdedShare, best, offered, served, generatorCores, megabytes } = overload;
     lines.push(
       `A saturated cluster served ${saturated.join(", ")} requests a second. Ten times the callers got ${crowdedShare.toFixed(2)} of that.`,
       `Ten times the rate: ${offered} requests a second were answered and ${served} served, ${(served / best).toFixed(2)} of the best rate. The generator used ${generatorCores.toFixed(2)} cores. The regulator had up to ${megabytes[0]} MB in the first half and ${megabytes[1]} MB in the second.`,
     );
-    demand(served >= OVERLOAD_RATE_MIN * best, `a flooded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
-    demand(crowdedShare >= OVERLOAD_RATE_MIN, `an overloaded cluster serves ${OVERLOAD_RATE_MIN} of its best rate`);
-    demand(megabytes[1] <= MEMORY_GROWTH_MAX * megabytes[0], "the memory of an overloaded regulator is level");
   }
+  const unmet = [
+    ...(failing ? failingTargets(failing) : []),
+    ...heavy.flatMap(heavyTargets),
+    ...(overload ? overloadTargets(overload) : []),
+  ].filter(([, isMet]) => !isMet);
+  const missed = unmet.map(([target]) => target);
   lines.push(...(missed.length === 0 ? ["All targets are met."] : missed.map((target) => `Missed: ${target}`)));
-  return { lines, missed };
+  return { lines, missed, faults: unmet.flatMap(([target, , kind]) => (kind === "speed" ? [] : target)) };
 }

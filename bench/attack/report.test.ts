@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { overloadFiguresOf } from "./overload.mjs";
-import { figuresOf, heavyFiguresOf, missedTargets, reportOf } from "./report.mjs";
+import { figuresOf, heavyFiguresOf, reportOf } from "./report.mjs";
 
 const answers = (count: number, status: number, ms = 10, isWrong = false) =>
   Array.from({ length: count }, () => ({ status, ms, isWrong, json: null, headers: {} }));
@@ -23,7 +23,18 @@ test.each<[Partial<typeof good>, RegExp]>([
   [{ failing: [...answers(1, 403), ...answers(1, 201)] }, /^no wrong reply/],
   [{ failing: answers(5, 401) }, /^the attack reaches/],
 ])("each target is missed by the figure that it is about, case %#", (change, missed) => {
-  expect(missedTargets(figuresOf({ ...good, ...change })).join()).toMatch(missed);
+  expect(reportOf({ capacity: 90, heavy: [], failing: figuresOf({ ...good, ...change }) }).missed.join()).toMatch(
+    missed,
+  );
+});
+
+test("slow replies miss a target, but only wrong behaviour is a fault", () => {
+  const slow = answers(100, 200, 31);
+  const failing = figuresOf({ ...good, attacked: slow, sanctioned: 1 });
+  const heavy = [heavyFiguresOf("a crawler", [{ quiet: good.quiet, beside: slow, own: answers(1, 200) }])];
+  const { missed, faults } = reportOf({ capacity: 90, heavy, failing });
+  expect(missed).toHaveLength(3);
+  expect(faults).toEqual(["no honest user is sanctioned"]);
 });
 
 test.each([

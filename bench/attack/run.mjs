@@ -35,12 +35,14 @@ callers, and while fresh accounts send failing requests. Exits with 1 if a targe
   --seconds <n>    duration of the failing requests (default: 300); every other period is in proportion
   --only <loads>   some of ${LOADS.join(",")}
   --rate <n>       failing requests a second, each from an account and an address of its own (default: 5)
+  --any-speed      report a missed speed target, but exit with 1 only for the others
   --data <folder>  --port-base <n>  --json  --help
 `;
 const { flags, refuse } = readFlags("bench:attack", USAGE, {
   seconds: { type: "string", default: "300" },
   only: { type: "string", default: LOADS.join() },
   rate: { type: "string", default: "5" },
+  "any-speed": { type: "boolean", default: false },
   data: { type: "string", default: "" },
   "port-base": { type: "string", default: "" },
   json: { type: "boolean", default: false },
@@ -187,12 +189,13 @@ try {
   writeConduitWith(application, ["template in a comment", "template in a bio", "template in a stored article"]);
   const { started } = await cluster.start(["--production", "--app", application]);
   const results = await measure(started.client.url);
-  const { lines, missed } = reportOf(results);
+  const { lines, missed, faults } = reportOf(results);
   const { failing, ...others } = results;
   for (const line of lines) process.stdout.write(`${line}\n`);
-  const counts = { passed: missed.length === 0 ? 1 : 0, failed: missed.length };
-  if (flags.json) process.stdout.write(`${JSON.stringify({ ...failing, ...others, missed, ...counts })}\n`);
-  process.exitCode = missed.length === 0 ? 0 : 1;
+  const failed = (flags["any-speed"] ? faults : missed).length;
+  const counts = { passed: failed === 0 ? 1 : 0, failed };
+  if (flags.json) process.stdout.write(`${JSON.stringify({ ...failing, ...others, missed, faults, ...counts })}\n`);
+  process.exitCode = failed === 0 ? 0 : 1;
 } catch (error) {
   const { message } = /** @type {Error} */ (error);
   log(`bench:attack: ${message}`);

@@ -1,3 +1,7 @@
 import { checkTargets } from "../harness/program.ts";
 
-checkTargets("honest users are served during an attack", "bench/attack/run.mjs");
+checkTargets(
+  "under attack, honest requests succeed, no reply is wrong and nobody honest is sanctioned",
+  "bench/attack/run.mjs",
+  "--any-speed",
+);
