@@ -203,8 +203,13 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     this.#parts.onStepped?.();
   }
 
+  /** The running commit, if the store has fallen behind. An input that does not come from a link should wait for it. */
+  get storeBacklog(): Promise<void> | undefined {
+    return this.#checkpoints?.backlog;
+  }
+
   #awaitStore(): void {
-    const backlog = this.#isAwaitingStore ? undefined : this.#checkpoints?.backlog;
+    const backlog = this.#isAwaitingStore ? undefined : this.storeBacklog;
     if (!backlog) return;
     this.#isAwaitingStore = true;
     this.#parts.onPressure?.(true);

@@ -156,7 +156,14 @@ export async function openReplica(basis: ComponentBasis, send: (effect: SendEffe
   );
   const limits = new LimitWarnings(({ limit, detail }) => log.warn({ limit, detail }, "close to a limit"));
   const derive = deriving(testing, limits, (input) => driver.input(input));
-  const history = new ReplicaHistory({ journal, hasher, log, supplied, input: (input) => driver.input(input) });
+  const history = new ReplicaHistory({
+    journal,
+    hasher,
+    log,
+    supplied,
+    input: (input) => driver.input(input),
+    storeBacklog: () => driver.storeBacklog,
+  });
   const driver: Driver<StateReplicaInput, StateReplicaEffect> = new Driver<StateReplicaInput, StateReplicaEffect>({
     core,
     journal,

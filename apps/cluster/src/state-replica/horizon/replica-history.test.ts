@@ -38,7 +38,7 @@ beforeAll(async () => {
 });
 afterAll(() => programs.remove());
 
-async function opened() {
+async function opened(backlog?: Promise<void>) {
   const journal = folder.opened(await openJournal({ directory: folder.directory }));
   for (const { payload } of records) journal.append(Buffer.from(payload, "base64"));
   await journal.sync();
@@ -48,6 +48,7 @@ async function opened() {
     hasher: createHasher(),
     log: pino({ enabled: false }),
     input: (input) => inputs.push(input),
+    storeBacklog: () => backlog,
     program: pathToFileURL(outfile),
   });
   await history.open();
@@ -56,7 +57,7 @@ async function opened() {
     await waitUntil(() => inputs.length > 0, "the end of the build");
     return inputs[0];
   };
-  return { journal, history, write, counters: () => history.counters({} as StateReplica) };
+  return { journal, history, inputs, write, counters: () => history.counters({} as StateReplica) };
 }
 
 test("the thread writes the same snapshot as earlier releases, and leaves no scratch files", async () => {
@@ -66,6 +67,27 @@ test("the thread writes the same snapshot as earlier releases, and leaves no scr
   expect(await written).toMatchObject({ result: { kind: "built", snapshot: { digest: DIGEST } } });
   expect(counters()).toMatchObject({ snapshotDoneBytes: 0, snapshotTotalBytes: 0, snapshotFailed: 0, snapshotSlot: 9 });
   expect(existsSync(scratch())).toBe(false);
+});
+
+test("a snapshot is not read while the store is behind", async () => {
+  let catchUp = (): void => undefined;
+  const { history, inputs } = await opened(
+    new Promise((resolve) => {
+      catchUp = resolve;
+    }),
+  );
+  const write = (token: number, byte: number) => {
+    history.perform({ kind: "writeSnapshot", slot: 9, offset: 0, bytes: Uint8Array.of(byte), token });
+    return waitUntil(() => inputs.some((input) => "token" in input && input.token === token), "the write");
+  };
+  await write(1, 1);
+  history.perform({ kind: "readSnapshot", slot: 9, offset: 0, length: 1, token: 2 });
+  await write(3, 2);
+  await write(4, 3);
+  expect(inputs).toHaveLength(3);
+  catchUp();
+  await waitUntil(() => inputs.length === 4, "the read");
+  expect(inputs[3]).toMatchObject({ token: 2, bytes: { 0: 3 } });
 });
 
 test("a start removes the scratch files that a crash left", async () => {

@@ -33,6 +33,8 @@ export interface HistoryParts {
   readonly hasher: Hasher;
   readonly log: Logger;
   readonly input: (input: SnapshotInput) => void;
+  /** Reads wait for it, or a snapshot that is being loaded would pile up in memory. */
+  readonly storeBacklog: () => Promise<void> | undefined;
   /** Absent where no snapshots are written for other replicas. */
   readonly supplied?: SuppliedSnapshots;
   /** The thread's program, if it is not beside this server's. */
@@ -150,12 +152,11 @@ export class ReplicaHistory {
   }
 
   async #useFile(effect: Extract<SnapshotEffect, { readonly token: number }>): Promise<Uint8Array | undefined> {
-    if (effect.kind === "readSnapshot")
-      return (this.#parts.supplied?.folderOf(effect.slot) ?? this.#folder).read(
-        effect.slot,
-        effect.offset,
-        effect.length,
-      );
+    if (effect.kind === "readSnapshot") {
+      const { slot, offset, length } = effect;
+      await this.#parts.storeBacklog();
+      return (this.#parts.supplied?.folderOf(slot) ?? this.#folder).read(slot, offset, length);
+    }
     if (effect.kind === "writeSnapshot") {
       const { slot, offset, bytes } = effect;
       await this.#folder.write(slot, offset, bytes);

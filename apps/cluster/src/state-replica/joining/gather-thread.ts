@@ -91,7 +91,13 @@ async function open(order: GatherOrder, send: (effect: SendEffect) => void) {
     { ...order.configuration, ...gathererSettings(missing), memory },
   );
   const confidential = new ConfidentialTexts(contract, { rows: store, memoryBytes: order.confidential.memoryBytes });
-  const history = new ReplicaHistory({ journal, hasher, log, input: (input) => driver.input(input) });
+  const history = new ReplicaHistory({
+    journal,
+    hasher,
+    log,
+    input: (input) => driver.input(input),
+    storeBacklog: () => driver.storeBacklog,
+  });
   const state = { isBehind: false };
   const driver: Driver<StateReplicaInput, StateReplicaEffect> = new Driver<StateReplicaInput, StateReplicaEffect>({
     core,
