@@ -89,8 +89,14 @@ describe("a replica that joins from a snapshot", () => {
       report(90, {}),
       report(0, { joinBytes: 800, joinFetchedBytes: 99 }),
       report(0, loaded),
-    ]).toEqual([...Array(3).fill([0, 900, true]), [0, 800, true], [400, 800, true]]);
-    expect([report(0, loaded), report(0, loaded)].at(-1)).toEqual([400, 800, false]);
+    ]).toEqual([
+      [31, 900, true],
+      [158, 900, true],
+      [284, 900, true],
+      [300, 800, true],
+      [620, 800, true],
+    ]);
+    expect([report(0, loaded), report(0, loaded)].at(-1)).toEqual([620, 800, false]);
   });
 
   test("then fetches its history, unless it is temporary", () => {

@@ -66,13 +66,8 @@ function joinOf(counters: Counters, replicas: readonly TaskView[]): Reading | un
   const share = joinBytes
     ? JOIN_SHARES.written + (JOIN_SHARES.fetched * joinFetchedBytes + JOIN_SHARES.loaded * joinLoadedBytes) / joinBytes
     : JOIN_SHARES.written * (written ?? 0);
-  return {
-    task: "copy",
-    done: joinLoadedBytes,
-    total: joinBytes ?? size,
-    left: Math.round(1e9 * (1 - share)),
-    slot: -1,
-  };
+  const total = joinBytes ?? size;
+  return { task: "copy", done: Math.round(share * total), total, left: Math.round(1e9 * (1 - share)), slot: -1 };
 }
 
 /** A temporary replica reports no progress, because it fetches nothing. */
