@@ -58,7 +58,8 @@ const killed = check(
       const admitted = await wipeReplica(cluster, joiner);
       for (let kill = 0; kill < KILLS_PER_JOIN; kill++) await killOne(joiner);
       await admitted(LIMIT_MS);
-      await untilAllHoldHistory(cluster, LIMIT_MS);
+      // The history grows with every round.
+      await untilAllHoldHistory(cluster, LIMIT_MS * (1 + round / 4));
     }
     expect(completions()).toBeGreaterThan(before);
     return `${completions() - before} joins from a snapshot`;
