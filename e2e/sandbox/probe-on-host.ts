@@ -4,7 +4,8 @@ import type { Server } from "../harness/cluster.ts";
 import type { HostCluster } from "../harness/namespaces/host-cluster.ts";
 import type { Host } from "../harness/namespaces/host.ts";
 import { until } from "../harness/wait.ts";
-import { inspectorOf, PROBE_ARGUMENTS, targetsOf } from "./probe/in-server.ts";
+import { inspectorOf } from "../harness/inspector.ts";
+import { PROBE_ARGUMENTS, targetsOf } from "./probe/in-server.ts";
 import type { Reached, Targets } from "./probe/probe.mjs";
 
 const MASTER_DATABASES_OFFSET = 69;

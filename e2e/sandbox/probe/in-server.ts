@@ -3,12 +3,11 @@ import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
+import { INSPECTOR_LIMIT_MS, inspectingArguments, inspectorOf } from "../../harness/inspector.ts";
 import type { LocalCluster, LocalOptions } from "../../harness/local-cluster.ts";
 import { isAlive } from "../../harness/processes.ts";
-import { until } from "../../harness/wait.ts";
 import type { Reached, Targets } from "./probe.mjs";
 
-const LIMIT_MS = 30_000;
 /** Offsets from the cluster's port base. */
 const DATABASE_PORTS = { "master-1": 70, manager: 86, auth: 95 };
 
@@ -43,24 +42,7 @@ export function targetsOf(
   };
 }
 
-/** Of `node`. The inspector's URL follows. */
-export const PROBE_ARGUMENTS = [
-  "--experimental-websocket",
-  "--no-warnings",
-  join(import.meta.dirname, "run-probe.mjs"),
-];
-
-/** SIGUSR1 opens the inspector. Its address is taken from the server's own log, so no other process can be reached. */
-export async function inspectorOf(data: string, server: string, signal: () => unknown): Promise<string> {
-  const log = (): string => readFileSync(join(data, "logs", `${server}.log`), "utf8");
-  const earlier = log().length;
-  await signal();
-  return until(
-    `the inspector of ${server} (is port 9229 free?)`,
-    LIMIT_MS,
-    async () => /Debugger listening on (ws:\/\/127\.0\.0\.1:\S+)/.exec(log().slice(earlier))?.[1],
-  );
-}
+export const PROBE_ARGUMENTS = inspectingArguments(join(import.meta.dirname, "run-probe.mjs"));
 
 export async function probeFrom(
   cluster: LocalCluster,
@@ -68,7 +50,12 @@ export async function probeFrom(
   targets: Targets,
 ): Promise<Reached> {
   const url = await inspectorOf(cluster.data, server.name, () => process.kill(server.pid, "SIGUSR1"));
-  const options = { input: JSON.stringify(targets), encoding: "utf8", timeout: LIMIT_MS, maxBuffer: 2 ** 26 } as const;
+  const options = {
+    input: JSON.stringify(targets),
+    encoding: "utf8",
+    timeout: INSPECTOR_LIMIT_MS,
+    maxBuffer: 2 ** 26,
+  } as const;
   return JSON.parse(execFileSync(process.execPath, [...PROBE_ARGUMENTS, url], options)) as Reached;
 }
 

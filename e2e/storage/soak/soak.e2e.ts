@@ -1,19 +1,30 @@
 /** A large table under mixed load for hours, with retention, scheduled backups and rejuvenation. */
 import { hash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { driveLoad } from "@redoubt/client";
 import { expect } from "vitest";
-import { projectRoot } from "../../tooling/setup/workspaces.mjs";
-import { callUntilAnswered } from "../harness/http.ts";
-import { check, countFrom, scratch, step, useStoppedCluster } from "../harness/suite.ts";
+import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
+import { callUntilAnswered } from "../../harness/http.ts";
+import { check, countFrom, scratch, step, useStoppedCluster } from "../../harness/suite.ts";
+import { pause } from "../../harness/wait.ts";
+import { type Megabytes, plantLeak, recordPeaks, retainedBy } from "./memory.ts";
 
 const ROWS = countFrom("E2E_ROWS", 1_000_000);
 const RUN_MS = 60_000 * countFrom("E2E_MINUTES", 120);
 const RATE_PER_SECOND = 30;
-const MEMORY_GROWTH_MAX = 1.2;
-/** Temporary servers copy data in the second third. */
-const MEMORY_PEAK_MAX = 2;
+/** Caches and the retained history fill first. Then the same processes run on, and only then are they replaced. */
+const WARM_UP_MS = 0.3 * RUN_MS;
+const STEADY_MS = 0.35 * RUN_MS;
+const SAMPLE_GAP_MS = RUN_MS / 100;
+/** In two hours, the steady period has 75 000 requests, so this is 170 bytes for each. */
+const RETAINED_GROWTH_MAX_MIB = 12;
+/** One master gets a leak, to show that the check finds it. */
+const LEAK = { server: "state-master-3", megabytes: 2 * RETAINED_GROWTH_MAX_MIB };
+/** The peaks include threads and LevelDB, but also garbage. */
+const STEADY_PEAK_MAX = 1.5;
+/** Temporary servers copy the state. */
+const REJUVENATION_PEAK_MAX = 2;
 const HISTORY_MS = RUN_MS / 4;
 
 const application = join(projectRoot, "bench/rows/application");
@@ -66,18 +77,25 @@ async function sendTimed(request: { number: number }): Promise<void> {
   latenciesMs.push(performance.now() - startedAt);
 }
 
-/** The most that one server of each component has used, by third of the run. Restarts and spare servers would distort a sum. */
-const peakMegabytes: Record<string, number[]> = {};
+const peaks = { warmUp: {} as Megabytes, steady: {} as Megabytes, rejuvenation: {} as Megabytes };
+let period: keyof typeof peaks = "warmUp";
 
-async function sampleMemory(third: number): Promise<void> {
-  for (const { component, pid } of await cluster.servers()) {
-    const kilobytes = pid && /RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-    const peaks = peakMegabytes[component] ?? [0, 0, 0];
-    peakMegabytes[component] = peaks.with(
-      third,
-      Math.max(peaks[third] ?? 0, Math.round(Number(kilobytes ?? 0) / 1_024)),
-    );
-  }
+/** Returns what each process retained before and after the steady period. */
+async function passPeriods(): Promise<Record<"early" | "late", Megabytes>> {
+  await pause(WARM_UP_MS);
+  const servers = (await cluster.servers()).flatMap(({ name, pid }) => (pid ? { name, pid } : []));
+  const processes = [...servers, ...cluster.recorded().filter(({ name }) => /^(node-|console)/.test(name))];
+  const early = await retainedBy(cluster, processes, SAMPLE_GAP_MS);
+  period = "steady";
+  await plantLeak(cluster, { name: LEAK.server, pid: cluster.pidOf(LEAK.server) }, LEAK.megabytes, STEADY_MS);
+  await pause(STEADY_MS);
+  const late = await retainedBy(cluster, processes, SAMPLE_GAP_MS);
+  period = "rejuvenation";
+  const { code, stdout, stderr } = await cluster.command(["server", "rejuvenate"], { limitMs: 0 });
+  expect(code, stdout + stderr).toBe(0);
+  const pids = (await cluster.servers()).map(({ pid }) => pid);
+  expect(servers.filter(({ pid }) => pids.includes(pid))).toEqual([]);
+  return { early, late };
 }
 
 const filled = check(`${ROWS} rows are loaded`, async () => {
@@ -101,19 +119,19 @@ const soaked = step([filled], async () => {
     "--folder",
     join(scratch.data, "backups"),
   );
-  await cluster.redoubt("config", "set", `rejuvenationMs=${RUN_MS / 2}`);
-  const before = await cluster.servers();
   const startedAt = Date.now();
-  const progress = (): number => (Date.now() - startedAt) / RUN_MS;
   // A sample fails while the manager or a server is being replaced.
-  const sampling = setInterval(
-    () => sampleMemory(Math.min(2, Math.floor(3 * progress()))).catch(() => undefined),
-    5_000,
-  );
-  await driveLoad({ kind: "open", ratePerSecond: RATE_PER_SECOND }, () => progress() >= 1, sendTimed);
-  clearInterval(sampling);
-  await cluster.redoubt("config", "set", "rejuvenationMs=0");
-  return { before, startedAt };
+  const sampling = setInterval(() => recordPeaks(cluster, peaks[period]).catch(() => undefined), 5_000);
+  let isOver = false;
+  const load = driveLoad({ kind: "open", ratePerSecond: RATE_PER_SECOND }, () => isOver, sendTimed);
+  try {
+    const [retained] = await Promise.all([passPeriods(), pause(RUN_MS)]);
+    return { retained, startedAt };
+  } finally {
+    isOver = true;
+    clearInterval(sampling);
+    await load;
+  }
 });
 
 check("no request fails after retries", [soaked], async () => {
@@ -124,24 +142,31 @@ check("no request fails after retries", [soaked], async () => {
   return `${sorted.length} requests: median ${at(0.5)}, p95 ${at(0.95)}, p99 ${at(0.99)}, slowest ${at(1)}`;
 });
 
-check("history was dropped, backups were taken, and every server was replaced", async () => {
-  const { before, startedAt } = await soaked();
+check("history was dropped, and backups were taken", async () => {
+  const { startedAt } = await soaked();
   const { horizon, hold } = await cluster.api.retention.show.query();
   expect.soft(Date.parse(horizon?.at ?? ""), hold?.text).toBeGreaterThan(startedAt);
   const { lastGoodAt, failure } = await cluster.redoubt("backup", "list");
   expect.soft(Date.parse(lastGoodAt), failure).toBeGreaterThan(startedAt + RUN_MS / 2);
-  const pids = (await cluster.servers()).map(({ pid }) => pid);
-  expect(before.filter(({ pid }) => pids.includes(pid)).map(({ name }) => name)).toEqual([]);
 });
 
-check("memory is level", [soaked], async () => {
-  expect(Object.keys(peakMegabytes)).toContain("state-replica");
-  for (const [component, [first = 0, second = 0, last = 0]] of Object.entries(peakMegabytes)) {
-    const label = `${component} in ${JSON.stringify(peakMegabytes)}`;
-    expect(second, label).toBeLessThanOrEqual(MEMORY_PEAK_MAX * first);
-    expect(last, label).toBeLessThanOrEqual(MEMORY_GROWTH_MAX * Math.max(first, second));
+check("the planted leak is the only one", async () => {
+  const { early, late } = (await soaked()).retained;
+  const figures = Object.entries(late).map(([name, megabytes]) => `${name} ${early[name]} to ${megabytes} MiB`);
+  const leaking = Object.keys(late).filter((name) => (late[name] ?? 0) - (early[name] ?? 0) > RETAINED_GROWTH_MAX_MIB);
+  expect(leaking, figures.join(", ")).toEqual([LEAK.server]);
+  return figures.join(", ");
+});
+
+check("the peak memory of each component is level", [soaked], async () => {
+  expect(Object.keys(peaks.warmUp)).toContain("state-replica");
+  for (const [component, warm] of Object.entries(peaks.warmUp)) {
+    const label = `${component} in ${JSON.stringify(peaks)}`;
+    const planted = LEAK.server.startsWith(component) ? LEAK.megabytes : 0;
+    expect(peaks.steady[component], label).toBeLessThanOrEqual(STEADY_PEAK_MAX * (warm + planted));
+    expect(peaks.rejuvenation[component], label).toBeLessThanOrEqual(REJUVENATION_PEAK_MAX * warm);
   }
-  return JSON.stringify(peakMegabytes);
+  return JSON.stringify(peaks);
 });
 
 check("data verify finds no difference", [soaked], async () => {
