@@ -49,10 +49,10 @@ export function grownComponents(kept, now) {
 }
 
 /** @returns {string} with a plus when files were changed since */
-export function currentCommit() {
+export function currentCommit(checkout = fileURLToPath(new URL("..", import.meta.url))) {
   const git = (/** @type {string[]} */ ...args) =>
     execFileSync("git", args, {
-      cwd: fileURLToPath(new URL("..", import.meta.url)),
+      cwd: checkout,
       encoding: "utf8",
       stdio: "pipe",
     }).trim();

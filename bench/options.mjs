@@ -9,7 +9,7 @@ import { programOf } from "./systems.mjs";
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
        npm run bench -- --conduit [--against FOLDER] [--only redoubt] [--callers 1,20] [--seconds 3] [--rounds 3] [--warm-up 90] [--json]
-       npm run bench -- --rows 20000,200000 [--only redoubt] [--callers 20] [--seconds 5] [--rounds 3] [--warm-up 25] [--json]
+       npm run bench -- --rows 20000,200000 [--maintenance] [--only redoubt] [--callers 20] [--seconds 5] [--rounds 3] [--warm-up 25] [--json]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -21,6 +21,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
                also on Express with PostgreSQL. Express is downloaded from npm into a cache folder
   --rows       measure a table with each of these numbers of rows instead: load, get, list and change, memory, disk, and a start
                after kill -9. Unless --only is given, also on Express with PostgreSQL
+  --maintenance with --rows: at the last size, also time an export, a backup, more replicas and masters, and a restore
   --peers      also measure the same transfer on three etcd nodes, and Conduit. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
@@ -55,6 +56,7 @@ const FLAGS = {
   only: { type: "string", default: "" },
   conduit: { type: "boolean", default: false },
   rows: { type: "string", default: "" },
+  maintenance: { type: "boolean", default: false },
   "warm-up": { type: "string", default: "" },
   peers: { type: "boolean", default: false },
   restate: { type: "boolean", default: false },
@@ -119,6 +121,7 @@ export function readOptions() {
   if (against !== undefined && !existsSync(programOf(against)))
     refuse(`--against: ${against} is not a checkout of Redoubt`);
   if (flags.restate && !flags.peers) refuse("--restate requires --peers");
+  if (flags.maintenance && flags.rows === "") refuse("--maintenance requires --rows");
   if (flags.out !== "" && !flags.paper) refuse("--out requires --paper");
   const out = resolve(flags.out);
   if (flags.paper && !existsSync(out)) refuse(`--out: there is no folder ${out}`);
@@ -127,6 +130,7 @@ export function readOptions() {
   return {
     conduit: flags.conduit,
     rows: rowsOf(flags, refuse),
+    maintenance: flags.maintenance,
     idle: flags.idle,
     growth: flags.growth,
     paper: flags.paper,

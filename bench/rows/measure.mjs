@@ -2,6 +2,7 @@
 import { medianOf } from "../measure.mjs";
 import { short, table } from "../report.mjs";
 import { startExpress, startRedoubt } from "../systems.mjs";
+import { timeMaintenance } from "./maintenance.mjs";
 import { Table } from "./table.mjs";
 
 const KINDS = ["get", "list", "change"];
@@ -14,6 +15,7 @@ const KINDS = ["get", "list", "change"];
  * @property {Record<string, number>} anonymousBytes by server
  * @property {Record<string, number>} diskBytes by store
  * @property {number} startSeconds after `kill -9`
+ * @property {Record<string, number>} [maintenanceSeconds] by task
  *
  * @typedef {ReturnType<typeof import("../options.mjs").readOptions>} Options
  * @typedef {import("../session.mjs").Session} Session
@@ -63,6 +65,9 @@ async function measureSize(session, options, tables, rows) {
       startSeconds: await each.restartAfterKill(),
     };
   }
+  const [cluster, { redoubt }] = [tables.at(-1), figures];
+  if (options.maintenance && rows === options.rows.at(-1) && cluster && redoubt)
+    redoubt.maintenanceSeconds = await timeMaintenance(session, cluster, options.data);
   return figures;
 }
 
@@ -88,6 +93,9 @@ export function rowsText(rows, figures) {
     ...KINDS.map((kind) => line(`${kind} per second`, (each) => each.requests[kind]?.requestsPerSecond)),
     line("failed requests", (each) => each.failed),
     line("start after kill -9, s", (each) => each.startSeconds),
+    ...Object.keys(systems[0]?.maintenanceSeconds ?? {}).map((task) =>
+      line(`${task}, s`, (each) => each.maintenanceSeconds?.[task]),
+    ),
     ...megabytes("anonymous memory", "anonymousBytes"),
     ...megabytes("disk", "diskBytes"),
   ]);

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { removeData } from "../../tooling/setup/scratch.mjs";
 import { diskOf } from "../retention/disk.mjs";
 import { killAll, memoryOf } from "../processes.mjs";
 
@@ -10,6 +11,12 @@ const PART = "rows";
 const LOADERS = 3;
 const PRINT_EVERY = 20_000;
 export const ROW_CALLERS = 20;
+
+/** A command that must succeed, however long it takes. @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster @param {string[]} args */
+export async function runToEnd(cluster, ...args) {
+  const { code, stdout, stderr } = await cluster.command(args, { limitMs: 0 });
+  if (code !== 0) throw new Error(`redoubt ${args.join(" ")}: ${stdout}${stderr}`);
+}
 
 export class Table {
   #session;
@@ -92,9 +99,23 @@ export class Table {
   /** Kills every process. @returns {Promise<number>} the seconds from the next start until a row has been read and one changed */
   async restartAfterKill() {
     await killAll(await this.servers());
+    return this.#secondsUntilServed(performance.now());
+  }
+
+  /** Replaces the cluster. @param {string} backup @returns {Promise<number>} the seconds from the restore until a row has been read and one changed */
+  async restore(backup) {
+    const cluster = this.#session.cluster(this.name);
+    await cluster.redoubt("down");
+    removeData(this.#folder);
     const startedAt = performance.now();
+    await runToEnd(cluster, "restore", backup);
+    return this.#secondsUntilServed(startedAt);
+  }
+
+  /** @param {number} since */
+  async #secondsUntilServed(since) {
     await this.start();
     for (const kind of ["get", "change"]) await this.send(kind, 1, { requests: 1 });
-    return (performance.now() - startedAt) / 1_000;
+    return (performance.now() - since) / 1_000;
   }
 }

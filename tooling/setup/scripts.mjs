@@ -60,7 +60,7 @@ export const scripts = {
     prepares: "no-console",
     program: ["tooling/docs/reference/generate.mjs"],
     about: {
-      does: "Regenerates the generated pages of docs/reference, and the reports of the public types in api/.",
+      does: "Regenerates the generated pages of docs/reference, the tables of benchmark figures, and the reports of the public types in api/.",
       flags: { check: "only report stale pages; exits with 1 if there are any" },
     },
   },
@@ -131,6 +131,7 @@ export const scripts = {
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
   "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },
   "bench:queries": { prepares: "all", program: ["bench/queries.mjs"], takesScratch: true },
+  "bench:results": { prepares: "all", program: ["bench/results/run.mjs"] },
   "bench:retention": { prepares: "all", program: ["bench/retention.mjs"], takesScratch: true },
   "bench:screening": { prepares: "all", program: ["bench/screening.mjs"], takesScratch: true },
   "bench:worker": { prepares: "all", program: ["bench/fresh-worker.mjs"], takesScratch: true },

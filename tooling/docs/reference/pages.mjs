@@ -2,6 +2,7 @@
  * The reference pages, generated from the source without a build. `npm run docs` writes them, and `npm run check` fails when
  * one is stale.
  */
+import { pagesWithFigures } from "../figures/pages.mjs";
 import { cliPage } from "./cli-page.mjs";
 import { configurationPage } from "./configuration-page.mjs";
 import { failuresPage } from "./failures-page.mjs";
@@ -27,5 +28,6 @@ export function stalePages(product, files) {
     { path: "docs/reference/configuration.md", text: configurationPage(product, files) },
     { path: "docs/reference/failures.md", text: failuresPage(files) },
     { path: "deploy/helm/rules.yaml", text: chartRules(files) },
+    ...pagesWithFigures(files),
   ].filter(({ path, text }) => files.find((file) => file.path === path)?.text !== text);
 }

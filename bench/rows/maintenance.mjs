@@ -1,0 +1,47 @@
+/** `npm run bench -- --rows N --maintenance`: the duration of the commands that grow with the data, on an otherwise idle cluster. */
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { runToEnd } from "./table.mjs";
+
+const POLL_MS = 1_000;
+const HISTORY_LIMIT_MS = 3_600_000;
+
+/** @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster */
+async function untilAllHoldHistory(cluster) {
+  for (const deadline = performance.now() + HISTORY_LIMIT_MS; performance.now() < deadline; await pause(POLL_MS)) {
+    const { history = {} } = await cluster.status();
+    if (Object.values(history).every(({ complete, servers }) => complete === servers)) return;
+  }
+  throw new Error("the new servers did not get their history within an hour");
+}
+
+/**
+ * @param {import("../session.mjs").Session} session
+ * @param {import("./table.mjs").Table} table
+ * @param {string} folder for the export and the backup
+ * @returns {Promise<Record<string, number>>} seconds by task
+ */
+export async function timeMaintenance(session, table, folder) {
+  const cluster = session.cluster(table.name);
+  const backup = join(folder, "rows.backup");
+  /** @type {Record<string, number>} */
+  const seconds = {};
+  /** @param {string} task @param {() => Promise<void>} work */
+  const time = async (task, work) => {
+    session.print(`rows: ${task}`);
+    const startedAt = performance.now();
+    await work();
+    seconds[task] = (performance.now() - startedAt) / 1_000;
+  };
+  await time("export", () => runToEnd(cluster, "data", "export", join(folder, "rows.jsonl")));
+  await time("backup", () => runToEnd(cluster, "backup", "create", backup));
+  for (const group of ["replica", "master"]) {
+    const resize = (/** @type {string} */ count) =>
+      runToEnd(cluster, "degree", "apply", `state-${group}`, "--count", count);
+    await time(`five ${group}s`, () => resize("5"));
+    await time(`history of the new ${group}s`, () => untilAllHoldHistory(cluster));
+    await resize("3");
+  }
+  session.print("rows: restore");
+  return { ...seconds, "restore and start": await table.restore(backup) };
+}
