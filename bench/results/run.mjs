@@ -18,7 +18,7 @@ const usual = Object.keys(SUITE).filter((name) => !SUITE[name]?.isLong);
 const USAGE = `npm run bench:results -- [--only a,b] [--against FOLDER] [--json]
 Runs the benchmarks, writes their reports with commit and hardware to bench/results.json, and regenerates the tables in the
 README and the manual. A missed target is recorded. A benchmark that fails keeps its earlier report, and the exit code is 1.
-  --only     some of ${Object.keys(SUITE).join(",")} (default: ${usual.join(",")})
+  --only     some of requests,paper,disk,rows,idle,conflicts,worker,attack (default: all but attack)
   --against  compare a fresh worker with another version: a checkout on which npm run setup has run
 `;
 const { flags, refuse } = readFlags("bench:results", USAGE, {

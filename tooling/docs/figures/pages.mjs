@@ -34,7 +34,8 @@ function tableOf(name, runs) {
   const found = TABLES[name];
   if (found === undefined) throw new Error(`expected one of runs, ${Object.keys(TABLES).join(", ")}`);
   const run = runs[found.of];
-  if (run === undefined) throw new Error(`${RESULTS} lacks it: run npm run bench:results -- --only ${found.of}`);
+  if (run === undefined)
+    return `The results file has no report of this benchmark. \`npm run bench:results -- --only ${found.of}\` adds one.`;
   return found.text(run.report, run);
 }
 

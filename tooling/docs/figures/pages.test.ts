@@ -34,9 +34,24 @@ test("a missed target stays visible", () => {
   expect(text).toContain("**Missed: epochs were opened.**");
 });
 
-test("an unknown table, a missing run and a missing figure are errors that name the page", () => {
+test("the missed targets of an attack are listed below its figures", () => {
+  const honest = { requests: 26_289, statuses: { 200: 26_000, 201: 268, 429: 21 }, p95Ms: 2_599 };
+  const overload = { crowdedShare: 1.13, served: 140, best: 175, megabytes: [323, 348] };
+  const counts = { sanctioned: 0, discarded: 1, wrongReplies: 0 };
+  const heavy = [{ load: "a crawler", honest, p95Ratio: 2.31 }];
+  const attack = { heavy, underAttack: honest, p95Ratio: 5.27, overload, missed: ["p95 is low"], ...counts };
+  const text = filled(block("attack"), { attack });
+  expect(text).toContain("| Failing requests | 21 of 26 289 | 2 600 ms | 5.3 |\n| A crawler |");
+  expect(text).toContain("| Served in a flood, to the best rate | 0.8 |");
+  expect(text).toContain("- **Missed:** p95 is low.");
+});
+
+test("a benchmark without a report is named with its command", () => {
+  expect(filled(block("idle"), {})).toContain("`npm run bench:results -- --only idle` adds one.");
+});
+
+test("an unknown table and a missing figure are errors that name the page", () => {
   expect(() => filled(block("speed"), {})).toThrow(/^page.md, figures speed: expected one of runs, /);
-  expect(() => filled(block("idle"), {})).toThrow("run npm run bench:results -- --only idle");
   expect(() => filled(block("paper"), { paper: { measured: [] } })).toThrow("page.md, figures paper: a figure is NaN");
 });
 

@@ -1,6 +1,6 @@
 /** What a request costs. */
 import { table } from "../reference/markdown.mjs";
-import { figure, hardware, judged, ratio, sumOf } from "./numbers.mjs";
+import { figure, hardware, judged, ratio } from "./numbers.mjs";
 
 /** @typedef {import("../../../bench/measure.mjs").Point} Point */
 
@@ -61,13 +61,13 @@ function transfersTable({ transfer, work, workCallers, peers }) {
 }
 
 /** @param {any} report */
-function componentsTable({ callers, cpuMicrosecondsPerRequest: { total: _, ...processes } }) {
+function componentsTable({ callers, cpuMicrosecondsPerRequest: { total, ...processes } }) {
   const rows = Object.fromEntries(COMPONENTS.map(([, title]) => [title, 0]));
   for (const [name, cpu] of Object.entries(processes)) {
     const title = COMPONENTS.find(([pattern]) => pattern.test(name))?.[1] ?? "";
     rows[title] += cpu;
   }
-  const all = Object.entries({ ...rows, All: sumOf(rows) });
+  const all = Object.entries({ ...rows, All: total });
   return table(
     ["Component", `CPU µs per transfer, with ${callers} callers`],
     all.map(([title, cpu]) => [title, figure(cpu)]),

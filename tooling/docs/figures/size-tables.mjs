@@ -77,8 +77,13 @@ function storesTable(report) {
   );
 }
 
+/** The write-ahead logs stop growing, and are part of the fixed space. @param {any} growth */
+const lastingBytes = ({ bytesPerTransfer, byItem }) => bytesPerTransfer - (byItem["write-ahead logs"] ?? 0);
+
 /** @param {any} report */
-function transferTable({ growth: { from, to, byItem, bytesPerTransfer } }) {
+function transferTable({ growth }) {
+  const { from, to, byItem } = growth;
+  const bytesPerTransfer = lastingBytes(growth);
   const { "replicas' journals": journals, "masters' databases": databases } = byItem;
   const rows = {
     "Three replicas' journals": journals,
@@ -93,10 +98,10 @@ function transferTable({ growth: { from, to, byItem, bytesPerTransfer } }) {
 }
 
 /** @param {any} report */
-function retentionTable({ growth: { bytesPerTransfer } }) {
+function retentionTable({ growth }) {
   const cells = Object.values(DAYS).map((days) => {
     const writes = 86_400 * days * WRITES_PER_SECOND * (days < 365 ? RETAINED_SHARE : 1);
-    const gigabytes = FIXED_GB + (writes * bytesPerTransfer) / 1e9;
+    const gigabytes = FIXED_GB + (writes * lastingBytes(growth)) / 1e9;
     return gigabytes < 1_000 ? `${figure(gigabytes, 2)} GB` : `${figure(gigabytes / 1_000, 2)} TB`;
   });
   return table([`At ${WRITES_PER_SECOND} writes a second`, ...Object.keys(DAYS)], [["Disk of the cluster", ...cells]]);
