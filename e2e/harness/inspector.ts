@@ -1,8 +1,7 @@
 /** Opens Node's inspector in a process of the test's cluster. */
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
+import { isFree } from "../../tooling/setup/ports.mjs";
 import { until } from "./wait.ts";
 
 export const INSPECTOR_LIMIT_MS = 30_000;
@@ -15,18 +14,11 @@ export const inspectingArguments = (program: string): string[] => [
   program,
 ];
 
-/** A busy process closes its inspector some time after the client has left. */
-async function isPortFree(): Promise<boolean> {
-  const server = createServer().listen(PORT, "127.0.0.1");
-  await once(server, "listening");
-  await once(server.close(), "close");
-  return true;
-}
-
 /** SIGUSR1 opens the inspector. Its address is taken from the server's own log, so no other process can be reached. */
 export async function inspectorOf(data: string, server: string, signal: () => unknown): Promise<string> {
   const log = (): string => readFileSync(join(data, "logs", `${server}.log`), "utf8");
-  await until(`port ${PORT} is free`, INSPECTOR_LIMIT_MS, isPortFree);
+  // A busy process closes its inspector some time after the client has left.
+  await until(`port ${PORT} is free`, INSPECTOR_LIMIT_MS, () => isFree("127.0.0.1", PORT));
   const earlier = log().length;
   await signal();
   return until(

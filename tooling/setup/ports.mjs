@@ -30,7 +30,7 @@ process.on("exit", () => {
  * @param {number} port
  * @returns {Promise<boolean>} true as well where the system does not have the address
  */
-function isFree(host, port) {
+export function isFree(host, port) {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", (/** @type {NodeJS.ErrnoException} */ error) => resolve(error.code === "EADDRNOTAVAIL"));
