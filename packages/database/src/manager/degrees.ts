@@ -7,6 +7,9 @@ import type { Degree, DegreePlan, PrismaClient } from "../generated/manager/clie
 import { Repository } from "./repository.ts";
 import { storableJson } from "./storable.ts";
 
+/** For this long, a user who applies an expired plan is told that it has expired. */
+const EXPIRED_PLAN_KEPT_MS = 24 * 3_600_000;
+
 export type DeciderKind = "person" | "policy" | "file";
 
 export interface DegreeDecision {
@@ -95,7 +98,10 @@ export class DegreeRepository extends Repository {
     });
   }
 
+  /** Also removes old plans that were never applied. */
   async addPlan(plan: NewDegreePlan): Promise<DegreePlan> {
+    const expiresAt = { lt: new Date(plan.createdAt.getTime() - EXPIRED_PLAN_KEPT_MS) };
+    await this.client.degreePlan.deleteMany({ where: { startedAt: null, expiresAt } });
     const data = { ...plan, state: "planned", steps: storableJson(plan.steps), verdicts: storableJson(plan.verdicts) };
     return this.client.degreePlan.create({ data });
   }

@@ -163,6 +163,33 @@ describe("degrees", () => {
       progress: { live: 5 },
     });
   });
+
+  test("a new plan removes those that expired unapplied over a day ago", async () => {
+    const { degrees } = managers.store;
+    const day = 24 * 3_600;
+    const add = (id: string, seconds: number) =>
+      degrees.addPlan({
+        id,
+        component: "state-replica",
+        fromCount: 3,
+        toCount: 5,
+        faults: null,
+        degreeVersion: 1,
+        steps: [],
+        verdicts: {},
+        requestedBy: "ada",
+        createdAt: later(seconds),
+        expiresAt: later(seconds + 600),
+      });
+    const ids = ["applied", "old", "recent", "new"];
+    await add("applied", 0);
+    await degrees.changePlan("applied", ["planned"], { state: "done", startedAt: later(1) });
+    await add("old", 0);
+    await add("recent", 1);
+    await add("new", day + 601);
+    const rows = await Promise.all(ids.map((id) => degrees.plan(id)));
+    expect(rows.flatMap((row) => row?.id ?? [])).toEqual(["applied", "recent", "new"]);
+  });
 });
 
 describe("incidents", () => {
