@@ -3,9 +3,7 @@
  * rates depend as much on other load as on the program. Each run is normalised by its own unprotected server, so that a
  * slower machine is not mistaken for a slower program.
  */
-import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 
 /**
  * @typedef {object} Costs of one run
@@ -46,21 +44,6 @@ export function grownComponents(kept, now) {
     const isApart = Math.min(...after) > Math.max(...before);
     return isApart && growth.now > least && growth.now > growth.kept * (1 + GROWTH_MAX) ? [growth] : [];
   });
-}
-
-/** @returns {string} with a plus when files were changed since */
-export function currentCommit(checkout = fileURLToPath(new URL("..", import.meta.url))) {
-  const git = (/** @type {string[]} */ ...args) =>
-    execFileSync("git", args, {
-      cwd: checkout,
-      encoding: "utf8",
-      stdio: "pipe",
-    }).trim();
-  try {
-    return git("rev-parse", "--short=12", "HEAD") + (git("status", "--porcelain") === "" ? "" : "+");
-  } catch {
-    return "unknown";
-  }
 }
 
 /** @param {string} file @param {Costs} costs */

@@ -1,19 +1,8 @@
 /** `npm run bench -- --rows N --maintenance`: the duration of the commands that grow with the data, on an otherwise idle cluster. */
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { runToEnd } from "./table.mjs";
 
-const POLL_MS = 1_000;
 const HISTORY_LIMIT_MS = 3_600_000;
-
-/** @param {import("../../tooling/setup/cluster.mjs").LocalCluster} cluster */
-async function untilAllHoldHistory(cluster) {
-  for (const deadline = performance.now() + HISTORY_LIMIT_MS; performance.now() < deadline; await pause(POLL_MS)) {
-    const { history = {} } = await cluster.status();
-    if (Object.values(history).every(({ complete, servers }) => complete === servers)) return;
-  }
-  throw new Error("the new servers did not get their history within an hour");
-}
 
 /**
  * @param {import("../session.mjs").Session} session
@@ -39,7 +28,7 @@ export async function timeMaintenance(session, table, folder) {
     const resize = (/** @type {string} */ count) =>
       runToEnd(cluster, "degree", "apply", `state-${group}`, "--count", count);
     await time(`five ${group}s`, () => resize("5"));
-    await time(`history of the new ${group}s`, () => untilAllHoldHistory(cluster));
+    await time(`history of the new ${group}s`, () => cluster.holdsHistory(HISTORY_LIMIT_MS));
     await resize("3");
   }
   session.print("rows: restore");

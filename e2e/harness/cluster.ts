@@ -117,6 +117,15 @@ export abstract class Cluster extends CommandLine {
     await until("every server is live", limitMs, async () => (await this.status()).short.length === 0, POLL_MS);
   }
 
+  /** Waits until every server is live, and all replicas and masters hold all history. */
+  async holdsHistory(limitMs: number): Promise<void> {
+    const probe = async (): Promise<boolean> => {
+      const { short, history = {} } = await this.status();
+      return short.length === 0 && Object.values(history).every(({ complete, servers }) => complete === servers);
+    };
+    await until("all replicas and masters hold all history", limitMs, probe, POLL_MS);
+  }
+
   /** Waits until every node and server is up and ready. */
   ready(limitMs = HEALTHY_LIMIT_MS): Promise<Status> {
     const probe = async (): Promise<Status> => {

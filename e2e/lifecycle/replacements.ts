@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { wipeMaster } from "../storage/wipe-master.ts";
-import { SNAPSHOT_FROM, untilAllHoldHistory, wipeReplica } from "../storage/wipe-replica.ts";
+import { SNAPSHOT_FROM, wipeReplica } from "../storage/wipe-replica.ts";
 import { repairable, repairEntries } from "./repairs.ts";
 import { LIMIT_MS, type Service } from "./service.ts";
 
@@ -33,11 +33,11 @@ export async function replaceAll(service: Service): Promise<string> {
   const before = await exported(service);
   const replicas = await cluster.servers("state-replica");
   for (const { name } of [...replicas, ...(await cluster.servers("state-master"))]) {
-    await untilAllHoldHistory(cluster, LIMIT_MS);
+    await cluster.holdsHistory(LIMIT_MS);
     if (name.startsWith("state-master")) await wipeMaster(cluster, LIMIT_MS, name);
     else await (await wipeReplica(cluster, name))(LIMIT_MS);
   }
-  await untilAllHoldHistory(cluster, LIMIT_MS);
+  await cluster.holdsHistory(LIMIT_MS);
   expect(await exported(service)).toBe(before);
   const oldest = repairable(service).find(({ kind }) => kind === "deposit");
   if (!oldest) return "no deposit can be repaired";

@@ -6,7 +6,7 @@ import { expect } from "vitest";
 import { after, check, checkShutdown, countFrom, useCluster } from "../harness/suite.ts";
 import { pause, until } from "../harness/wait.ts";
 import { useRecordedLoad } from "../load/recorded-load.ts";
-import { journalOf, SNAPSHOT_FROM, untilAllHoldHistory, wipeReplica } from "../storage/wipe-replica.ts";
+import { journalOf, SNAPSHOT_FROM, wipeReplica } from "../storage/wipe-replica.ts";
 
 const KILLS = countFrom("E2E_CYCLES", 10);
 const KILLS_PER_JOIN = 5;
@@ -32,7 +32,7 @@ const aged = check("the history grows until a replay would be slower than a snap
 
 const grown = check("two replicas join from a snapshot, and then replace it with their history", [aged], async () => {
   await cluster.redoubt("degree", "apply", "state-replica", "--count", "5");
-  await untilAllHoldHistory(cluster, LIMIT_MS);
+  await cluster.holdsHistory(LIMIT_MS);
   expect(completions()).toBe(2);
   for (const server of REPLICAS.slice(3))
     for (const name of ["horizon.json", "history"])
@@ -59,7 +59,7 @@ const killed = check(
       for (let kill = 0; kill < KILLS_PER_JOIN; kill++) await killOne(joiner);
       await admitted(LIMIT_MS);
       // The history grows with every round.
-      await untilAllHoldHistory(cluster, LIMIT_MS * (1 + round / 4));
+      await cluster.holdsHistory(LIMIT_MS * (1 + round / 4));
     }
     expect(completions()).toBeGreaterThan(before);
     return `${completions() - before} joins from a snapshot`;

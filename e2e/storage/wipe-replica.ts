@@ -29,15 +29,3 @@ export async function wipeReplica(cluster: LocalCluster, name: string): Promise<
   };
   return (limitMs) => until(`${name} is a member again`, limitMs, isBack, POLL_MS);
 }
-
-export const untilAllHoldHistory = (cluster: LocalCluster, limitMs: number): Promise<unknown> =>
-  until(
-    "all replicas and masters hold all history",
-    limitMs,
-    async () => {
-      const { history = {} } = await cluster.api.cluster.status.query();
-      const { short } = await cluster.status();
-      return short.length === 0 && Object.values(history).every(({ complete, servers }) => complete === servers);
-    },
-    POLL_MS,
-  );

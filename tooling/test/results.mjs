@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { projectRoot } from "../setup/workspaces.mjs";
 
 /**
  * @typedef {import("./count.mjs").Count & { name: string, seconds: number }} PartResult
@@ -18,10 +19,10 @@ export const RESULTS_FILE = ".test-full/results.json";
 export const UNKNOWN_COMMIT = "unknown";
 
 /**
- * @param {string} root
+ * @param {string} [root]
  * @returns {string} the commit, followed by `+` and a digest of the uncommitted changes if there are any
  */
-export function currentCommit(root) {
+export function currentCommit(root = projectRoot) {
   /** @param {string[]} args */
   const git = (...args) => execFileSync("git", args, { cwd: root, stdio: "pipe", maxBuffer: 2 ** 30 });
   try {

@@ -90,7 +90,7 @@ async function runParts(parts, { isFull, minutes, limitMs, jobs }, commit) {
     const result = await runPart(part, limitMs - elapsedMs);
     results.push(result);
     if (!isFull || isInterrupted) return;
-    if (currentCommit(projectRoot) === commit) recordResult(resultsFile, result, commit);
+    if (currentCommit() === commit) recordResult(resultsFile, result, commit);
     else print(`== ${part.name}: not recorded, because the sources have changed since this run began`);
   });
   return results;
@@ -121,7 +121,7 @@ function summarize(wanted, known, { isJson }) {
 async function main(flags) {
   const tier = flags.isRelease ? allParts : flags.isFull ? [...usualParts, ...fullParts] : usualParts;
   const wanted = flags.names ? partsNamed(allParts, flags.names) : tier;
-  const commit = currentCommit(projectRoot);
+  const commit = currentCommit();
   const recorded = flags.isFull ? readResults(resultsFile) : {};
   const due = partsToRun(wanted, flags.selection, recorded, commit);
   /** @param {Part[]} parts */
