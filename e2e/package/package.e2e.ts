@@ -29,7 +29,7 @@ import { endShell, findFirst, shell } from "./shell.ts";
 const { E2E_FROM_GIT: isFromGit, E2E_NODE: node } = process.env;
 const page = join(projectRoot, "docs/start/tutorial.md");
 const portBase = process.env.E2E_PORT_BASE ?? String(await freePortBlock());
-const packageFile = "./redoubt-0.3.0.tgz";
+const packageFile = "./redoubt-0.4.0.tgz";
 const installedMax = 150e6;
 const caughtSecondsMax = 600;
 

@@ -14,7 +14,7 @@ export function ownBuild(): string {
   return hash.digest("hex");
 }
 
-/** Such as `0.3.0+3f2a9c1d`. Several builds have the same version number. */
+/** Such as `0.4.0+3f2a9c1d`. Several builds have the same version number. */
 export function ownVersion(): string {
   try {
     return `${PRODUCT_VERSION}+${ownBuild().slice(0, 8)}`;
