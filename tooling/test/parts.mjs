@@ -68,7 +68,6 @@ const sharingFullParts = [
   { name: "degrees-changed", minutes: 40, e2e: "replication/change-degrees", aliases: ["degrees-staged"] },
   { name: "degrees-from-one", minutes: 12, e2e: "replication/degrees-from-one" },
   { name: "degrees-around-dead", minutes: 20, e2e: "replication/shrink-around-dead" },
-  { name: "joining", minutes: 20, e2e: "replication/joining" },
   { name: "rejuvenation", minutes: 24, e2e: "replication/rejuvenation" },
   { name: "confinement", minutes: 10, e2e: "sandbox/confinement" },
   { name: "isolation", minutes: 10, e2e: "sandbox/isolation" },
@@ -94,6 +93,8 @@ export const fullParts = [
   { name: "browser-more", minutes: 60, browser: true, env: LONG },
   // Drills time the failover of a silent server, which the regulator postpones while all cores are busy.
   { name: "drills", minutes: 60, e2e: "containment/drills" },
+  // Five replicas under load use both cores, and a new one fetches its history slowly while no core is idle.
+  { name: "joining", minutes: 20, e2e: "replication/joining" },
   // These two compare the speed of one period with that of another.
   { name: "import-export", minutes: 40, e2e: "storage/import-export" },
   { name: "index-builds", minutes: 100, e2e: "storage/index-builds" },
