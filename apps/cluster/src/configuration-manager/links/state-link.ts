@@ -26,6 +26,8 @@ export const METADATA_TIMEOUT_MS = 2_000;
 const DIGEST_TIMEOUT_MS = { up: 50_000, down: 20_000 } as const;
 const REPLICA_TIMEOUT_MS = 1_500;
 const HISTORY_TIMEOUT_MS = 5_000;
+/** Counted back from the newest. An aborted version is numbered close to the head of its time. */
+const RECENT_VERSIONS = 100;
 
 type ChangesDescription = Extract<ToConfigurationManager, { kind: "changesDescription" }>;
 export type ChangeSearch = Omit<DescribeChangesMessage, "kind" | "query" | "verified">;
@@ -256,6 +258,13 @@ export class StateLink {
     const { query, answer } = this.#changes.ask(timeoutMs);
     this.#server.send(server, { kind: "describeChanges", query, ...about });
     return answer;
+  }
+
+  /** As {@link describe}, for the latest versions only. Replicas read each from disk, so a long history would time out. */
+  async describeRecent(object: string): ReturnType<StateLink["describe"]> {
+    const [newest] = (await this.objectVersions(object, 1))?.versions ?? [];
+    const from = Math.max(1, (newest?.number ?? 1) - RECENT_VERSIONS);
+    return this.describe(object, { from, to: Number.MAX_SAFE_INTEGER });
   }
 
   /** Each replica's stored versions of an object. Omits replicas that time out and, unless a value is wanted, those that lack history. */

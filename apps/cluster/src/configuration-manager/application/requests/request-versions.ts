@@ -9,9 +9,8 @@ import type { RequestVersion } from "./types.ts";
 
 /** The most objects for which replicas are queried. */
 const OBJECTS_ASKED_MAX = 8;
-/** The search range for the request's other versions: around a known version, or back from the newest. */
+/** The search range for the request's other versions, around a known version. */
 const NUMBERS_AROUND = 8;
-const NUMBERS_BACK = 100;
 
 export function verifiedVersions(steps: readonly StoredRequestStep[]): RequestVersion[] {
   return steps.flatMap(({ slot, versions }) =>
@@ -86,11 +85,7 @@ async function askReplicas(state: StateLink, object: string, verified: readonly 
   const own = verified.find((version) => version.object === object)?.number;
   if (own !== undefined)
     return state.describe(object, { from: Math.max(1, own - NUMBERS_AROUND), to: own + NUMBERS_AROUND });
-  const [newest] = (await state.objectVersions(object, 1))?.versions ?? [];
-  return state.describe(object, {
-    from: Math.max(1, (newest?.number ?? 1) - NUMBERS_BACK),
-    to: Number.MAX_SAFE_INTEGER,
-  });
+  return state.describeRecent(object);
 }
 
 const nameOf = ({ object, number, epoch }: { object: string; number: number; epoch: number }): string =>

@@ -27,7 +27,7 @@ export class Corruption {
     const placed = membership.find(server);
     if (placed?.component !== "state-replica")
       throw new AdministrationError("not-found", `${server} is not a state replica of this cluster.`, "server");
-    const described = (await state.describe(object)).find((each) => each.server === server);
+    const described = (await state.describeRecent(object)).find((each) => each.server === server);
     if (!described) throw new AdministrationError("unavailable", `${server} does not answer.`, "server");
     const newest = described.versions.findLast(({ record }) => record !== undefined);
     if (newest?.record === undefined)
@@ -40,7 +40,7 @@ export class Corruption {
       );
     const { path, offset, bytes } = location;
     // Reading the object detects the corruption immediately; the scrub could take up to a week.
-    await state.describe(object);
+    await state.describeRecent(object);
     const { number: version, record } = newest;
     return { server, object, version, record, path, offset, bytes, at: new Date().toISOString() };
   }

@@ -127,8 +127,6 @@ type Touched = QuarantineItem["did"]["objects"];
 
 /** The most objects for which replicas are asked what the request wrote. */
 const OBJECTS_ASKED_MAX = 16;
-/** How far back from the newest version to search. An aborted version is numbered close to the head of its time. */
-const VERSIONS_BACK = 100;
 
 /** The objects that the operation declares for this input, with the versions that the request's execution stored. */
 async function objectsOf(parts: ItemParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
@@ -164,10 +162,7 @@ async function versionsLeft(
   object: string,
   requestId: string,
 ): Promise<Touched[number]["versions"]> {
-  const [newest] = (await state.objectVersions(object, 1))?.versions ?? [];
-  const from = Math.max(1, (newest?.number ?? 1) - VERSIONS_BACK);
-  const described = await state.describe(object, { from, to: Number.MAX_SAFE_INTEGER });
-  return versionsOfRequest(described, requestId);
+  return versionsOfRequest(await state.describeRecent(object), requestId);
 }
 
 /** Pure. */
