@@ -27,11 +27,13 @@ export function checkStatus(cluster: LocalCluster, profile: "optimized" | "basic
     await cluster.complete(10_000);
     const state: Omit<Status, "servers" | "short"> = await cluster.redoubt("status");
     expect(Object.keys(state).sort().join()).toBe(
-      "cluster,dataFormat,degrees,demo,domains,health,logs,nodes,postgres,processes,version",
+      "cluster,dataFormat,degrees,demo,domains,health,history,logs,nodes,postgres,processes,version",
     );
     assertKeys(state.cluster, ["name", "profile", "startedAt"]);
     expect(state.cluster.profile).toBe(profile);
     for (const node of state.nodes) assertKeys(node, ["name", "address", "pid", "state", "slots", "servers"]);
+    const complete = { complete: 3, servers: 3 };
+    expect(state.history).toStrictEqual({ "state-replica": complete, "state-master": complete });
     assertKeys(state.logs, ["L1", "L2", "L3"]);
     const servers: Json[] = state.nodes.flatMap((node) => node.servers);
     const expected = ["name", "component", "pid", "state", "role", "since"];
