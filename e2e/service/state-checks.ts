@@ -31,7 +31,10 @@ export function checkStatus(cluster: LocalCluster, profile: "optimized" | "basic
     );
     assertKeys(state.cluster, ["name", "profile", "startedAt"]);
     expect(state.cluster.profile).toBe(profile);
-    for (const node of state.nodes) assertKeys(node, ["name", "address", "pid", "state", "slots", "servers"]);
+    for (const node of state.nodes) {
+      assertKeys(node, ["name", "address", "machine", "pid", "state", "slots", "servers"]);
+      expect(node.machine).toBe("local");
+    }
     const complete = { complete: 3, servers: 3 };
     expect(state.history).toStrictEqual({ "state-replica": complete, "state-master": complete });
     assertKeys(state.logs, ["L1", "L2", "L3"]);
