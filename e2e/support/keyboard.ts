@@ -6,6 +6,9 @@ const stopsMax = 120;
 /** Presses Tab until `target` has the focus and shows it. */
 export async function tabTo(page: Page, target: Locator): Promise<void> {
   await expect(target).toBeVisible();
+  // A browser does not show a focus that came from a click, so leave the target and come back by keyboard.
+  if (await target.evaluate((element) => element.matches(":focus:not(:focus-visible)")))
+    await page.keyboard.press("Shift+Tab");
   for (let stops = 0; stops < stopsMax; stops++) {
     if (await target.evaluate((element) => element === document.activeElement)) {
       expect(await target.evaluate(hasVisibleFocus), "the focus can be seen").toBe(true);
