@@ -5,6 +5,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, test } from "vitest";
+import { NoBrowser } from "../../tooling/setup/browser.mjs";
 import { freePortBlock } from "../../tooling/setup/ports.mjs";
 import { removeData } from "../../tooling/setup/scratch.mjs";
 import { closeConnections, type Json } from "./http.ts";
@@ -66,8 +67,14 @@ export function check(name: string, ...args: Declared<unknown>): Need {
     run().catch((cause) => {
       throw new Error(`The prerequisite "${name}" failed`, { cause });
     });
-  test(name, async ({ annotate }) => {
-    const figures = await run().finally(() => reported.add(needed));
+  test(name, async ({ annotate, skip }) => {
+    const figures = await run()
+      .finally(() => reported.add(needed))
+      .catch((error: unknown) => {
+        // Only CI fails for lack of a browser.
+        if (error instanceof NoBrowser && !process.env.CI) skip(error.message);
+        throw error;
+      });
     if (typeof figures === "string") await annotate(figures);
   });
   return needed;
