@@ -67,13 +67,15 @@ export function check(name: string, ...args: Declared<unknown>): Need {
     run().catch((cause) => {
       throw new Error(`The prerequisite "${name}" failed`, { cause });
     });
-  test(name, async ({ annotate, skip }) => {
+  test(name, async ({ annotate, skip, task }) => {
     const figures = await run()
       .finally(() => reported.add(needed))
       .catch((error: unknown) => {
         // Only CI fails for lack of a browser.
-        if (error instanceof NoBrowser && !process.env.CI) skip(error.message);
-        throw error;
+        const lack = process.env.CI ? undefined : NoBrowser.behind(error);
+        if (lack === undefined) throw error;
+        Object.assign(task.meta, { skippedBecause: lack.message });
+        skip(lack.message);
       });
     if (typeof figures === "string") await annotate(figures);
   });

@@ -19,7 +19,14 @@ import { runGroup } from "../test/process-group.mjs";
  * @property {VitestFile[]} testResults
  */
 
-/** @typedef {{ status: string, fullName: string, failureMessages: string[] | null }} VitestTest */
+/**
+ * @typedef {object} VitestTest
+ * @property {string} status
+ * @property {string} fullName
+ * @property {string[] | null} failureMessages
+ * @property {{ skippedBecause?: string }} [meta] set by a cluster check that lacks a browser
+ */
+
 /** @typedef {{ name: string, status: string, message: string, assertionResults: VitestTest[] }} VitestFile */
 
 const MAX_ERROR_CHARACTERS = 300;
@@ -48,10 +55,14 @@ export function countVitest(report) {
     ({ status, assertionResults }) => status === "failed" && assertionResults.length === 0,
   ).length;
   const failures = report.testResults.flatMap(failuresOf);
+  const reasons = report.testResults
+    .flatMap(({ assertionResults }) => assertionResults)
+    .flatMap(({ meta }) => meta?.skippedBecause ?? []);
   return {
     passed: report.numPassedTests,
     failed: report.numFailedTests + report.numTodoTests + brokenFiles,
     ...(failures.length > 0 && { failures }),
+    ...(failures.length === 0 && reasons.length > 0 && { skipped: reasons.length, reason: reasons[0] }),
   };
 }
 

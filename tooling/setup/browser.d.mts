@@ -1,4 +1,7 @@
-export class NoBrowser extends Error {}
+export class NoBrowser extends Error {
+  /** The lack of a browser, if it is this error or among its causes. */
+  static behind(error: unknown): NoBrowser | undefined;
+}
 
 /** The first Chromium or Chrome in these folders that starts. */
 export function browserOn(searchPath: string): string | undefined;

@@ -16,6 +16,15 @@ export class NoBrowser extends Error {
   constructor() {
     super("no Chromium was found: run sudo apt-get install chromium, or set REDOUBT_CHROMIUM to the path of one");
   }
+
+  /**
+   * @param {unknown} error
+   * @returns {NoBrowser | undefined} if it is that error or among its causes
+   */
+  static behind(error) {
+    if (error instanceof NoBrowser) return error;
+    return error instanceof Error ? NoBrowser.behind(error.cause) : undefined;
+  }
 }
 
 /** Ubuntu's `chromium-browser` may be a stub, and a download may lack its libraries. @param {string} path */

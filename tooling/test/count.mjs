@@ -29,7 +29,8 @@ const MAX_FAILURES_LISTED = 10;
  * @returns {string[]}
  */
 export function describeFailures(part, { failed, skipped, reason, failures = [] }) {
-  if (failed === 0) return skipped ? [`SKIPPED ${part}: ${skipped} tests, because ${reason}`] : [];
+  if (failed === 0)
+    return skipped ? [`SKIPPED ${part}: ${skipped} ${skipped === 1 ? "test" : "tests"}, because ${reason}`] : [];
   const lines = failures.slice(0, MAX_FAILURES_LISTED);
   if (failures.length > lines.length) lines.push(`and ${failures.length - lines.length} more`);
   if (reason !== undefined) lines.push(reason);

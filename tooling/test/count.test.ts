@@ -32,6 +32,16 @@ describe("reports of test runners", () => {
     });
   });
 
+  test("a check that lacks a browser is counted as skipped, with the remedy", () => {
+    const assertionResults = [
+      { status: "passed", fullName: "answers", failureMessages: [], meta: {} },
+      { status: "skipped", fullName: "renders", failureMessages: [], meta: { skippedBecause: "install Chromium" } },
+    ];
+    const testResults = [{ name: `${projectRoot}/a.e2e.ts`, status: "passed", message: "", assertionResults }];
+    const count = countVitest({ numPassedTests: 1, numFailedTests: 0, numTodoTests: 0, testResults });
+    expect(count).toEqual({ passed: 1, failed: 0, skipped: 1, reason: "install Chromium" });
+  });
+
   test("a failed browser test is named", () => {
     const stats = { expected: 1, unexpected: 1, flaky: 0, skipped: 0 };
     const specs = [true, false].map((ok) => ({ ok, file: "a.spec.ts", title: ok ? "opens" : "saves" }));
