@@ -21,6 +21,7 @@ import { checkHorizons } from "./checkers/replicas/horizons.ts";
 import { checkIndexBuild } from "./checkers/index-build.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
+import { checkTruncations } from "./checkers/masters/truncations.ts";
 import { checkLinearizability } from "./checkers/clients/linearizability.ts";
 import { checkLiveness } from "./checkers/clients/liveness.ts";
 import { checkOneEffect } from "./checkers/clients/one-effect.ts";
@@ -116,6 +117,7 @@ const REPLAY_EVERY = 4;
 
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
+  checkTruncations,
   checkRequests,
   checkVersions,
   checkReplay,

@@ -11,13 +11,14 @@ import type {
   RespondEffect,
   SendEffect,
   StateMasterEffect,
+  StateMasterRecord,
 } from "@redoubt/protocol";
 import { BREAKER_OPEN_MS } from "@redoubt/protocol";
-import { type AnyMessage, type Component, MAY_SEND, type RequestId, type ServerName } from "@redoubt/shared";
-import { canonical } from "./bank.ts";
-import { type Response, SimulatedClient } from "./cluster/clients.ts";
+import { type AnyMessage, type Component, MAY_SEND, type ServerName } from "@redoubt/shared";
+import { SimulatedClient } from "./cluster/clients.ts";
 import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
 import { deploymentFor, type SimulatedDeployment } from "./cluster/deployment.ts";
+import { Exchanges } from "./cluster/exchanges.ts";
 import { RegulatorFailover } from "./cluster/failover.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
 import { databasesOf, type MasterDatabases } from "./cluster/master-databases.ts";
@@ -26,10 +27,10 @@ import { type ExecuteEffect, runDerive, runExecution, runTest } from "./cluster/
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
 import { BatchWatch } from "./observation/batch-watch.ts";
-import { isOutcome } from "./observation/failure-responses.ts";
 import { HolderWatch } from "./observation/holder-watch.ts";
-import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
+import type { Observation, StoredChange } from "./observation/observation.ts";
 import { QuarantineWatch } from "./observation/quarantine-watch.ts";
+import { TruncationWatch } from "./observation/truncation-watch.ts";
 import { ClientWatches } from "./observation/watches.ts";
 import { Witness } from "./observation/witness.ts";
 import { type SeededRandom, seededRandom } from "./random.ts";
@@ -60,8 +61,9 @@ export class World {
   readonly #witness: Witness;
   readonly #databases: MasterDatabases;
   readonly #quarantines = new QuarantineWatch();
+  readonly #truncations = new TruncationWatch();
   readonly #failover: RegulatorFailover;
-  readonly #waiting = new Map<string, SimulatedClient>();
+  readonly #exchanges: Exchanges;
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
   readonly #watches = new ClientWatches((server) => this.#intruders.isInnocent(server), this.counts);
@@ -130,9 +132,19 @@ export class World {
         if (this.#holders.holder !== "") this.#manager.withhold(this.#holders.holder, forMs);
       },
     });
+    this.#exchanges = new Exchanges({
+      time: this.time,
+      random: this.#random,
+      cluster: this.#cluster,
+      failover: this.#failover,
+      witness: this.#witness,
+      watches: this.#watches,
+      quarantines: this.#quarantines,
+      count,
+    });
     this.clients = plan.clients.map((client, index) => {
       const [now, nextId] = [() => this.time.now, () => ++this.#operationId];
-      const submit = this.#submit.bind(this);
+      const submit = this.#exchanges.submit.bind(this.#exchanges);
       const random = this.#random.fork(client.name);
       return new SimulatedClient(client, `127.9.0.${index + 1}`, random, { now, nextId, later, submit });
     });
@@ -178,6 +190,7 @@ export class World {
       releases: this.#witness.releases,
       rejections: this.#witness.rejections,
       closings: this.#witness.closings,
+      truncations: this.#truncations.truncations,
       ...this.#watches.observed(this.#plan.shape.isPublic === true),
       accusations: this.#witness.accusations,
       snapshots: this.#witness.snapshots,
@@ -205,7 +218,10 @@ export class World {
       send: (from: Host, effect: SendEffect) => this.#send(from, effect),
       perform: (from: Host, effect: HostEffect) => this.#perform(from, effect),
     };
-    this.#hosts.set(plan.server, new Host(plan, dependencies, this.#random.fork(plan.server)));
+    const host = new Host(plan, dependencies, this.#random.fork(plan.server));
+    if (plan.component === "state-master")
+      host.disk.onWrite = (record) => this.#truncations.wrote(plan.server, record as StateMasterRecord);
+    this.#hosts.set(plan.server, host);
   }
 
   #startHost(host: Host): void {
@@ -327,7 +343,7 @@ export class World {
         return;
       case "respond":
         this.#deployment?.responded(effect as unknown as RespondEffect);
-        this.#respond(effect as unknown as RespondEffect);
+        this.#exchanges.respond(effect as unknown as RespondEffect);
         return;
       case "passedOver":
         this.#failover.passedOver(from, effect as unknown as { readonly server: ServerName });
@@ -350,35 +366,6 @@ export class World {
       case "lookupSlots":
         this.#databases.lookUp(from.server, effect as Extract<StateMasterEffect, { kind: "lookupSlots" }>);
     }
-  }
-
-  #submit(exchange: string, client: SimulatedClient, operation: ClientOperation): void {
-    this.#waiting.set(exchange, client);
-    const { principal, address } = client;
-    const { operation: kind, key, input } = operation;
-    const text = canonical(input);
-    operation.requestId = this.#cluster.requestIdOf(principal, key, kind, text);
-    this.#watches.submitted(client, operation.requestId);
-    const admission = this.#cluster.admission(exchange, principal, address, kind, key, text);
-    this.time.later(this.#random.between(0.05, 0.5), () => this.#failover.of(client)?.deliver(admission));
-  }
-
-  #respond({ exchange, status, headers, bodyText }: RespondEffect): void {
-    const client = this.#waiting.get(exchange);
-    this.#waiting.delete(exchange);
-    const requestId = Object.entries(headers).find(([name]) => name.toLowerCase() === "redoubt-request-id")?.[1];
-    if (status === 403 && requestId) {
-      const wasExecuted = this.#quarantines.rejected(requestId, this.time.now);
-      if (wasExecuted) this.#witness.rejected(requestId as RequestId, this.time.now);
-    }
-    if (status === 202 && requestId) {
-      this.#count("toldHeld");
-      this.#quarantines.held(requestId, this.time.now);
-    }
-    if (isOutcome(status, bodyText) && requestId)
-      this.#witness.released(requestId as RequestId, status, bodyText, this.time.now);
-    const response: Response = { status, replyText: bodyText };
-    this.time.later(this.#random.between(0.05, 0.5), () => client?.answered(exchange, response));
   }
 
   #replace(server: ServerName, afterMs: number, started: (incarnation: string) => void): void {

@@ -84,6 +84,15 @@ export interface Closing {
   readonly faultsTolerated: number;
 }
 
+/** A master's truncation of its log, and the masters that had stored the last truncated slot by then. */
+export interface Truncation {
+  readonly server: ServerName;
+  readonly through: Slot;
+  readonly storedBy: readonly ServerName[];
+  /** The size of the smallest membership so far. */
+  readonly fewestVoters: number;
+}
+
 type Misbehaviour = Extract<RegulatorFact, { readonly kind: "misbehaviour" }>;
 
 /**
@@ -130,6 +139,7 @@ export interface Observation {
   readonly releases: readonly Release[];
   readonly rejections: readonly Rejection[];
   readonly closings: readonly Closing[];
+  readonly truncations: readonly Truncation[];
   readonly learning?: LearningRecord;
   /** In worlds whose bank is public. */
   readonly failures?: FailureRecord;

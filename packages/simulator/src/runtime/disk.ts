@@ -39,8 +39,11 @@ export class Disk {
   #firstKept: RecordNumber = 0;
   /** When each record after the synced ones was written. */
   #writtenAt: number[] = [];
+  /** For an observer. */
+  onWrite: ((record: unknown) => void) | undefined;
 
   write(record: unknown, now: number): void {
+    this.onWrite?.(record);
     this.records.push(record);
     this.#writtenAt.push(now);
   }
