@@ -16,7 +16,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ["source", "node", "default"] } },
   test: {
     projects: [
-      // Files of one thread share their modules, because loading them again for each file takes longer than most tests.
+      // Files of one worker share their modules, because loading them again for each file takes longer than most tests.
       { extends: true, test: { name: "shared", include: ALL_TESTS, exclude: MOCKING_TESTS, isolate: false } },
       { extends: true, test: { name: "isolated", include: MOCKING_TESTS } },
     ],
@@ -33,7 +33,8 @@ export default defineConfig({
     expect: { poll: { timeout: 10_000 } },
     // Some hooks bundle an application or start a database, beside other test files.
     hookTimeout: 60_000,
-    pool: "threads",
+    // Not threads: a process that one thread spawns briefly holds the others' sockets, so a closed port would still be in use.
+    pool: "forks",
     // Left to itself vitest takes one core fewer than there are: of two, half.
     maxWorkers: Math.max(2, availableParallelism() - 1),
   },

@@ -1,11 +1,12 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { NODE_REMOVED } from "@redoubt/protocol";
 import type { CallMessage, CallReplyMessage, ServerComponent, ServerOrder } from "@redoubt/shared";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { createLogger } from "../../adapters/logging/index.ts";
+import { freePort } from "../../adapters/testing/free-port.ts";
 import { useScratch } from "../../adapters/testing/scratch.test-support.ts";
 import { createTestAuthority, type TestAuthority } from "../../adapters/testing/test-authority.ts";
 import { waitUntil } from "../../adapters/testing/wait.ts";
@@ -36,14 +37,6 @@ const log = createLogger({ name: "test", level: "error" });
 const scratch = useScratch();
 let authority: TestAuthority;
 let manager: Awaited<ReturnType<typeof startManager>>;
-
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const probe = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = probe.address() as AddressInfo;
-      probe.close(() => resolve(port));
-    });
-  });
 
 /** The manager's parts that deal with nodes, with a real join port. */
 async function startManager(data: string) {
