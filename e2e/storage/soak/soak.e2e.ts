@@ -7,7 +7,7 @@ import { expect } from "vitest";
 import { projectRoot } from "../../../tooling/setup/workspaces.mjs";
 import { callUntilAnswered } from "../../harness/http.ts";
 import { check, countFrom, scratch, step, useStoppedCluster } from "../../harness/suite.ts";
-import { pause } from "../../harness/wait.ts";
+import { pause, until } from "../../harness/wait.ts";
 import { type Megabytes, plantLeak, recordPeaks, retainedBy } from "./memory.ts";
 
 const ROWS = countFrom("E2E_ROWS", 1_000_000);
@@ -144,8 +144,12 @@ check("no request fails after retries", [soaked], async () => {
 
 check("history was dropped, and backups were taken", async () => {
   const { startedAt } = await soaked();
-  const { horizon, hold } = await cluster.api.retention.show.query();
-  expect.soft(Date.parse(horizon?.at ?? ""), hold?.text).toBeGreaterThan(startedAt);
+  // The rejuvenation may just have replaced the manager, which learns the horizon from the masters.
+  await until("the horizon has passed the start of the load", 30_000, async () => {
+    const { horizon, hold } = await cluster.api.retention.show.query();
+    expect(Date.parse(horizon?.at ?? ""), hold?.text).toBeGreaterThan(startedAt);
+    return true;
+  });
   const { lastGoodAt, failure } = await cluster.redoubt("backup", "list");
   expect.soft(Date.parse(lastGoodAt), failure).toBeGreaterThan(startedAt + RUN_MS / 2);
 });
